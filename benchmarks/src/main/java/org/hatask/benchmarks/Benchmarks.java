@@ -5,6 +5,7 @@ import org.hatask.benchmarks.calls.CallsBenchmark;
 import org.hatask.benchmarks.calls.Member;
 import org.hatask.benchmarks.calls.MixedBenchmark;
 import org.hatask.benchmarks.calls.NodeDeathBenchmark;
+import org.hatask.benchmarks.calls.TakeoverBenchmark;
 import org.hatask.benchmarks.durable.DurableBenchmark;
 import org.hatask.benchmarks.growth.GrowthBenchmark;
 import org.hatask.benchmarks.growth.Nodes;
@@ -23,6 +24,7 @@ public final class Benchmarks {
               calls       remote calls per second, their times and their cost, beside raw sockets, Dubbo, Hazelcast, Ignite, RestClient
               mixed       how long short calls take beside long ones and large ones
               node-death  what callers see when one of three servers is killed
+              takeover    how long there is no master when it is killed, frozen or stopped in order
               local       what a call costs whose node is the caller's own, over the plain proxied call (JMH)
               durable     durable tasks submitted and completed per second, beside db-scheduler and JobRunr
               masters     fenced writes a second with one master and with many, and what waits when a node is killed
@@ -38,6 +40,7 @@ public final class Benchmarks {
         try {
             switch (question) {
                 case "calls" -> CallsBenchmark.run(new Arguments(rest));
+                case "takeover" -> TakeoverBenchmark.run(new Arguments(rest));
                 case "local" -> LocalBenchmark.run(new Arguments(rest));
                 case "mixed" -> MixedBenchmark.run(new Arguments(rest));
                 case "node-death" -> NodeDeathBenchmark.run(new Arguments(rest));

@@ -65,28 +65,26 @@ public final class CallsBenchmark {
                 options.rounds(),
                 options.millis());
         List<Team> teams = new ArrayList<>();
-        try (ZooKeeper zooKeeper = ZooKeeper.start()) {
-            try {
-                for (Contenders contender : options.contenders()) {
-                    Team team = new Team(contender, zooKeeper.port(), options.javaOptions());
-                    teams.add(team);
-                    team.start();
-                    team.warmUp(options.bytes(), options.warmUpCalls(), options.warmUpSeconds());
-                }
-                for (int round = 1; round <= options.rounds(); round++) {
-                    System.out.printf(Locale.ROOT, "round %d, load %.1f%n", round, load());
-                    for (int bytes : options.bytes()) {
-                        for (int callers : options.callers()) {
-                            for (Team team : teams) {
-                                measure(team, callers, bytes);
-                            }
+        try {
+            for (Contenders contender : options.contenders()) {
+                Team team = new Team(contender, options.javaOptions());
+                teams.add(team);
+                team.start();
+                team.warmUp(options.bytes(), options.warmUpCalls(), options.warmUpSeconds());
+            }
+            for (int round = 1; round <= options.rounds(); round++) {
+                System.out.printf(Locale.ROOT, "round %d, load %.1f%n", round, load());
+                for (int bytes : options.bytes()) {
+                    for (int callers : options.callers()) {
+                        for (Team team : teams) {
+                            measure(team, callers, bytes);
                         }
                     }
                 }
-            } finally {
-                for (Team team : teams) {
-                    team.close();
-                }
+            }
+        } finally {
+            for (Team team : teams) {
+                team.close();
             }
         }
         print();

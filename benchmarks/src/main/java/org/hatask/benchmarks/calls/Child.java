@@ -30,18 +30,22 @@ public final class Child implements AutoCloseable {
     static Child start(Contenders contender, Place place, List<String> moreJavaOptions) throws IOException {
         List<String> javaOptions = new ArrayList<>(contender.javaOptions());
         javaOptions.addAll(moreJavaOptions);
-        return start(javaOptions, "member", contender.option(), place.toString());
+        return start(contender.classPath(), javaOptions, "member", contender.option(), place.toString());
     }
 
     /**
      * @param arguments as {@link Benchmarks} takes them; what is run must answer by {@link Member#say} and end with its input
      */
     public static Child start(List<String> javaOptions, String... arguments) throws IOException {
+        return start(System.getProperty("java.class.path"), javaOptions, arguments);
+    }
+
+    private static Child start(String classPath, List<String> javaOptions, String... arguments) throws IOException {
         List<String> command = new ArrayList<>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
         command.addAll(javaOptions);
         command.add("-Djava.io.tmpdir=" + System.getProperty("java.io.tmpdir"));
-        command.addAll(List.of("-cp", System.getProperty("java.class.path")));
+        command.addAll(List.of("-cp", classPath));
         command.add(Benchmarks.class.getName());
         command.addAll(List.of(arguments));
         return new Child(
@@ -75,6 +79,14 @@ public final class Child implements AutoCloseable {
     /** Processor time since it started. */
     public Duration cpu() {
         return process.info().totalCpuDuration().orElse(Duration.ZERO);
+    }
+
+    /** Stops it for a while, or lets it go on. */
+    void signal(String name) throws IOException, InterruptedException {
+        new ProcessBuilder("kill", "-" + name, "" + process.pid())
+                .inheritIO()
+                .start()
+                .waitFor();
     }
 
     /** As {@code kill -9} does. */

@@ -17,6 +17,11 @@ interface Contender {
         default String rest(int millis) throws Exception {
             return work("", -millis);
         }
+
+        /** Asks the master who it is: the index of its {@link Place}. */
+        default int master() throws Exception {
+            throw new UnsupportedOperationException("This contender has no master");
+        }
     }
 
     /** What is executed. */

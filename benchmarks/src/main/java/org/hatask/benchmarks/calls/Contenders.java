@@ -1,5 +1,7 @@
 package org.hatask.benchmarks.calls;
 
+import java.io.File;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -8,6 +10,19 @@ import java.util.function.Supplier;
 /** Who is measured, by the name of the option, in the order of the table. */
 enum Contenders {
     HA_TASK("ha-task", "HA Task", HaTaskCalls::new),
+    /** An earlier state of this project: {@code BENCHMARKS_BEFORE} is a clone of it in which {@code benchmarks/run} has run. */
+    BEFORE("before", "HA Task before", HaTaskCalls::new) {
+        @Override
+        String classPath() {
+            String clone = System.getenv("BENCHMARKS_BEFORE");
+            if (clone == null) {
+                throw new IllegalArgumentException(
+                        "Set BENCHMARKS_BEFORE to a clone of an earlier state in which benchmarks/run has run.");
+            }
+            Path classes = Path.of(super.classPath()).toAbsolutePath().resolve("../../classes");
+            return classes + File.pathSeparator + Path.of(clone, "benchmarks/target/run/lib/*");
+        }
+    },
     RAW("raw", "raw sockets", RawSockets::new),
     DUBBO("dubbo", "Dubbo", DubboCalls::new),
     HAZELCAST("hazelcast", "Hazelcast", HazelcastCalls::new, HazelcastCalls.JAVA_OPTIONS),
@@ -44,6 +59,11 @@ enum Contenders {
 
     String title() {
         return title;
+    }
+
+    /** Of its processes. */
+    String classPath() {
+        return System.getProperty("java.class.path");
     }
 
     Contender make() {

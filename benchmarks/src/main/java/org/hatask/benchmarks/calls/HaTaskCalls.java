@@ -5,6 +5,8 @@ import java.util.List;
 import org.hatask.HaCluster;
 import org.hatask.HaTask;
 import org.hatask.Retry;
+import org.hatask.Role;
+import org.springframework.beans.factory.annotation.Value;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Configuration;
@@ -24,9 +26,17 @@ final class HaTaskCalls implements Contender {
     @Component("desk")
     static class Desk {
 
+        @Value("${index}")
+        private int index;
+
         @HaTask(retry = @Retry(maxAttempts = 3))
         public String work(String text, int number) {
             return Contender.answer(text, number);
+        }
+
+        @HaTask(role = Role.MASTER, retry = @Retry(maxAttempts = 3))
+        public int master() {
+            return index;
         }
 
         @HaTask(retry = @Retry(maxAttempts = 3), slowAfter = "1m")
@@ -64,6 +74,11 @@ final class HaTaskCalls implements Contender {
             }
 
             @Override
+            public int master() {
+                return desk.master();
+            }
+
+            @Override
             public void close() {
                 context.close();
             }
@@ -75,6 +90,7 @@ final class HaTaskCalls implements Contender {
                 Application.class,
                 place,
                 List.of(
+                        "index=" + place.index(),
                         "ha.node.id=node-" + place.index(),
                         "ha.node.accepts-tasks=" + !place.isCaller(),
                         "ha.zookeeper.connect-string=127.0.0.1:" + place.zooKeeperPort()));

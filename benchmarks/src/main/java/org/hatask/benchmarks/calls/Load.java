@@ -7,6 +7,8 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+import java.util.function.IntPredicate;
 import org.HdrHistogram.Histogram;
 
 /** Calls of several threads, each of which makes its next call when the last one has been answered. */
@@ -199,13 +201,30 @@ final class Load implements AutoCloseable {
     /** Goes on when calls fail. */
     Timeline watch(int callers, int bytes, int millis) throws Exception {
         String text = "x".repeat(bytes);
+        return watch(callers, millis, number -> isAnswered(text, number));
+    }
+
+    Timeline watchMaster(int callers, int millis) throws Exception {
+        return watch(callers, millis, number -> master() >= 0);
+    }
+
+    /** The index of the master, or less than 0 when it does not answer. */
+    int master() {
+        try {
+            return caller.master();
+        } catch (Exception e) {
+            return -1;
+        }
+    }
+
+    private Timeline watch(int callers, int millis, IntPredicate call) throws Exception {
         long start = System.nanoTime();
         long end = start + millis * 1_000_000L;
         Timeline timeline = new Timeline(start, millis);
         List<Future<?>> running = new ArrayList<>();
         for (int i = 0; i < callers; i++) {
             int number = i;
-            running.add(threads.submit(() -> watch(text, number, end, timeline)));
+            running.add(threads.submit(() -> watch(() -> call.test(number), end, timeline)));
         }
         for (Future<?> one : running) {
             one.get();
@@ -213,10 +232,10 @@ final class Load implements AutoCloseable {
         return timeline;
     }
 
-    private void watch(String text, int number, long end, Timeline timeline) {
+    private static void watch(BooleanSupplier call, long end, Timeline timeline) {
         long before = System.nanoTime();
         while (before - end < 0) {
-            boolean answered = isAnswered(text, number);
+            boolean answered = call.getAsBoolean();
             long after = System.nanoTime();
             if (answered) {
                 timeline.ended(before, after);

@@ -54,6 +54,8 @@ public final class Member {
         return switch (command[0]) {
             case "run" -> load.run(numbers[0], numbers[1], numbers[2]).toString();
             case "watch" -> load.watch(numbers[0], numbers[1], numbers[2]).toString();
+            case "watch-master" -> load.watchMaster(numbers[0], numbers[1]).toString();
+            case "master" -> "" + load.master();
             case "mixed" -> load.mixed(Load.Mix.of(numbers)).toString();
             case "rest" -> load.rest(numbers[0], numbers[1]);
             default -> throw new IllegalArgumentException("'" + command[0] + "' is no command.");

@@ -43,27 +43,25 @@ public final class MixedBenchmark {
             int rounds, List<Contenders> contenders, List<Load.Mix> mixes, int warmUpSeconds, List<String> javaOptions)
             throws Exception {
         List<Team> teams = new ArrayList<>();
-        try (ZooKeeper zooKeeper = ZooKeeper.start()) {
-            try {
-                for (Contenders contender : contenders) {
-                    Team team = new Team(contender, zooKeeper.port(), javaOptions);
-                    teams.add(team);
-                    team.start();
-                    team.warmUp(List.of(10), Integer.MAX_VALUE, warmUpSeconds);
-                    team.caller().ask("mixed " + mixes.get(mixes.size() - 1));
-                }
-                for (int round = 1; round <= rounds; round++) {
-                    System.out.println("round " + round);
-                    for (Team team : teams) {
-                        for (Load.Mix mix : mixes) {
-                            measure(team, mix);
-                        }
+        try {
+            for (Contenders contender : contenders) {
+                Team team = new Team(contender, javaOptions);
+                teams.add(team);
+                team.start();
+                team.warmUp(List.of(10), Integer.MAX_VALUE, warmUpSeconds);
+                team.caller().ask("mixed " + mixes.get(mixes.size() - 1));
+            }
+            for (int round = 1; round <= rounds; round++) {
+                System.out.println("round " + round);
+                for (Team team : teams) {
+                    for (Load.Mix mix : mixes) {
+                        measure(team, mix);
                     }
                 }
-            } finally {
-                for (Team team : teams) {
-                    team.close();
-                }
+            }
+        } finally {
+            for (Team team : teams) {
+                team.close();
             }
         }
         print();

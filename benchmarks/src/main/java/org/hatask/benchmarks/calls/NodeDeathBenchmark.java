@@ -52,8 +52,7 @@ public final class NodeDeathBenchmark {
     }
 
     private void measure(Contenders contender, List<String> javaOptions) throws Exception {
-        try (ZooKeeper zooKeeper = ZooKeeper.start();
-                Team team = new Team(contender, zooKeeper.port(), javaOptions)) {
+        try (Team team = new Team(contender, javaOptions)) {
             team.start();
             team.warmUp(List.of(10), Integer.MAX_VALUE, warmUpSeconds);
             measureCalls(team);

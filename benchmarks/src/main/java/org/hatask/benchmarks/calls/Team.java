@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Locale;
 import org.hatask.benchmarks.PostgreSql;
 
-/** The processes of one contender: servers, and a caller that is started after them. */
+/** The processes of one contender: servers, and a caller that is started after them. Its ZooKeeper is in this process. */
 final class Team implements AutoCloseable {
 
     static final int SERVERS = 3;
@@ -19,17 +19,16 @@ final class Team implements AutoCloseable {
     private final Contenders contender;
     private final List<Child> children = new ArrayList<>();
     private final List<Integer> ports = new ArrayList<>();
-    private final int zooKeeperPort;
+    private final ZooKeeper zooKeeper = ZooKeeper.start();
     private final List<String> javaOptions;
     private int left = SERVERS;
 
     /**
      * @param javaOptions of all its processes, beside those of the contender
      */
-    Team(Contenders contender, int zooKeeperPort, List<String> javaOptions) throws IOException {
+    Team(Contenders contender, List<String> javaOptions) throws IOException, InterruptedException {
         this.contender = contender;
         this.javaOptions = javaOptions;
-        this.zooKeeperPort = zooKeeperPort;
         for (int i = 0; i <= SERVERS; i++) {
             ports.add(PostgreSql.freePort());
         }
@@ -49,13 +48,28 @@ final class Team implements AutoCloseable {
     private void start(int more) throws IOException {
         List<Child> started = new ArrayList<>();
         for (int i = 0; i < more; i++) {
-            Child child = Child.start(contender, new Place(children.size(), ports, zooKeeperPort), javaOptions);
+            Child child = process(children.size());
             children.add(child);
             started.add(child);
         }
         for (Child child : started) {
             child.await();
         }
+    }
+
+    private Child process(int index) throws IOException {
+        return Child.start(contender, new Place(index, ports, zooKeeper.port()), javaOptions);
+    }
+
+    Child server(int index) {
+        return children.get(index);
+    }
+
+    /** Another process in the place of one that has ended. */
+    void replace(int index) throws IOException {
+        Child child = process(index);
+        children.set(index, child);
+        child.await();
     }
 
     /** Processor time of the caller, and of the servers. */
@@ -107,5 +121,6 @@ final class Team implements AutoCloseable {
         for (Child child : lastFirst) {
             child.close();
         }
+        zooKeeper.close();
     }
 }

@@ -7,8 +7,6 @@ import java.util.concurrent.atomic.AtomicLong;
 /** How many calls ended in each millisecond. Written by many threads. */
 final class Timeline {
 
-    private static final int WATCHED_MILLIS = 5000;
-
     private final long startNanos;
     private final AtomicIntegerArray ended;
     private final AtomicLong failed;
@@ -50,11 +48,11 @@ final class Timeline {
         return (int) ((nanos - startNanos) / 1_000_000);
     }
 
-    /** The longest time in which no call ended, in milliseconds, in the five seconds after the given time. */
+    /** The longest time in which no call ended, in milliseconds, after the given time. */
     int longestGapAfter(long nanos) {
         int longest = 0;
         int gap = 0;
-        for (int i = index(nanos); i < Math.min(ended.length(), index(nanos) + WATCHED_MILLIS); i++) {
+        for (int i = index(nanos); i < ended.length(); i++) {
             gap = ended.get(i) == 0 ? gap + 1 : 0;
             longest = Math.max(longest, gap);
         }

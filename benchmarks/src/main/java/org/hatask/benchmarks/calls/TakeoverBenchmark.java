@@ -1,0 +1,104 @@
+package org.hatask.benchmarks.calls;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.stream.Stream;
+import org.hatask.benchmarks.Arguments;
+import org.hatask.benchmarks.Rounds;
+
+/** The longest time in which no call of a {@code MASTER} task was answered when the master ended in one way or another. */
+public final class TakeoverBenchmark {
+
+    /** Before the end of the master. */
+    private static final int LEAD_MILLIS = 1000;
+
+    private enum End {
+        KILLED("killed", 3000),
+        FROZEN("frozen", 12_000),
+        STOPPED("stopped in order", 4000);
+
+        private final String title;
+        private final int watchedMillis;
+
+        End(String title, int watchedMillis) {
+            this.title = title;
+            this.watchedMillis = watchedMillis;
+        }
+    }
+
+    private final int callers;
+    private final Rounds gaps = new Rounds();
+
+    private TakeoverBenchmark(int callers) {
+        this.callers = callers;
+    }
+
+    public static void run(Arguments arguments) throws Exception {
+        int rounds = arguments.number("rounds", 5, 1);
+        int callers = arguments.number("callers", 12, 1);
+        int warmUpSeconds = arguments.number("warm-up-seconds", 30, 1);
+        List<Contenders> contenders = Contenders.of(arguments.text("only", "ha-task"));
+        List<String> javaOptions = Arguments.words(arguments.text("java-options", ""));
+        arguments.nothingElse();
+        new TakeoverBenchmark(callers).run(rounds, contenders, warmUpSeconds, javaOptions);
+    }
+
+    private void run(int rounds, List<Contenders> contenders, int warmUpSeconds, List<String> javaOptions)
+            throws Exception {
+        List<Team> teams = new ArrayList<>();
+        try {
+            for (Contenders contender : contenders) {
+                Team team = new Team(contender, javaOptions);
+                teams.add(team);
+                team.start();
+                team.warmUp(List.of(10), Integer.MAX_VALUE, warmUpSeconds);
+            }
+            for (int round = 1; round <= rounds; round++) {
+                System.out.println("round " + round);
+                for (End end : End.values()) {
+                    for (Team team : teams) {
+                        measure(team, end);
+                    }
+                }
+            }
+        } finally {
+            for (Team team : teams) {
+                team.close();
+            }
+        }
+        List<String> columns = Stream.of(End.values()).map(end -> end.title).toList();
+        Rounds.print("median, ms", "%.0f", gaps.subjects(), columns, gaps::median);
+        Rounds.print("worst, ms", "%.0f", gaps.subjects(), columns, gaps::highest);
+        System.out.println();
+    }
+
+    private void measure(Team team, End end) throws Exception {
+        Child caller = team.caller();
+        int index = Integer.parseInt(caller.ask("master"));
+        if (index < 0) {
+            throw new IllegalStateException("There is no master");
+        }
+        Child master = team.server(index);
+        caller.tell("watch-master " + callers + " " + (LEAD_MILLIS + end.watchedMillis));
+        Thread.sleep(LEAD_MILLIS);
+        long ended = System.nanoTime();
+        switch (end) {
+            case KILLED -> master.kill();
+            case FROZEN -> master.signal("STOP");
+            case STOPPED -> master.close();
+        }
+        Timeline seen = Timeline.parse(caller.answer());
+        String name = team.contender().title();
+        int gap = seen.longestGapAfter(ended);
+        System.out.printf(Locale.ROOT, "  %-14s %-16s %5d ms, %d failed%n", name, end.title, gap, seen.failures());
+        gaps.add(name, end.title, gap);
+        if (end == End.FROZEN) {
+            master.signal("CONT");
+        } else {
+            team.replace(index);
+        }
+        // What has just been started is slow at first, and what was frozen has to find out.
+        team.warmUp(List.of(10), Integer.MAX_VALUE, 5);
+    }
+}
