@@ -30,7 +30,7 @@ public final class DurableSchedules implements HaSchedules {
             throw new IllegalArgumentException(
                     "The id of a schedule has 1 to " + MAX_ID + " characters, not " + id.length() + ".");
         }
-        DurableTasks.Call call = tasks.checked(task, arguments);
+        DurableTasks.CheckedCall call = tasks.checked(task, arguments);
         return manager.schedules().put(call.task(), id, timing, call.arguments());
     }
 

@@ -102,15 +102,15 @@ public final class DurableTasks implements HaTasks, DurableCalls {
 
     @Override
     public TaskSubmission prepare(String task, @Nullable Object... arguments) {
-        Call call = checked(task, arguments);
+        CheckedCall call = checked(task, arguments);
         return new Submission(call.task(), call.arguments());
     }
 
     /** @param arguments as the codec writes them */
-    record Call(TaskDefinition task, String arguments) {}
+    record CheckedCall(TaskDefinition task, String arguments) {}
 
     /** @throws IllegalArgumentException when this node has no such durable task, or the arguments do not fit its parameters */
-    Call checked(String task, @Nullable Object[] arguments) {
+    CheckedCall checked(String task, @Nullable Object[] arguments) {
         require(task, "name of the task");
         require(arguments, "array of arguments (of a single argument that is null, write (Object) null)");
         TaskDefinition definition = registry.get()
@@ -129,7 +129,7 @@ public final class DurableTasks implements HaTasks, DurableCalls {
         }
         @Nullable Object[] widened = Widening.widened(definition, arguments);
         try {
-            return new Call(definition, json(definition, widened));
+            return new CheckedCall(definition, json(definition, widened));
         } catch (TaskArgumentException e) {
             throw new IllegalArgumentException(
                     Widening.misfit(definition, widened).orElseGet(() -> String.valueOf(e.getMessage())), e);

@@ -51,7 +51,7 @@ public final class NodeHealth implements Fitness {
     private final NodeBreakers registered;
     private final Supplier<ClusterView> view;
     private final Predicate<Node> reachable;
-    private final Supplier<? extends Collection<Word>> words;
+    private final Supplier<? extends Collection<SelfReport>> words;
     private final HealthListener listener;
     private final LongSupplier nanoTime;
     private final Clock clock;
@@ -85,7 +85,7 @@ public final class NodeHealth implements Fitness {
             Duration longestTask,
             Supplier<ClusterView> view,
             Predicate<Node> reachable,
-            Supplier<? extends Collection<Word>> words,
+            Supplier<? extends Collection<SelfReport>> words,
             HealthListener listener,
             LongSupplier nanoTime,
             Clock clock) {
@@ -375,17 +375,17 @@ public final class NodeHealth implements Fitness {
 
     /** Condemns nodes on which a task is overdue, and acquits them when it has ended. */
     private void judgeOverdue(List<Overdue> calls, long now) {
-        Collection<Word> said = words.get();
+        Collection<SelfReport> said = words.get();
         List<Overdue> all = new ArrayList<>(calls);
         said.forEach(word -> all.addAll(word.overdue()));
         blame.update(all, now).forEach(listener::sickTask);
         sickTasks = blame.sickTasks();
 
-        Map<String, Word> words = new HashMap<>();
+        Map<String, SelfReport> words = new HashMap<>();
         said.forEach(word -> words.put(word.incarnation(), word));
         for (NodeBreaker breaker : breakers.values()) {
             String id = breaker.node().id();
-            Word word = words.get(breaker.node().incarnation());
+            SelfReport word = words.get(breaker.node().incarnation());
             String why = word == null ? null : word.suspect();
             for (Overdue entry : calls) {
                 why = why == null ? guilt(entry, id) : why;

@@ -97,14 +97,14 @@ public final class ColdStandby
     @Override
     public void takeUp(long epoch) throws InterruptedException {
         scope.work().lockInterruptibly();
-        scope.worker().enter();
+        scope.busy().enter();
         try {
             if (scope.phase() == Phase.OPEN) {
                 return;
             }
             promote(epoch);
         } finally {
-            scope.worker().leave();
+            scope.busy().leave();
             if (closed) {
                 Thread.interrupted(); // Meant for the promotion, which may have been done just then.
             }
@@ -173,7 +173,7 @@ public final class ColdStandby
     }
 
     private HaException failed(Throwable error, long start) {
-        scope.worker().shield();
+        scope.busy().shield();
         String bean = progress.failing;
         Throwable cause = NestedExceptionUtils.getMostSpecificCause(error);
         String reason = closed
@@ -212,7 +212,7 @@ public final class ColdStandby
             if (scope.work().tryLock(closed ? 0 : stopTimeout.toNanos(), TimeUnit.NANOSECONDS)) {
                 return true;
             }
-            scope.worker().interrupt();
+            scope.busy().interrupt();
             return scope.work().tryLock(stopTimeout.toNanos(), TimeUnit.NANOSECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -310,7 +310,7 @@ public final class ColdStandby
         } else if (event instanceof ContextClosedEvent) {
             closed = true;
             if (scope.phase() == Phase.OPENING) {
-                scope.worker().interrupt();
+                scope.busy().interrupt();
             }
         }
     }

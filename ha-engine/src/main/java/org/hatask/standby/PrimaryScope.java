@@ -68,7 +68,7 @@ final class PrimaryScope implements Scope {
     private final Set<String> making = new LinkedHashSet<>();
 
     /** Guarded by its own monitor: who may be interrupted. */
-    private final Worker worker = new Worker();
+    private final BusyThreads busy = new BusyThreads();
 
     private volatile @Nullable Watch watch;
 
@@ -99,8 +99,8 @@ final class PrimaryScope implements Scope {
         return work;
     }
 
-    Worker worker() {
-        return worker;
+    BusyThreads busy() {
+        return busy;
     }
 
     /** The marked bean behind this name of a target, or null where it is another scope's. */
@@ -156,12 +156,12 @@ final class PrimaryScope implements Scope {
             return beans.getBean(bean.name());
         }
         work.lock();
-        worker.enter();
+        busy.enter();
         try {
             instance = instances.get(bean.name());
             return instance != null ? instance : mayMake() ? make(bean, factory) : beans.getBean(bean.name());
         } finally {
-            worker.leave();
+            busy.leave();
             work.unlock();
         }
     }
@@ -284,7 +284,7 @@ final class PrimaryScope implements Scope {
     }
 
     /** The thread that makes or destroys, so that the end of the application can interrupt it while it makes. */
-    static final class Worker {
+    static final class BusyThreads {
 
         private final List<Thread> threads = new ArrayList<>();
 

@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.function.LongSupplier;
 
 /**
- * Until when a session certainly lives, from the times of its acknowledged writes: rule 1 of DESIGN.md §4.
+ * Until when a session certainly lives, from the times of its acknowledged writes (docs/mastership.md).
  *
  * <p>One acknowledged write proves nothing: the leader may not have heard that the session was touched, as a follower tells
  * it only in its ping replies, twice a tick. But those travel on the stream of the requests, in order. So when a write is

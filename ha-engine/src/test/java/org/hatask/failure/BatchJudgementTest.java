@@ -175,8 +175,8 @@ class BatchJudgementTest {
         assertThat(judge.passSeconds(1).status("n2")).isEqualTo(UP);
     }
 
-    private Word word(String id, String suspect, Overdue... overdue) {
-        return new Word(id, judge.node(id).incarnation(), suspect, List.of(overdue));
+    private SelfReport word(String id, String suspect, Overdue... overdue) {
+        return new SelfReport(id, judge.node(id).incarnation(), suspect, List.of(overdue));
     }
 
     private static Overdue overdue(String taskId, String node, long millis) {

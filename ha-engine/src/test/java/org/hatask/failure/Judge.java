@@ -58,7 +58,7 @@ final class Judge implements HealthListener {
     static final TaskDefinition AS_LONG = Tasks.of(Desk.class, "asLong");
 
     final Set<String> unreachable = new HashSet<>();
-    final Map<String, Word> words = new HashMap<>();
+    final Map<String, SelfReport> words = new HashMap<>();
     final List<String> changes = new ArrayList<>();
     final List<SickTask> sickTasks = new ArrayList<>();
     final CircuitBreakerRegistry registry;

@@ -110,7 +110,7 @@ class NodeBreakersTest {
     void aDisabledBreakerLetsEverythingThrough() {
         breaker("n2").transitionToDisabledState();
         judge.pass(Duration.ZERO);
-        judge.words.put("n2", new Word("n2", judge.node("n2").incarnation(), "a task is stuck", List.of()));
+        judge.words.put("n2", new SelfReport("n2", judge.node("n2").incarnation(), "a task is stuck", List.of()));
 
         judge.calls(100, "n2", Duration.ZERO, BROKE);
         judge.pass(Duration.ZERO);
@@ -121,7 +121,7 @@ class NodeBreakersTest {
 
     @Test
     void aNodeWithAStuckTaskLooksOpenAndNotForcedOpen() {
-        judge.words.put("n2", new Word("n2", judge.node("n2").incarnation(), "a task is stuck", List.of()));
+        judge.words.put("n2", new SelfReport("n2", judge.node("n2").incarnation(), "a task is stuck", List.of()));
         judge.pass(Duration.ofHours(1));
 
         assertThat(judge.status("n2")).isEqualTo(SUSPECT);

@@ -19,9 +19,9 @@ import org.hatask.failure.HealthListener;
 import org.hatask.failure.HealthTimer;
 import org.hatask.failure.NodeBreakers;
 import org.hatask.failure.NodeHealth;
+import org.hatask.failure.SelfReport;
 import org.hatask.failure.SickTask;
 import org.hatask.failure.StuckTaskWatchdog;
-import org.hatask.failure.Word;
 import org.hatask.lifecycle.ClusterEvents;
 import org.hatask.link.LinkInfo;
 import org.hatask.link.LinkTransport;
@@ -92,19 +92,19 @@ class HaFailureConfiguration {
     }
 
     /** The last word of every node, and that of this one. */
-    private static List<Word> words(Node self, StuckTaskWatchdog.State own, List<LinkInfo> links) {
+    private static List<SelfReport> words(Node self, StuckTaskWatchdog.State own, List<LinkInfo> links) {
         Map<String, LinkInfo> latest = new HashMap<>();
         for (LinkInfo link : links) {
             if (link.report() != null) {
                 latest.merge(link.incarnation(), link, (a, b) -> a.lastSeen().isAfter(b.lastSeen()) ? a : b);
             }
         }
-        List<Word> words = new ArrayList<>();
-        words.add(new Word(self.id(), self.incarnation(), own.suspect(), own.overdue()));
+        List<SelfReport> words = new ArrayList<>();
+        words.add(new SelfReport(self.id(), self.incarnation(), own.suspect(), own.overdue()));
         latest.forEach((incarnation, link) -> {
             NodeReport report = link.report();
             if (report != null) {
-                words.add(new Word(link.nodeId(), incarnation, report.suspect(), report.overdue()));
+                words.add(new SelfReport(link.nodeId(), incarnation, report.suspect(), report.overdue()));
             }
         });
         return words;

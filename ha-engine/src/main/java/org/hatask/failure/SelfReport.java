@@ -11,10 +11,10 @@ import org.jspecify.annotations.Nullable;
  * @param suspect why it takes no work, or null
  * @param overdue overdue tasks it knows of: those that run on it, and those it has called elsewhere
  */
-public record Word(
+public record SelfReport(
         String nodeId, String incarnation, @Nullable String suspect, List<Overdue> overdue) {
 
-    public Word {
+    public SelfReport {
         overdue = List.copyOf(overdue);
     }
 }
