@@ -111,18 +111,20 @@ public class JdbcFence implements InitializingBean {
      * @throws FenceTableException when there is no such table
      */
     public long pass() {
-        String partition = TaskContext.find().map(TaskContext::partition).orElse("");
-        return pass(partition.isEmpty() ? defaultName : defaultName + "/" + partition);
+        return pass(defaultName);
     }
 
     /**
      * As {@link #pass()}, with a fence of its own for data that nobody else writes. Its writers queue by themselves.
      *
-     * @param name of the fence, up to 100 characters. Each is a row that stays, so take a few fixed ones
+     * @param name of the fence, up to 100 characters. Each is a row that stays, so take a few fixed ones. In a task with a group
+     *     the partition is appended, and counts for the length
      */
     public long pass(String name) {
         long epoch = currentEpoch();
-        pass(name, epoch);
+        // The epochs of two partitions say nothing of each other.
+        String partition = TaskContext.find().map(TaskContext::partition).orElse("");
+        pass(partition.isEmpty() ? name : requireName(name) + "/" + partition, epoch);
         return epoch;
     }
 

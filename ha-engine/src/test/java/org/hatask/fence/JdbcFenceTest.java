@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.OptionalLong;
 import javax.sql.DataSource;
 import org.hatask.StaleEpochException;
@@ -49,6 +50,19 @@ class JdbcFenceTest {
         assertThat(epoch).isEqualTo(7);
         assertThat(jdbc.queryForObject("SELECT name FROM ha_fence", String.class))
                 .isEqualTo("books");
+    }
+
+    @Test
+    void aNamedFenceRefusesNobodyForTheEpochOfAnotherPartition() throws Exception {
+        for (Context master : List.of(
+                new Context(OptionalLong.of(1_000_002), true, "accounts/17"),
+                new Context(OptionalLong.of(1_000_001), true, "accounts/18"),
+                new Context(OptionalLong.of(1), true))) {
+            TaskContext.callWith(master, () -> transaction.execute(status -> fence.pass("books")));
+        }
+
+        assertThat(jdbc.queryForList("SELECT name FROM ha_fence ORDER BY name", String.class))
+                .containsExactly("books", "books/accounts/17", "books/accounts/18");
     }
 
     /** Its node may go on for all other keys. */
