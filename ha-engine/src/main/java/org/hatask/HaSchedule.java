@@ -16,6 +16,8 @@ import org.jspecify.annotations.Nullable;
  * @param next the planned time for which it waits, or runs
  * @param dueAt when it begins; earlier or later than {@code next} where an operator lets it run now, or it is tried again
  * @param last the last attempt, which may go on; null before the first
+ * @param totals since it was made
+ * @param paused whether an operator has paused this one by its id; its task may be paused as a whole besides
  */
 public record HaSchedule(
         String task,
@@ -26,7 +28,18 @@ public record HaSchedule(
         TaskState state,
         Instant next,
         Instant dueAt,
-        @Nullable Run last) {
+        @Nullable Run last,
+        Totals totals,
+        boolean paused) {
+
+    /**
+     * @param runs that have ended, however many attempts each took
+     * @param failed those of them that did not succeed and were not cancelled
+     * @param missed planned times that got no run of their own within ten seconds
+     * @param missedFrom the first of those that were missed last; null when none was
+     */
+    public record Totals(
+            long runs, long failed, long missed, @Nullable Instant missedFrom) {}
 
     /**
      * @param node id of the node

@@ -169,15 +169,17 @@ final class AttemptRunner {
             end(held, now -> now.givenBack(store.now()));
             return;
         }
-        outcome.copy()
-                .completeOnTimeout(
-                        new Outcome.Unknown("it did not end within its timeout of " + task.timeout(), true),
-                        timeout + DEAF_AFTER.toNanos(),
-                        TimeUnit.NANOSECONDS)
-                .whenComplete((what, error) -> {
-                    end(held, stepAfter(held, what, error));
-                    startMore();
-                });
+        CompletableFuture<Outcome> awaited = outcome.copy();
+        if (record.recurrence() == null) { // The next run of a schedule must not begin beside one that does not stop.
+            awaited.completeOnTimeout(
+                    new Outcome.Unknown("it did not end within its timeout of " + task.timeout(), true),
+                    timeout + DEAF_AFTER.toNanos(),
+                    TimeUnit.NANOSECONDS);
+        }
+        awaited.whenComplete((what, error) -> {
+            end(held, stepAfter(held, what, error));
+            startMore();
+        });
     }
 
     /** Results and exceptions of the application have code of their own, which may fail. */

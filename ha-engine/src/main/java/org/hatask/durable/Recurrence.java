@@ -7,6 +7,7 @@ import java.time.ZonedDateTime;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import org.hatask.HaSchedule;
 import org.hatask.Misfire;
 import org.hatask.Timing;
 import org.hatask.execute.CronTimes;
@@ -25,6 +26,8 @@ import org.jspecify.annotations.Nullable;
  * @param outOfTurn whether the run in hand was ordered, and the planned time is still to come
  * @param declared what the application says, where an operator has ordered other timings; null otherwise
  * @param former what was in force before, as long as nothing ran since
+ * @param totals of its runs so far
+ * @param paused whether an operator holds back this one of its task's schedules
  */
 public record Recurrence(
         List<Timing> timings,
@@ -34,7 +37,14 @@ public record Recurrence(
         Instant next,
         boolean outOfTurn,
         @Nullable List<Timing> declared,
-        @Nullable Former former) {
+        @Nullable Former former,
+        HaSchedule.Totals totals,
+        boolean paused) {
+
+    /** A run that nobody could begin for so long is a missed one. */
+    static final Duration LATE = Duration.ofSeconds(10);
+
+    private static final HaSchedule.Totals NO_RUNS = new HaSchedule.Totals(0, 0, 0, null);
 
     /** Of what was missed in a long time not every second is counted. */
     private static final int MOST_COUNTED = 10_000;
@@ -49,6 +59,7 @@ public record Recurrence(
         timings = List.copyOf(timings);
         declared = declared == null ? null : List.copyOf(declared);
         next = Times.kept(next);
+        totals = Objects.requireNonNullElse(totals, NO_RUNS);
         Objects.requireNonNull(zone);
         Objects.requireNonNull(misfire);
         Objects.requireNonNull(arguments);
@@ -68,7 +79,7 @@ public record Recurrence(
         Instant first = initialDelay != null && timings.stream().allMatch(timing -> timing.cron() == null)
                 ? now.plus(initialDelay)
                 : following(timings, zone, now, now, now);
-        return new Recurrence(timings, zone, misfire, arguments, first, false, null, null);
+        return new Recurrence(timings, zone, misfire, arguments, first, false, null, null, NO_RUNS, false);
     }
 
     /**
@@ -79,7 +90,23 @@ public record Recurrence(
     Recurrence after(Instant began, Instant ended) {
         Instant seenTo = misfire == Misfire.RUN_ALL || next.isAfter(began) ? next : began;
         Instant then = outOfTurn ? next : following(timings, zone, next, seenTo, ended);
-        return new Recurrence(timings, zone, misfire, arguments, then, false, declared, null);
+        return new Recurrence(timings, zone, misfire, arguments, then, false, declared, null, totals, paused);
+    }
+
+    /**
+     * With the run that is over among its totals.
+     *
+     * @param ran whether it was begun at all, and not left out
+     */
+    Recurrence counting(Instant began, boolean ran, boolean failed) {
+        int due = outOfTurn || next.isAfter(began) ? 0 : misfire == Misfire.RUN_ALL ? 1 : passed(began);
+        int missed = ran && next.plus(LATE).isAfter(began) ? Math.max(0, due - 1) : due;
+        HaSchedule.Totals counted = new HaSchedule.Totals(
+                totals.runs() + (ran ? 1 : 0),
+                totals.failed() + (ran && failed ? 1 : 0),
+                totals.missed() + missed,
+                missed > 0 ? next : totals.missedFrom());
+        return new Recurrence(timings, zone, misfire, arguments, next, outOfTurn, declared, former, counted, paused);
     }
 
     /** How many planned times have passed, the one that is waited for included. */
@@ -99,9 +126,20 @@ public record Recurrence(
                 || !(outOfTurn ? next : following(timings, zone, next, next, now)).isAfter(now);
     }
 
+    /** When a node may take it. */
+    Instant dueAt() {
+        return paused ? NEVER : next;
+    }
+
+    /** What comes due meanwhile is missed, and made up for like anything else. */
+    Recurrence pausing(boolean pause) {
+        return new Recurrence(timings, zone, misfire, arguments, next, outOfTurn, declared, former, totals, pause);
+    }
+
     /** Lets it run now, and then go on as planned; what is due already runs once. */
     Recurrence runningNow(Instant now) {
-        return new Recurrence(timings, zone, misfire, arguments, next, next.isAfter(now), declared, former);
+        return new Recurrence(
+                timings, zone, misfire, arguments, next, next.isAfter(now), declared, former, totals, paused);
     }
 
     /** As the application says from now on. What an operator has ordered stays in force. */
@@ -116,7 +154,9 @@ public record Recurrence(
                 changed.next,
                 outOfTurn,
                 changed.declared,
-                changed.former);
+                changed.former,
+                totals,
+                paused);
     }
 
     /** As an operator says. */
@@ -134,7 +174,7 @@ public record Recurrence(
         if (wanted.equals(timings)) {
             return with(timings, next, nowDeclared, former);
         }
-        if (former != null && former.timings().equals(wanted)) {
+        if (former != null && former.timings().equals(wanted) && next.isAfter(now)) {
             return with(wanted, former.next(), nowDeclared, null);
         }
         return with(
@@ -146,7 +186,8 @@ public record Recurrence(
 
     private Recurrence with(
             List<Timing> newTimings, Instant newNext, @Nullable List<Timing> newDeclared, @Nullable Former newFormer) {
-        return new Recurrence(newTimings, zone, misfire, arguments, newNext, outOfTurn, newDeclared, newFormer);
+        return new Recurrence(
+                newTimings, zone, misfire, arguments, newNext, outOfTurn, newDeclared, newFormer, totals, paused);
     }
 
     /**

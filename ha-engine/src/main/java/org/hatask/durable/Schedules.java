@@ -40,9 +40,6 @@ public final class Schedules {
     /** Before the id of a schedule in its idempotency key. */
     static final String KEY = "@scheduled";
 
-    /** A run that nobody could begin for so long is a missed one. */
-    private static final Duration LATE = Duration.ofSeconds(10);
-
     /** For so long nodes of the former version may still take what this one no longer schedules. */
     private static final Duration LEFT_BEHIND = Duration.ofMinutes(1);
 
@@ -192,14 +189,20 @@ public final class Schedules {
         return registry.find(task).filter(TaskDefinition::isPlanned).isPresent();
     }
 
+    /** Members say which tasks they have, not which they schedule: that shows only when one is due and nobody takes it. */
     private boolean isLeftBehind(TaskRecord schedule) {
+        if (schedule.recurrence() == null) {
+            return false;
+        }
+        String task = schedule.task();
         List<Node> members = cluster.view().members();
-        return schedule.recurrence() != null
-                && (schedule.dueAt().plus(LEFT_BEHIND).isBefore(store.now())
-                        || !members.isEmpty()
-                                && members.stream()
-                                        .allMatch(node -> node.tasks() != null
-                                                && !node.tasks().containsKey(schedule.task())));
+        if (!members.isEmpty() && registry.find(task).isEmpty()) {
+            return members.stream()
+                    .allMatch(node -> node.tasks() != null && !node.tasks().containsKey(task));
+        }
+        return !schedule.state().isHeld()
+                && freeSince(schedule, schedule.dueAt()).plus(LEFT_BEHIND).isBefore(store.now())
+                && !store.paused().contains(task);
     }
 
     // ---- by whoever executes a run
@@ -213,19 +216,18 @@ public final class Schedules {
     UnaryOperator<TaskRecord> insteadOfRunning(TaskRecord run) {
         Recurrence schedule = run.recurrence();
         if (schedule == null) {
-            return null;
+            boolean wasRemoved =
+                    KEY.equals(run.key()) || String.valueOf(run.key()).startsWith(KEY + " ");
+            return wasRemoved ? record -> record.leftOut(store.now()) : null;
         }
         if (KEY.equals(run.key()) && !isDeclared(run.task())) {
             return record -> record.givenBack(store.now().plusSeconds(1)); // A node of another version has it.
         }
         Instant now = store.now();
-        Instant free = run.attempts().stream()
-                .filter(attempt -> attempt.endedAt() != null)
-                .reduce((first, second) -> second)
-                .map(TaskAttempt::endedAt)
-                .filter(end -> end.isAfter(schedule.next()))
-                .orElse(schedule.next());
-        if (run.runAttempt() > 1 || schedule.outOfTurn() || free.plus(LATE).isAfter(now)) {
+        Instant free = freeSince(run, schedule.next());
+        if (run.runAttempt() > 1
+                || schedule.outOfTurn()
+                || free.plus(Recurrence.LATE).isAfter(now)) {
             return null;
         }
         int times = schedule.passed(now);
@@ -242,6 +244,21 @@ public final class Schedules {
                                 : "It runs now");
         missed.accept(new ScheduleMissedEvent(run.task(), idOf(run), schedule.next(), times, schedule.misfire()));
         return skips ? record -> record.leftOut(store.now()) : null;
+    }
+
+    /** A planned time that waits for the run before it is not missed, unless that run was lost: then it waited for nobody. */
+    private static Instant freeSince(TaskRecord run, Instant planned) {
+        Instant free = planned;
+        for (TaskAttempt attempt : run.attempts()) {
+            Instant end = attempt.endedAt();
+            if (end != null && end.isAfter(planned)) {
+                if (attempt.end() == TaskAttempt.End.LOST) {
+                    return planned;
+                }
+                free = end;
+            }
+        }
+        return free;
     }
 
     // ---- for the application and operators
@@ -292,16 +309,24 @@ public final class Schedules {
 
     /** Other times, whatever the application says; null for what that says. Empty when there is none. */
     public Optional<HaSchedule> order(String task, String id, @Nullable Timing timing) {
+        return recur(
+                task,
+                id,
+                schedule -> timing == null ? schedule.restored(store.now()) : schedule.ordered(timing, store.now()));
+    }
+
+    /** Holds one schedule back, or lets it go on; a run under way ends first. Empty when there is none. */
+    public Optional<HaSchedule> pause(String task, String id, boolean pause) {
+        return recur(task, id, schedule -> schedule.pausing(pause));
+    }
+
+    private Optional<HaSchedule> recur(String task, String id, UnaryOperator<Recurrence> step) {
         return change(task, id, record -> {
             Recurrence schedule = record.recurrence();
             if (schedule == null) {
                 throw new IllegalStateException(record + " is no schedule");
             }
-            Instant now = store.now();
-            return record.recurringAs(
-                    timing == null ? schedule.restored(now) : schedule.ordered(timing, now),
-                    record.signature(),
-                    record.maxAttempts());
+            return record.recurringAs(step.apply(schedule), record.signature(), record.maxAttempts());
         });
     }
 
@@ -348,6 +373,8 @@ public final class Schedules {
                                 last.startedAt(),
                                 last.endedAt(),
                                 last.end() == null ? null : last.end().name(),
-                                last.error()));
+                                last.error()),
+                schedule.totals(),
+                schedule.paused());
     }
 }

@@ -177,7 +177,10 @@ public record TaskRecord(
 
     /** The id as the task sees it: that of a schedule's run, the same for all of its attempts, and another one for the next run. */
     public String runId() {
-        return recurrence == null ? id : id + RUN + recurrence.next();
+        if (recurrence == null) {
+            return id;
+        }
+        return id + RUN + (recurrence.outOfTurn() ? "ordered-" + (attemptsBefore + 1) : recurrence.next());
     }
 
     /** The id of the task that a {@link #runId} is of. */
@@ -568,16 +571,18 @@ public record TaskRecord(
                     .findFirst()
                     .map(TaskAttempt::startedAt)
                     .orElse(at);
+            boolean failed = end == TaskState.FAILED || end == TaskState.PARKED;
+            recurrence =
+                    now.counting(began, lastAttempt() > attemptsBefore, failed).after(began, at);
             attemptsBefore = lastAttempt();
             nodeDeaths = 0;
             cancelRequested = false;
             progress = null;
             checkpoint = null;
             result = null;
-            failure = end == TaskState.FAILED || end == TaskState.PARKED ? failure : null;
+            failure = failed ? failure : null;
             state = TaskState.PENDING;
-            recurrence = now.after(began, at);
-            dueAt = recurrence.next();
+            dueAt = recurrence.dueAt();
         }
 
         private int lastAttempt() {
@@ -587,7 +592,7 @@ public record TaskRecord(
         /** Whoever has it in hand, or tries it again, first ends what he does. */
         void recur(Recurrence next) {
             boolean isDueElsewhen =
-                    recurrence == null || state.isFinal() || !next.next().equals(recurrence.next());
+                    recurrence == null || state.isFinal() || !next.dueAt().equals(recurrence.dueAt());
             recurrence = next;
             if (state.isFinal()) {
                 state = TaskState.PENDING;
@@ -596,8 +601,8 @@ public record TaskRecord(
                 failure = null;
                 endedAt = null;
             }
-            if (state == TaskState.PENDING && isDueElsewhen) {
-                dueAt = next.next();
+            if (state == TaskState.PENDING && isDueElsewhen && !next.outOfTurn()) {
+                dueAt = next.dueAt();
             }
         }
 

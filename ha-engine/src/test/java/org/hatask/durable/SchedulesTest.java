@@ -187,6 +187,24 @@ class SchedulesTest {
     }
 
     @Test
+    void runsFailuresAndWhatWasMissedAreCounted() {
+        Schedules node = node(Tasks.of(Jobs.class, "nightly"));
+        time.now = at("04T09:00");
+        run(node, "nightly", Duration.ofMinutes(1));
+        time.now = at("05T02:00");
+        begin(node, "nightly");
+        change(only("nightly").id(), found -> found.lost(time.now, "dead", 3));
+        node.runNow("nightly", "");
+        run(node, "nightly", Duration.ofMinutes(1));
+
+        assertThat(node(Tasks.of(LaterJobs.class, "nightly"))
+                        .find("nightly", "")
+                        .orElseThrow()
+                        .totals())
+                .isEqualTo(new HaSchedule.Totals(3, 1, 3, at("02T02:00")));
+    }
+
+    @Test
     void whatIsToBeSkippedWaitsForTheNextPlannedTime() {
         Schedules node = node(Tasks.of(Often.class, "skipping"));
         time.now = at("01T12:05").plusSeconds(30);
@@ -287,6 +305,90 @@ class SchedulesTest {
         change(only("nightly").id(), found -> found.cancel(time.now));
         assertThat(only("nightly").dueAt()).as("that night is left out").isEqualTo(at("03T02:00"));
         assertThat(missed).isEmpty();
+    }
+
+    @Test
+    void eachRunOutOfTurnHasAnIdOfItsOwn() {
+        Schedules node = node(Tasks.of(Jobs.class, "nightly"));
+        List<String> ids = new ArrayList<>(List.of(only("nightly").runId()));
+        for (int i = 0; i < 2; i++) {
+            node.runNow("nightly", "");
+            ids.add(only("nightly").runId());
+            run(node, "nightly", Duration.ofMinutes(1));
+        }
+
+        assertThat(ids)
+                .doesNotHaveDuplicates()
+                .map(TaskRecord::idOf)
+                .containsOnly(only("nightly").id());
+    }
+
+    @Test
+    void aChangeThatIsTakenBackDuringItsRunLosesNoPlannedTime() {
+        Schedules node = node(Tasks.of(Jobs.class, "nightly"));
+        node.order("nightly", "", Timing.cron("0 0 15 * * *", ZoneOffset.UTC));
+        time.now = at("01T15:00");
+        begin(node, "nightly");
+
+        node.order("nightly", "", null);
+        change(only("nightly").id(), found -> found.succeeded(time.now, "null"));
+
+        assertThat(only("nightly").dueAt()).isEqualTo(at("02T02:00"));
+    }
+
+    @Test
+    void whatWasMissedAfterAllNodesDiedInARunIsTold() {
+        Schedules node = node(Tasks.of(Jobs.class, "nightly"));
+        time.now = at("02T02:00");
+        begin(node, "nightly");
+        time.now = at("04T09:00");
+        change(only("nightly").id(), found -> found.lost(time.now, "dead", 3));
+
+        run(node, "nightly", Duration.ofMinutes(1));
+
+        assertThat(missed).containsExactly(new ScheduleMissedEvent("nightly", "", at("03T02:00"), 2, Misfire.RUN_ONCE));
+    }
+
+    @Test
+    void oneOfATasksSchedulesIsPausedWhoeverPutsItAgain() {
+        TaskDefinition task = Tasks.of(Jobs.class, "nightly");
+        Timing often = Timing.atRate(Duration.ofMinutes(5));
+        Schedules node = node();
+        node.put(task, "anna", often, "[]");
+        node.put(task, "bert", often, "[]");
+
+        node.pause("nightly", "anna", true);
+
+        assertThat(node.put(task, "anna", often, "[]").dueAt()).isAfter(at("30T00:00"));
+        assertThat(node.find("nightly", "bert").orElseThrow().dueAt()).isEqualTo(at("01T12:05"));
+        assertThat(node.pause("nightly", "anna", false).orElseThrow().dueAt()).isEqualTo(at("01T12:05"));
+    }
+
+    @Test
+    void whatIsRemovedDuringARunIsNotTriedAgain() {
+        Schedules node = node();
+        node.put(Tasks.of(LaterJobs.class, "nightly"), "anna", Timing.atRate(Duration.ofMinutes(5)), "[]");
+        time.now = at("01T12:05");
+        begin(node, "nightly");
+        node.remove("nightly", "anna");
+        change(only("nightly").id(), found -> found.lost(time.now, "dead", 3));
+
+        change(only("nightly").id(), begin(node, "nightly"));
+
+        assertThat(only("nightly").state()).isEqualTo(TaskState.CANCELLED);
+    }
+
+    @Test
+    void aMasterOfAnotherVersionEndsNoScheduleThatIsPausedOrRuns() {
+        Schedules with = node(Tasks.of(Jobs.class, "nightly"));
+        store.pause("nightly");
+        time.now = at("02T03:00");
+        node().lookAfter(Set.of("nightly"));
+        store.resume("nightly");
+        begin(with, "nightly");
+        node().lookAfter(Set.of("nightly"));
+
+        assertThat(with.find("nightly", "")).isPresent();
     }
 
     @Test

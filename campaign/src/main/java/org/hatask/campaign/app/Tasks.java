@@ -103,7 +103,12 @@ class Tasks {
             retry = @Retry(maxAttempts = 20, delay = "50ms", maxDelay = "500ms"))
     public void scheduled(int everySeconds) throws InterruptedException {
         String[] run = TaskContext.current().taskId().split("@");
-        events.record("planned", run[0], Instant.parse(run[1]).getEpochSecond(), everySeconds);
+        events.record(
+                "planned",
+                run[0],
+                Instant.parse(run[1]).getEpochSecond(),
+                everySeconds,
+                TaskContext.current().attempt());
         Thread.sleep(random(1, 40));
     }
 

@@ -262,6 +262,16 @@ public final class Checker {
                 .merge(event.epoch(), event, (a, b) -> a.nanos() < b.nanos() ? a : b));
         long end = runs.values().stream().mapToLong(TreeMap::lastKey).max().orElse(0);
         List<Finding> findings = new ArrayList<>();
+        Set<List<String>> attempts = new HashSet<>();
+        for (Event run : index.events("planned").toList()) {
+            if (!attempts.add(run.fields())) {
+                findings.add(new Finding(
+                        Rule.PLANNED,
+                        run.nanos(),
+                        "schedule " + run.id() + " began the same attempt twice for "
+                                + Instant.ofEpochSecond(run.epoch())));
+            }
+        }
         runs.forEach((schedule, times) -> {
             long expected = times.firstKey();
             for (Map.Entry<Long, Event> run : times.entrySet()) {

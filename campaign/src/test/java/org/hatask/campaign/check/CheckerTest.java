@@ -272,21 +272,33 @@ class CheckerTest {
     @Test
     void aPlannedTimeWithoutARunIsFoundUnlessOneBeganAfterIt() {
         Past past = new Past()
-                .event(A, 10_100, "planned", "s", "10", "5")
-                .event(A, 23_000, "planned", "s", "15", "5")
-                .event(B, 25_100, "planned", "s", "25", "5");
+                .event(A, 10_100, "planned", "s", "10", "5", "1")
+                .event(A, 23_000, "planned", "s", "15", "5", "1")
+                .event(B, 25_100, "planned", "s", "25", "5", "1");
         assertThat(past.verdict().findings()).isEmpty();
 
-        assertThat(past.event(B, 35_100, "planned", "s", "35", "5").broken()).containsExactly(Rule.PLANNED);
+        assertThat(past.event(B, 35_100, "planned", "s", "35", "5", "1").broken())
+                .containsExactly(Rule.PLANNED);
     }
 
     @Test
     void aScheduleThatRunsNoMoreIsFound() {
         Past past = new Past()
-                .event(A, 10_100, "planned", "s", "10", "5")
-                .event(A, 10_100, "planned", "t", "10", "60")
-                .event(A, 70_100, "planned", "t", "70", "60");
+                .event(A, 10_100, "planned", "s", "10", "5", "1")
+                .event(A, 10_100, "planned", "t", "10", "60", "1")
+                .event(A, 70_100, "planned", "t", "70", "60", "1");
 
         assertThat(past.broken()).containsExactly(Rule.PLANNED);
+    }
+
+    @Test
+    void aPlannedTimeMayBeTriedAgainButNotBegunTwice() {
+        Past past = new Past()
+                .event(A, 10_100, "planned", "s", "10", "5", "1")
+                .event(B, 11_000, "planned", "s", "10", "5", "2");
+        assertThat(past.broken()).isEmpty();
+
+        assertThat(past.event(B, 12_000, "planned", "s", "10", "5", "1").broken())
+                .containsExactly(Rule.PLANNED);
     }
 }
