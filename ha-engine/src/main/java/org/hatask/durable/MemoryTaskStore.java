@@ -7,7 +7,6 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
-import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -18,7 +17,6 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Predicate;
-import org.hatask.TaskState;
 
 /**
  * Keeps durable tasks in the memory of this process: for tests and for a single node that may forget them when it ends. Its
@@ -214,15 +212,12 @@ public final class MemoryTaskStore implements TaskStore {
 
     @Override
     public TaskCounts counts() {
-        Map<TaskState, Long> byState = new EnumMap<>(TaskState.class);
         Instant now = now();
-        select(task -> !task.waitsForItsNextRun(), LONGEST_DUE, Integer.MAX_VALUE)
-                .forEach(task -> byState.merge(task.state(), 1L, Long::sum));
         Duration oldest = select(task -> task.isDue(now), LONGEST_DUE, 1).stream()
                 .map(task -> Duration.between(task.dueAt(), now))
                 .findFirst()
                 .orElse(null);
-        return new TaskCounts(byState, oldest, 0);
+        return TaskCounts.of(select(task -> true, LONGEST_DUE, Integer.MAX_VALUE).stream(), oldest, 0);
     }
 
     @Override

@@ -547,6 +547,21 @@ abstract class TaskStoreConformanceTest {
     }
 
     @Test
+    void tasksAreCountedByName() {
+        submit(task("mail").build(store));
+        submit(task("mail").build(store));
+        submit(task("bill").build(store));
+        change(submit(task("bill").build(store)).cancel(store.now()));
+
+        assertThat(store.counts().byTask())
+                .isEqualTo(Map.of(
+                        "mail",
+                        Map.of(TaskState.PENDING, 2L),
+                        "bill",
+                        Map.of(TaskState.PENDING, 1L, TaskState.CANCELLED, 1L)));
+    }
+
+    @Test
     void whatWaitsIsCountedByNameAndSignature() {
         assertThat(store.waiting()).isEmpty();
         register("w.1");

@@ -40,7 +40,7 @@ class DurableFiguresTest {
         if (down) {
             throw new StoreUnavailableException("down", null);
         }
-        return new TaskCounts(Map.of(TaskState.PENDING, (long) number), null, 0);
+        return new TaskCounts(Map.of("mail", Map.of(TaskState.PENDING, (long) number)), null, 0);
     }
 
     @AfterEach

@@ -59,6 +59,7 @@ public final class DurableDesk {
      * How it stands, and a page of tasks, the last submitted first.
      *
      * @param counts tasks by state
+     * @param byTask the same for each name, without zeros
      * @param oldestDue for how long the task has been due that waits longest; null when none waits
      * @param paused names of tasks that are not given out
      * @param unrunnable tasks that wait and that no member of the cluster can execute
@@ -70,6 +71,7 @@ public final class DurableDesk {
     @JsonInclude(JsonInclude.Include.NON_NULL)
     public record Overview(
             Map<TaskState, Long> counts,
+            Map<String, Map<TaskState, Long>> byTask,
             @Nullable Duration oldestDue,
             Set<String> paused,
             List<UnrunnableTasks> unrunnable,
@@ -148,6 +150,7 @@ public final class DurableDesk {
             TaskCounts now = counts.get();
             return new Overview(
                     now.byState(),
+                    now.byTask(),
                     now.oldestDue(),
                     manager.paused(),
                     manager.unrunnable(),
@@ -246,7 +249,15 @@ public final class DurableDesk {
         }
         String schedule = id == null ? "" : id;
         return switch (what) {
-            case "pause", "resume" -> order(by, what, null, task, null);
+            case "pause", "resume" ->
+                schedule.isEmpty()
+                        ? order(by, what, null, task, null)
+                        : steer(
+                                by,
+                                what + " of " + schedule,
+                                task,
+                                () -> manager.schedules().pause(task, schedule, what.equals("pause")),
+                                "This one is " + what + "d; the task's other schedules stay as they are.");
             case "run" ->
                 steer(
                         by,

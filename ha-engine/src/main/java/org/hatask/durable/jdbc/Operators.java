@@ -42,23 +42,24 @@ final class Operators {
     }
 
     TaskCounts counts() {
-        Map<String, Long> byName = new HashMap<>();
-        connections.once(statements -> statements.query(
-                statements.sql().countByState,
+        record Count(String task, String state, long tasks) {}
+        List<Count> counts = connections.once(statements -> statements.query(
+                statements.sql().counts,
                 Statements.Binder.NOTHING,
-                row -> byName.merge(row.getString(1), row.getLong(2), Long::sum)));
-        Map<TaskState, Long> byState = new EnumMap<>(TaskState.class);
+                row -> new Count(row.getString(1), row.getString(2), row.getLong(3))));
+        Map<String, Map<TaskState, Long>> byTask = new HashMap<>();
         long unreadable = 0;
-        for (Map.Entry<String, Long> count : byName.entrySet()) {
-            Optional<TaskState> state = TaskRows.state(count.getKey());
+        for (Count count : counts) {
+            Optional<TaskState> state = TaskRows.state(count.state());
             if (state.isPresent()) {
-                byState.put(state.get(), count.getValue());
+                byTask.computeIfAbsent(count.task(), any -> new EnumMap<>(TaskState.class))
+                        .merge(state.get(), count.tasks(), Long::sum);
             } else {
-                unreadable += count.getValue();
-                setAside.markUnknown(count.getKey());
+                unreadable += count.tasks();
+                setAside.markUnknown(count.state());
             }
         }
-        return new TaskCounts(byState, oldestDue(), unreadable);
+        return new TaskCounts(byTask, oldestDue(), unreadable);
     }
 
     private @Nullable Duration oldestDue() {

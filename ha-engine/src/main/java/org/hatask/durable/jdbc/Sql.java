@@ -84,7 +84,7 @@ final class Sql {
     final String resume;
     final String allPaused;
     final String oldestDue;
-    final String countByState;
+    final String counts;
     final String waiting;
 
     /** @throws TaskTablesException when the database cannot do what the store needs */
@@ -166,8 +166,9 @@ final class Sql {
                 "DELETE FROM " + workers + " WHERE lease_end <= " + database.now() + " AND " + database.now() + " <= ?";
         oldestDue = "SELECT " + database.now() + " - MIN(ready_at) FROM " + tasks + " WHERE " + isReady() + " AND "
                 + isNotOutdated();
-        countByState = "SELECT state, COUNT(*) FROM " + tasks + " WHERE state <> 'PENDING' OR recurrence IS NULL"
-                + " GROUP BY state UNION ALL SELECT state, COUNT(*) FROM " + history + " GROUP BY state";
+        counts = "SELECT task, state, COUNT(*) FROM " + tasks + " WHERE state <> 'PENDING' OR recurrence IS NULL"
+                + " GROUP BY task, state UNION ALL SELECT task, state, COUNT(*) FROM " + history
+                + " GROUP BY task, state";
         waiting = "SELECT task, signature, COUNT(*) FROM " + tasks
                 + " WHERE ready_at IS NOT NULL GROUP BY task, signature";
     }

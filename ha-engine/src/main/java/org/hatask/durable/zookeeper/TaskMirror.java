@@ -47,7 +47,7 @@ final class TaskMirror {
     /** By id, with the transaction that wrote them. */
     private final Map<String, Long> unreadable = new HashMap<>();
 
-    private final Map<String, WorkerLease> workers = new TreeMap<>();
+    private final Map<String, ObservedLease> workers = new TreeMap<>();
     private final Set<String> paused = new TreeSet<>();
     private int pausedVersion;
 
@@ -57,7 +57,7 @@ final class TaskMirror {
      * @param length null until it was read
      * @param renewedNanos when it was last heard of, by the clock of this machine
      */
-    private record WorkerLease(@Nullable Duration length, long renewedNanos) {
+    private record ObservedLease(@Nullable Duration length, long renewedNanos) {
 
         boolean isOver(long nowNanos) {
             return length != null && nowNanos - renewedNanos >= length.toNanos();
@@ -178,19 +178,13 @@ final class TaskMirror {
     }
 
     synchronized TaskCounts counts(Instant now) {
-        Map<TaskState, Long> byState = new EnumMap<>(TaskState.class);
-        counts.forEach((state, count) -> byState.put(state, (long) count));
-        byState.merge(
-                TaskState.PENDING,
-                -waiting.stream().filter(TaskRecord::waitsForItsNextRun).count(),
-                Long::sum);
         Duration oldest = waiting.stream()
                 .takeWhile(task -> !task.dueAt().isAfter(now))
                 .filter(task -> task.isDue(now))
                 .findFirst()
                 .map(task -> Duration.between(task.dueAt(), now))
                 .orElse(null);
-        return new TaskCounts(byState, oldest, unreadable.size());
+        return TaskCounts.of(tasks.values().stream(), oldest, unreadable.size());
     }
 
     synchronized List<WaitingTasks> waiting() {
@@ -245,12 +239,12 @@ final class TaskMirror {
     }
 
     synchronized void renewed(String worker, long nowNanos) {
-        WorkerLease before = workers.get(worker);
-        workers.put(worker, new WorkerLease(before == null ? null : before.length(), nowNanos));
+        ObservedLease before = workers.get(worker);
+        workers.put(worker, new ObservedLease(before == null ? null : before.length(), nowNanos));
     }
 
     synchronized void setLease(String worker, Duration length) {
-        workers.computeIfPresent(worker, (name, before) -> new WorkerLease(length, before.renewedNanos()));
+        workers.computeIfPresent(worker, (name, before) -> new ObservedLease(length, before.renewedNanos()));
     }
 
     synchronized void removeWorker(String worker) {

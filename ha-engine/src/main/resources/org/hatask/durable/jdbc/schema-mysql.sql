@@ -59,7 +59,7 @@ CREATE TABLE IF NOT EXISTS ha_task_history (
     failure          LONGTEXT,
     recurrence       LONGTEXT,
     INDEX ha_task_history_ended (ended_at),
-    INDEX ha_task_history_state (state, submitted_at, id)
+    INDEX ha_task_history_state (state, submitted_at, id, task)
 ) ENGINE = InnoDB DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin;
 
 -- Idempotency keys of the tasks in both: the bytes of their UTF-8, since texts that differ in spaces at the end are equal here.

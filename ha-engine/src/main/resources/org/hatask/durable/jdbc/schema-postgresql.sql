@@ -61,7 +61,7 @@ CREATE TABLE IF NOT EXISTS ha_task_history (
     recurrence       TEXT
 );
 CREATE INDEX IF NOT EXISTS ha_task_history_ended ON ha_task_history (ended_at);
-CREATE INDEX IF NOT EXISTS ha_task_history_state ON ha_task_history (state, submitted_at, id);
+CREATE INDEX IF NOT EXISTS ha_task_history_state ON ha_task_history (state, submitted_at, id, task);
 
 -- Idempotency keys of the tasks in both.
 CREATE TABLE IF NOT EXISTS ha_task_key (
