@@ -60,6 +60,11 @@ public record Node(
         return id.equals(other.id) && incarnation.equals(other.incarnation);
     }
 
+    /** Whether others can open a link to it: a node without a web server announces nothing but its host. */
+    public boolean listens() {
+        return uri.getPort() >= 0 || !"".equals(uri.getPath());
+    }
+
     /** Whether tasks may be sent to it. */
     public boolean takesTasks() {
         return acceptsTasks && state == NodeState.UP;

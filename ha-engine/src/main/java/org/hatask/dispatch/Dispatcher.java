@@ -202,7 +202,7 @@ public final class Dispatcher implements AutoCloseable {
                             + " ApplicationReadyEvent.");
         }
         try {
-            woken(wait).get();
+            woken(memory(task), wait).get();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new CancellationException(
@@ -216,10 +216,14 @@ public final class Dispatcher implements AutoCloseable {
      * Completes when the wait is over. The timer is one of the three so that it always completes: only then does it leave
      * nothing behind on the other two, which may live long.
      */
-    private CompletableFuture<?> woken(Step.Wait wait) {
+    private CompletableFuture<?> woken(Memory memory, Step.Wait wait) {
         CompletableFuture<Void> timer = new CompletableFuture<Void>()
                 .completeOnTimeout(null, wait.atMost().toNanos(), TimeUnit.NANOSECONDS);
-        return CompletableFuture.anyOf(wait.wake(), stopped, timer);
+        CompletableFuture<?> woken = CompletableFuture.anyOf(wait.wake(), stopped, timer);
+        if (wait.obstacle() != null) {
+            memory.statistics().blocked(wait.obstacle(), woken);
+        }
+        return woken;
     }
 
     /**
@@ -294,7 +298,7 @@ public final class Dispatcher implements AutoCloseable {
             } else if (step instanceof Step.Ask ask) {
                 return follow(ask.node(), ask.attempt(), transport.ask(ask.node(), ask.attempt(), ask.callId()));
             } else if (step instanceof Step.Wait wait) {
-                woken(wait).whenCompleteAsync((done, error) -> goOn(null), callbacks);
+                woken(memory, wait).whenCompleteAsync((done, error) -> goOn(null), callbacks);
             } else if (step instanceof Step.Return finished) {
                 record(memory, false, execution);
                 result.complete(finished.value());
@@ -383,12 +387,13 @@ public final class Dispatcher implements AutoCloseable {
     }
 
     private static void record(Memory memory, boolean failed, Execution execution) {
-        memory.statistics().finished(execution.tookNanos(), failed, execution.startedAttempts());
+        memory.statistics()
+                .finished(execution.lastStepNanos(), execution.tookNanos(), failed, execution.startedAttempts());
     }
 
     /** What was counted of a task's calls on this node. */
-    public TaskStatistics statistics(TaskDefinition task) {
-        return memory(task).statistics();
+    public TaskStatistics.Snapshot statistics(TaskDefinition task) {
+        return memory(task).statistics().snapshot(environment.nanoTime().getAsLong());
     }
 
     private Memory memory(TaskDefinition task) {

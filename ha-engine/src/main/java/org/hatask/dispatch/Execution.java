@@ -202,6 +202,11 @@ final class Execution {
         return attempts;
     }
 
+    /** When its last step was begun. */
+    long lastStepNanos() {
+        return now;
+    }
+
     /** How long the call had taken when its last step was begun. */
     long tookNanos() {
         return now - begunNanos;
@@ -220,7 +225,7 @@ final class Execution {
                     "Task " + task + " (" + taskId + ") was not executed: this node has stopped."));
         }
         if (pauseUntil - now > 0) {
-            return new Step.Wait(new CompletableFuture<>(), Duration.ofNanos(pauseUntil - now));
+            return new Step.Wait(new CompletableFuture<>(), Duration.ofNanos(pauseUntil - now), null);
         }
         ClusterView view = environment.view().get();
         List<Node> candidates = candidates(view);
@@ -379,7 +384,11 @@ final class Execution {
         }
         rounds++;
         roundOf = view;
-        return new Step.Wait(view.changed(), min(pause, Duration.ofNanos(until - now)));
+        String refusal = nobody ? null : lastObstacle;
+        Step.Obstacle obstacle = new Step.Obstacle(
+                unplacedSince,
+                () -> refusal != null ? refusal : RoleRouter.whyNone(view, task.role(), partition(view)));
+        return new Step.Wait(view.changed(), min(pause, Duration.ofNanos(until - now)), obstacle);
     }
 
     private Duration roundPause() {
@@ -431,7 +440,7 @@ final class Execution {
             return settle(asked, "the time of the attempt was over");
         }
         return pauseUntil - now > 0
-                ? new Step.Wait(view.changed(), Duration.ofNanos(pauseUntil - now))
+                ? new Step.Wait(view.changed(), Duration.ofNanos(pauseUntil - now), null)
                 : new Step.Ask(asked.node(), asked.attempt(), asked.unknown().callId());
     }
 

@@ -101,6 +101,11 @@ public final class RoleRouter {
                 .reduce((a, b) -> a + ", " + b)
                 .orElse("none");
         if (!partition.isCluster()) {
+            if (view.master() != null && !view.assignment().groups().containsKey(partition.group())) {
+                return "Group " + partition.group() + " has got no masters yet. If the master of the cluster, "
+                        + view.master().nodeId()
+                        + ", runs a version without groups, promote a node that has them. Members: " + members + ".";
+            }
             Assignment.Leader master = view.assignment().state(partition).master();
             return (master == null
                             ? "Nobody is master of " + partition

@@ -2,6 +2,7 @@ package org.hatask.dispatch;
 
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.hatask.cluster.Node;
 import org.hatask.execute.Attempt;
 import org.jspecify.annotations.Nullable;
@@ -31,8 +32,20 @@ sealed interface Step {
      *
      * @param wake ends the wait early when it completes
      * @param atMost longest wait
+     * @param obstacle why no node takes the call; null for a mere pause
      */
-    record Wait(CompletableFuture<?> wake, Duration atMost) implements Step {}
+    record Wait(
+            CompletableFuture<?> wake,
+            Duration atMost,
+            @Nullable Obstacle obstacle) implements Step {}
+
+    /**
+     * What keeps a call from being executed.
+     *
+     * @param sinceNanos since when it looks for a node
+     * @param reason put into words when somebody asks, on any thread
+     */
+    record Obstacle(long sinceNanos, Supplier<String> reason) {}
 
     /**
      * Finished.

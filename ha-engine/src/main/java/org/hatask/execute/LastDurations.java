@@ -2,7 +2,7 @@ package org.hatask.execute;
 
 import java.time.Duration;
 import java.util.Arrays;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicLongArray;
 import org.jspecify.annotations.Nullable;
 
@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 public final class LastDurations {
 
     private final AtomicLongArray lastNanos;
-    private final AtomicInteger next = new AtomicInteger();
+    private final AtomicLong next = new AtomicLong();
 
     /** @param kept how many are remembered, a power of two */
     public LastDurations(int kept) {
@@ -19,7 +19,12 @@ public final class LastDurations {
 
     public void add(long nanos) {
         // Zero marks an unused place.
-        lastNanos.set(next.getAndIncrement() & (lastNanos.length() - 1), Math.max(1, nanos));
+        lastNanos.set((int) next.getAndIncrement() & (lastNanos.length() - 1), Math.max(1, nanos));
+    }
+
+    /** How many were ever added. */
+    public long count() {
+        return next.get();
     }
 
     /** Those that are remembered, the shortest first. */

@@ -612,6 +612,14 @@ public final class TaskExecutor implements AutoCloseable {
         return ended(entry -> entry.isForMasterOf(partition) && !entry.isDeaf(DEAF_AFTER), atMost);
     }
 
+    /** Whether an attempt for the master of this partition runs that has taken longer than this, or usually does. */
+    public boolean runsLongMasterTask(Partition partition, Duration limit) {
+        return running.stream().filter(entry -> entry.isForMasterOf(partition)).anyMatch(entry -> {
+            Duration usual = usualDuration(entry.taskName());
+            return entry.age().compareTo(limit) >= 0 || usual != null && usual.compareTo(limit) >= 0;
+        });
+    }
+
     /** The mastership of this epoch is over: stops the tasks that run under it. */
     public void stopMasterTasks(Partition partition, long epoch) {
         for (RunningAttempt entry : running) {
@@ -680,6 +688,12 @@ public final class TaskExecutor implements AutoCloseable {
     public @Nullable Duration usualDuration(String taskName) {
         LastDurations last = runs.get(taskName);
         return last == null ? null : last.sorted().percentile(50);
+    }
+
+    /** How often the task has run here with success. */
+    public long executed(String taskName) {
+        LastDurations last = runs.get(taskName);
+        return last == null ? 0 : last.count();
     }
 
     public int inFlight() {

@@ -76,6 +76,12 @@ sealed interface Frame {
      */
     record Part(boolean last, byte[] bytes) implements Frame {}
 
+    /** Asks for a heartbeat and {@link Statistics}, as somebody looks at the cluster. */
+    record Poll() implements Frame {}
+
+    /** What the sender has counted. */
+    record Statistics(byte[] json) implements Frame {}
+
     /** The sender takes no calls any more; it still answers those it has. */
     record GoAway() implements Frame {}
 }

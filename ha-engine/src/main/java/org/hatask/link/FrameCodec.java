@@ -33,6 +33,8 @@ final class FrameCodec {
     private static final byte GO_AWAY = 9;
     private static final byte ASK = 10;
     private static final byte PART = 11;
+    private static final byte POLL = 12;
+    private static final byte STATISTICS = 13;
 
     /** Length, type and correlation id. */
     static final int HEAD = 4 + 1 + 8;
@@ -83,8 +85,18 @@ final class FrameCodec {
                     .put(partHead(part.bytes().length, part.last()))
                     .put(part.bytes())
                     .array();
+        } else if (frame instanceof Frame.Statistics statistics) {
+            return withoutId(STATISTICS, statistics.json());
         }
-        return ByteBuffer.allocate(5).putInt(1).put(GO_AWAY).array();
+        return withoutId(frame instanceof Frame.Poll ? POLL : GO_AWAY, new byte[0]);
+    }
+
+    private static byte[] withoutId(byte type, byte[] rest) {
+        return ByteBuffer.allocate(5 + rest.length)
+                .putInt(1 + rest.length)
+                .put(type)
+                .put(rest)
+                .array();
     }
 
     static boolean isCall(byte type) {
@@ -267,6 +279,8 @@ final class FrameCodec {
                     case CANCEL -> new Frame.Cancel(correlationId(in));
                     case HEARTBEAT -> heartbeat(in);
                     case GO_AWAY -> new Frame.GoAway();
+                    case POLL -> new Frame.Poll();
+                    case STATISTICS -> new Frame.Statistics(rest(in));
                     case ASK -> new Frame.Ask(correlationId(in));
                     case PART -> new Frame.Part(bool(in), rest(in));
                     default -> throw new MalformedFrameException("unknown type of frame");

@@ -13,6 +13,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.hatask.TaskArgumentException;
 import org.hatask.TaskResultException;
 import org.hatask.execute.ArgumentCodec;
@@ -62,6 +63,7 @@ final class Link {
     private final Map<Long, PendingCall> pending = new ConcurrentHashMap<>();
     private final Map<Long, Frame.Call> serving = new ConcurrentHashMap<>();
     private final AtomicBoolean closed = new AtomicBoolean();
+    private final AtomicBoolean polled = new AtomicBoolean();
 
     /** The large frame that is coming; belongs to the thread that reads. */
     private @Nullable LargeFrame coming;
@@ -96,6 +98,12 @@ final class Link {
 
         /** How long it took to the peer and back. */
         void measured(Link link, Duration roundTrip);
+
+        /** The peer waits for {@link #answerPoll}; not told again before that. */
+        default void polled(Link link) {}
+
+        /** The peer has answered a poll. */
+        default void counted(Link link, byte[] statistics) {}
     }
 
     Link(
@@ -304,6 +312,12 @@ final class Link {
             report = heartbeat.report();
             listener.reported(this, heartbeat.report());
             felt(heartbeat.pulse());
+        } else if (frame instanceof Frame.Poll) {
+            if (polled.compareAndSet(false, true)) {
+                listener.polled(this);
+            }
+        } else if (frame instanceof Frame.Statistics statistics) {
+            listener.counted(this, statistics.json());
         } else if (frame instanceof Frame.Part part) {
             gather(part);
         } else if (frame instanceof Frame.GoAway) {
@@ -480,6 +494,18 @@ final class Link {
         send(FrameCodec.withPulse(
                 heartbeat,
                 last == null ? new Frame.Pulse(now, 0, 0) : new Frame.Pulse(now, last.sent(), now - last.atNanos())));
+    }
+
+    /** What is too large is left out: the peer would close the link for it. */
+    void answerPoll(Supplier<byte[]> statistics) {
+        try {
+            byte[] frame = FrameCodec.encode(new Frame.Statistics(statistics.get()));
+            if (!isTooLarge(frame)) {
+                send(frame);
+            }
+        } finally {
+            polled.set(false);
+        }
     }
 
     /** Since it was established, in nanoseconds, and more than 0. */

@@ -83,6 +83,7 @@ public final class LinkTransport implements TaskTransport {
     private final AtomicBoolean closed = new AtomicBoolean();
     private volatile boolean leaving;
     private volatile boolean acceptsNone;
+    private volatile Supplier<byte[]> statistics = () -> new byte[0];
     private volatile @Nullable Map<Handshake.Peer, Node> members;
     private volatile Attended attended = new Attended(Map.of(), null);
 
@@ -135,6 +136,26 @@ public final class LinkTransport implements TaskTransport {
         }
 
         @Override
+        public void polled(Link link) {
+            try {
+                writers.execute(() -> {
+                    link.beat(beat());
+                    link.answerPoll(statistics);
+                });
+            } catch (RejectedExecutionException e) {
+                log.trace("this node is stopping");
+            }
+        }
+
+        @Override
+        public void counted(Link link, byte[] received) {
+            CompletableFuture<byte[]> awaited = peer(link.peer()).awaitedStatistics();
+            if (awaited != null) {
+                awaited.complete(received);
+            }
+        }
+
+        @Override
         public void measured(Link link, Duration roundTrip) {
             for (ReportListener listener : reportListeners) {
                 listener.measured(link.peer().nodeId(), link.peer().incarnation(), roundTrip);
@@ -148,7 +169,7 @@ public final class LinkTransport implements TaskTransport {
      * @param keys the cluster's keys
      * @param codec for arguments, results and errors
      * @param receiver takes the calls of others
-     * @param report what to say of this node with every heartbeat; called on the timer's thread, must not block
+     * @param report what to say of this node with every heartbeat; called on any thread, must not block
      * @param settings how links behave
      * @param tls asked before every dial, since certificates are renewed
      */
@@ -278,6 +299,30 @@ public final class LinkTransport implements TaskTransport {
     private PeerLinks peer(Handshake.Peer process) {
         PeerLinks known = peers.get(process);
         return known != null ? known : peers.computeIfAbsent(process, p -> new PeerLinks());
+    }
+
+    // --- statistics
+
+    /**
+     * Asks a node for what it has counted, and opens a link for that where there is none. Returns at once.
+     *
+     * @return completes with its answer, and never when none comes; until then, to ask again returns the same future
+     */
+    public CompletableFuture<byte[]> poll(Node target) {
+        PeerLinks peer = peer(Handshake.Peer.of(target));
+        CompletableFuture<byte[]> answer = peer.awaitStatistics();
+        Link open = peer.firstOpen();
+        if (open != null) {
+            open.send(new Frame.Poll());
+        } else if (target.listens()) {
+            look(target, false);
+        }
+        return answer;
+    }
+
+    /** What this node answers to a {@link #poll}; called on a thread of the links. */
+    public void answerPollsWith(Supplier<byte[]> ownStatistics) {
+        statistics = ownStatistics;
     }
 
     // --- opening links
@@ -595,6 +640,9 @@ public final class LinkTransport implements TaskTransport {
         log.debug("Established {}", link);
         if (leaving) {
             link.send(new Frame.GoAway());
+        }
+        if (peer(link.peer()).awaitedStatistics() != null) {
+            link.send(new Frame.Poll());
         }
         waiting.stream().filter(call -> !call.outcome().isDone()).forEach(link::call);
     }

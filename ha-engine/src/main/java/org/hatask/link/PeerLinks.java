@@ -3,6 +3,7 @@ package org.hatask.link;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,6 +25,7 @@ final class PeerLinks {
     private final List<Link> links = new ArrayList<>();
     private final List<PendingCall> waiting = new ArrayList<>();
     private volatile @Nullable Link preferred;
+    private @Nullable CompletableFuture<byte[]> awaitedStatistics;
     private boolean connectedBefore;
     private boolean dialling;
     private int failures;
@@ -184,6 +186,19 @@ final class PeerLinks {
     private Duration pause(Duration first, Duration longest) {
         Duration pause = first.multipliedBy(1L << Math.min(failures, 10));
         return pause.compareTo(longest) < 0 ? pause : longest;
+    }
+
+    /** The answer to the next poll, or to one that is under way. */
+    synchronized CompletableFuture<byte[]> awaitStatistics() {
+        if (awaitedStatistics == null || awaitedStatistics.isDone()) {
+            awaitedStatistics = new CompletableFuture<>();
+        }
+        return awaitedStatistics;
+    }
+
+    /** Null when nobody waits for any. */
+    synchronized @Nullable CompletableFuture<byte[]> awaitedStatistics() {
+        return awaitedStatistics == null || awaitedStatistics.isDone() ? null : awaitedStatistics;
     }
 
     synchronized void leaving() {

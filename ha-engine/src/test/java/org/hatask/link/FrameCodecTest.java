@@ -46,6 +46,8 @@ class FrameCodecTest {
                                 7),
                         new Frame.Pulse(1, 2, 3)),
                 new Frame.GoAway(),
+                new Frame.Poll(),
+                new Frame.Statistics(new byte[] {'{', '}'}),
                 new Frame.Ask(7),
                 new Frame.Part(false, new byte[] {1, 2}),
                 new Frame.Part(true, new byte[0])));

@@ -67,7 +67,8 @@ public class HaEndpoint {
         if (section.equals("status")) {
             return status(reporter.status());
         }
-        HaReport report = reporter.report();
+        boolean hasFigures = section.equals("members") || section.equals("tasks");
+        HaReport report = hasFigures ? reporter.report() : reporter.report(ClusterStatistics.NONE);
         return switch (section) {
             case "cluster", "topology" -> Map.of("cluster", report.cluster(), "topology", report.topology());
             case "architecture" -> report.architecture();
@@ -75,7 +76,7 @@ public class HaEndpoint {
             case "master" -> report.master();
             case "members" -> Map.of("members", report.members(), "departed", report.departed());
             case "groups" -> report.groups().isEmpty() ? null : Map.of("groups", report.groups());
-            case "tasks" -> Map.of("tasks", report.tasks());
+            case "tasks" -> Map.of("tasks", report.tasks(), "totals", report.totals(), "blocked", report.blocked());
             case "failureDetection" -> report.failureDetection();
             case "coordination" -> report.coordination();
             case "standby" -> report.standby();

@@ -30,7 +30,9 @@ import org.jspecify.annotations.Nullable;
  * @param members all members
  * @param groups masters beside the cluster's; left out where there are none
  * @param departed who left within the last hour and has not come back, as far as this node has seen it since its start
- * @param tasks this node's tasks, with the calls made on it
+ * @param totals of all members that have answered lately
+ * @param tasks this node's tasks, with their calls on these members
+ * @param blocked calls that wait for a node now, on any of them
  * @param failureDetection the judgement as a whole
  * @param coordination the connection to ZooKeeper
  * @param history the last changes of master, oldest first
@@ -51,7 +53,9 @@ public record HaReport(
         List<Member> members,
         @JsonInclude(JsonInclude.Include.NON_EMPTY) List<Group> groups,
         List<Departed> departed,
+        Totals totals,
         List<Task> tasks,
+        List<Blocked> blocked,
         FailureDetection failureDetection,
         CoordinationInfo coordination,
         List<Change> history,
@@ -260,6 +264,7 @@ public record HaReport(
      * @param acceptsTasks whether it executes tasks
      * @param weight its share of the work
      * @param zone where it stands
+     * @param totals what it has counted, or null when it has not answered lately
      * @param load of its machine and process by its last word over a link, or null without a link
      * @param inFlight attempts that run or wait there by that word, or null
      * @param oldestTask the longest running task there, or null
@@ -281,6 +286,7 @@ public record HaReport(
             boolean acceptsTasks,
             int weight,
             @Nullable String zone,
+            @Nullable Totals totals,
             @Nullable Load load,
             @Nullable Integer inFlight,
             @Nullable RunningTask oldestTask,
@@ -369,12 +375,15 @@ public record HaReport(
      * @param method the method behind it
      * @param maxAttempts how often it may be started
      * @param timeout of one attempt
-     * @param calls finished calls made on this node
+     * @param calls finished calls, made on any member
+     * @param perSecond of these, in the last seconds
      * @param failures those that ended in an exception
      * @param retries attempts beyond the first of a call
-     * @param p50Millis median duration of the last calls
+     * @param p50Millis median duration of the last calls; this and the other times are estimated from those of the nodes
      * @param p99Millis 99th percentile of the last calls
-     * @param usualMillis median of the last successful runs on this node, or null before the first
+     * @param executed successful runs
+     * @param usualMillis median of the last of these, or null before the first
+     * @param byNode the same of each member on which it was called or executed
      */
     public record Task(
             String name,
@@ -385,11 +394,42 @@ public record HaReport(
             int maxAttempts,
             Duration timeout,
             long calls,
+            double perSecond,
             long failures,
             long retries,
             @Nullable Double p50Millis,
             @Nullable Double p99Millis,
+            long executed,
+            @Nullable Double usualMillis,
+            Map<String, TaskOnNode> byNode) {}
+
+    /** The figures of a {@link Task} on one node since its start: calls count where they are made, runs where they are executed. */
+    public record TaskOnNode(
+            long calls,
+            double perSecond,
+            long failures,
+            long retries,
+            @Nullable Double p50Millis,
+            @Nullable Double p99Millis,
+            long executed,
             @Nullable Double usualMillis) {}
+
+    /**
+     * The figures of all tasks together, as those of a {@link Task}.
+     *
+     * @param queued attempts that wait for a thread now
+     */
+    public record Totals(long calls, double perSecond, long failures, long retries, long executed, int queued) {}
+
+    /**
+     * Calls of a task that no node takes now.
+     *
+     * @param node where they wait
+     * @param calls how many
+     * @param longestMillis for how long the first of them has
+     * @param reason why that one does
+     */
+    public record Blocked(String task, String node, int calls, long longestMillis, String reason) {}
 
     /**
      * @param state of the connection

@@ -1,9 +1,9 @@
 package org.hatask.actuate;
 
 import java.time.Clock;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -19,7 +19,6 @@ import org.hatask.cluster.Node;
 import org.hatask.cluster.Orders;
 import org.hatask.dispatch.Dispatcher;
 import org.hatask.dispatch.Explanation;
-import org.hatask.dispatch.TaskStatistics;
 import org.hatask.durable.DurableOutlook;
 import org.hatask.execute.TaskDefinition;
 import org.hatask.execute.TaskExecutor;
@@ -29,7 +28,7 @@ import org.hatask.link.LinkTransport;
 import org.hatask.standby.StandbyStatus;
 import org.jspecify.annotations.Nullable;
 
-/** Gathers what this node knows of the cluster. Reads only what is in memory, so it answers also while ZooKeeper is away. */
+/** Gathers what this node knows of the cluster. Asks no store, so it answers also while ZooKeeper is away. */
 public final class HaReporter {
 
     private final String clusterName;
@@ -42,6 +41,7 @@ public final class HaReporter {
     private final TaskExecutor executor;
     private final NodeHealth health;
     private final MemberReporter members;
+    private final StatisticsPoller poller;
     private final RecentEvents events;
     private final Clock clock;
     private final Supplier<@Nullable StandbyStatus> standby;
@@ -72,16 +72,37 @@ public final class HaReporter {
         this.executor = executor;
         this.health = health;
         this.members = new MemberReporter(registry, transport, health);
+        this.poller = new StatisticsPoller(transport::poll, System::nanoTime);
         this.events = events;
         this.standby = standby;
         this.durable = durable;
         this.clock = clock;
     }
 
+    /** What this node has counted, for another that asks. Thread-safe. */
+    public byte[] statistics() {
+        return StatisticsPoller.write(ownStatistics());
+    }
+
+    private NodeStatistics ownStatistics() {
+        return NodeStatistics.of(cluster.view().self().id(), registry.get(), dispatcher, executor);
+    }
+
+    /** With the figures of all nodes, for which it may wait a second. */
     HaReport report() {
         ClusterView view = cluster.view();
+        List<Node> others = view.members().stream()
+                .filter(node -> !node.isSameProcessAs(view.self()))
+                .toList();
+        Map<String, NodeStatistics> all = new HashMap<>(poller.poll(others));
+        all.put(view.self().id(), ownStatistics());
+        return report(new ClusterStatistics(all));
+    }
+
+    HaReport report(ClusterStatistics statistics) {
+        ClusterView view = cluster.view();
         HaReport.OwnNode self = ownNode(view);
-        Concerns.Known known = known(view, self);
+        Concerns.Known known = known(view, self, statistics);
         return new HaReport(
                 known.now(),
                 Concerns.judge(known),
@@ -94,7 +115,11 @@ public final class HaReporter {
                 known.members(),
                 known.groups(),
                 known.departed(),
-                registry.get().all().stream().map(task -> task(view, task)).toList(),
+                statistics.totals(),
+                registry.get().all().stream()
+                        .map(task -> task(view, task, statistics.byNode(task.name())))
+                        .toList(),
+                statistics.blocked(),
                 known.failureDetection(),
                 known.coordination(),
                 history(),
@@ -107,7 +132,7 @@ public final class HaReporter {
     /** How the cluster is: the same wherever it is shown. */
     HaReport.Status status() {
         ClusterView view = cluster.view();
-        return Concerns.judge(known(view, ownNode(view)));
+        return Concerns.judge(known(view, ownNode(view), ClusterStatistics.NONE));
     }
 
     /** Whether tasks of this kind can run now; null where this application has none. Thread-safe. */
@@ -115,7 +140,7 @@ public final class HaReporter {
         return status().canRun().get(work);
     }
 
-    private Concerns.Known known(ClusterView view, HaReport.OwnNode self) {
+    private Concerns.Known known(ClusterView view, HaReport.OwnNode self, ClusterStatistics statistics) {
         List<HaReport.Departed> departed = events.departed();
         List<HaReport.Group> groups = new GroupReporter(view, departed).groups();
         return new Concerns.Known(
@@ -124,7 +149,7 @@ public final class HaReporter {
                 master(view),
                 masterless(view, self),
                 architecture.election().equals("manual"),
-                members.members(view, groups),
+                members.members(view, groups, statistics),
                 groups,
                 departed,
                 coordination(),
@@ -216,8 +241,8 @@ public final class HaReporter {
                         .toList());
     }
 
-    private HaReport.Task task(ClusterView view, TaskDefinition task) {
-        TaskStatistics.Snapshot figures = dispatcher.statistics(task).snapshot();
+    private static HaReport.Task task(ClusterView view, TaskDefinition task, Map<String, HaReport.TaskOnNode> byNode) {
+        HaReport.TaskOnNode figures = ClusterStatistics.sum(byNode.values());
         List<String> nodes = new ArrayList<>();
         Map<String, String> missingOn = new TreeMap<>();
         for (Node node : view.members()) {
@@ -234,15 +259,14 @@ public final class HaReporter {
                 task.retry().maxAttempts(),
                 task.timeout(),
                 figures.calls(),
+                figures.perSecond(),
                 figures.failures(),
                 figures.retries(),
-                millis(figures.p50()),
-                millis(figures.p99()),
-                millis(executor.usualDuration(task.name())));
-    }
-
-    private static @Nullable Double millis(@Nullable Duration duration) {
-        return duration == null ? null : duration.toNanos() / 1_000 / 1_000.0;
+                figures.p50Millis(),
+                figures.p99Millis(),
+                figures.executed(),
+                figures.usualMillis(),
+                byNode);
     }
 
     private HaReport.CoordinationInfo coordination() {

@@ -35,18 +35,23 @@ final class MemberReporter {
     }
 
     /** @param groups who leads what */
-    List<HaReport.Member> members(ClusterView view, List<HaReport.Group> groups) {
+    List<HaReport.Member> members(ClusterView view, List<HaReport.Group> groups, ClusterStatistics statistics) {
         List<LinkInfo> links = transport.links();
         Map<String, Map<String, Integer>> leads = new HashMap<>();
         groups.forEach(
                 group -> group.masters().forEach(master -> leads.computeIfAbsent(master.id(), any -> new TreeMap<>())
                         .put(group.name(), master.partitions())));
         return view.members().stream()
-                .map(node -> member(view, node, leads.getOrDefault(node.id(), Map.of()), links))
+                .map(node -> member(view, node, leads.getOrDefault(node.id(), Map.of()), links, statistics))
                 .toList();
     }
 
-    private HaReport.Member member(ClusterView view, Node node, Map<String, Integer> leads, List<LinkInfo> links) {
+    private HaReport.Member member(
+            ClusterView view,
+            Node node,
+            Map<String, Integer> leads,
+            List<LinkInfo> links,
+            ClusterStatistics statistics) {
         NodeReport report = node.isSameProcessAs(view.self()) ? transport.report() : lastReport(node, links);
         List<HaReport.RunningTask> running = report == null ? null : running(report);
         return new HaReport.Member(
@@ -64,6 +69,7 @@ final class MemberReporter {
                 node.acceptsTasks(),
                 node.weight(),
                 node.zone(),
+                statistics.totalsOf(node.id()),
                 load(report),
                 report == null ? null : report.inFlight(),
                 running == null || running.isEmpty() ? null : running.get(0),

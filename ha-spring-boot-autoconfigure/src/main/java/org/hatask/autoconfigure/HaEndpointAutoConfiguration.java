@@ -73,7 +73,7 @@ public class HaEndpointAutoConfiguration {
             RecentEvents events,
             ObjectProvider<ColdStandby> standby,
             TaskManager durable) {
-        return new HaReporter(
+        HaReporter reporter = new HaReporter(
                 name.value(),
                 Architectures.of(properties),
                 cluster,
@@ -88,6 +88,8 @@ public class HaEndpointAutoConfiguration {
                 status(standby),
                 durable::outlook,
                 Clock.systemUTC());
+        transport.answerPollsWith(reporter::statistics);
+        return reporter;
     }
 
     private static Supplier<@Nullable StandbyStatus> status(ObjectProvider<ColdStandby> standby) {

@@ -85,6 +85,7 @@ class ConcernsTest {
                 null,
                 null,
                 null,
+                null,
                 null);
     }
 

@@ -323,6 +323,8 @@ class ConsoleTest {
         assertThat(isDrained(worker)).isTrue();
         browser.awaitTrue("document.getElementById('notice').dataset.kind === 'done'");
         awaitLevel("OK"); // Somebody wanted it so.
+        assertThat(browser.evaluate("document.activeElement.dataset.key").asText())
+                .isEqualTo("resume-" + worker);
         judge("drained");
 
         browser.click("[data-key=\"resume-" + worker + "\"]");

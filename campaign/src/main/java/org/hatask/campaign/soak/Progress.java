@@ -26,8 +26,10 @@ final class Progress {
         for (String report : reports) {
             JsonNode root = parsed(report);
             for (JsonNode task : root.path("tasks")) {
-                made += task.path("calls").asLong();
-                failed += task.path("failures").asLong();
+                JsonNode own =
+                        task.path("byNode").path(root.path("node").path("id").asText());
+                made += own.path("calls").asLong();
+                failed += own.path("failures").asLong();
             }
             epoch = Math.max(epoch, root.path("master").path("epoch").asLong());
         }

@@ -27,7 +27,30 @@ function filled(element, attributes, children) {
 export function show(parent, ...wanted) {
   const holder = document.createDocumentFragment();
   holder.append(...wanted.flat(Infinity).filter(child => child !== null && child !== undefined && child !== false));
+  const around = aroundFocus(parent);
   patchChildren(parent, holder);
+  keepFocus(around);
+}
+
+/** The element with the focus and those around it, from the inside out. */
+function aroundFocus(parent) {
+  const around = [];
+  for (let element = document.activeElement; parent.contains(element); element = element.parentElement) {
+    around.push(element);
+  }
+  return around;
+}
+
+/** An order takes its own button away, as Drain becomes Resume: the focus goes to the nearest that is left. */
+function keepFocus(around) {
+  const left = around.find(element => element.isConnected);
+  if (left && document.activeElement !== around[0]) {
+    const next = left === around[0] ? left : left.matches('td') && left.querySelector('button:last-of-type');
+    if (!next) {
+      left.tabIndex = -1;
+    }
+    (next || left).focus({ preventScroll: true });
+  }
 }
 
 function keyOf(node) {
@@ -74,8 +97,8 @@ function patch(live, want) {
     }
   }
   for (const { name } of [...live.attributes]) {
-    // Whether details are open is the reader's own business.
-    if (!want.hasAttribute(name) && name !== 'open') {
+    // Whether details are open, and where the focus is, is the reader's own business.
+    if (!want.hasAttribute(name) && name !== 'open' && name !== 'tabindex') {
       live.removeAttribute(name);
     }
   }

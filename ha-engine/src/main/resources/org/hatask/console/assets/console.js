@@ -93,13 +93,14 @@ function render() {
   const now = nodeNow();
   const seconds = (Date.now() - answeredAt) / 1000;
   show($('cluster'), report.cluster);
-  show($('nodes-note'), `${report.architecture.executes}. Load and tasks are known of nodes with a link to ${report.node.id}.`);
+  show($('nodes-note'), `${report.architecture.executes}.`);
   show($('nodes-body'), views.nodes({ report, now, commands, consoles: sameAddress() }));
   show($('running-note'), 'on all nodes, by their last heartbeat');
+  show($('blocked-body'), views.blocked({ report, seconds }));
   show($('running-body'), views.running({ report, seconds }));
   show($('events-note'), `seen by ${report.node.id} since its start at ${moment(Date.parse(report.node.since), now)}, and orders`);
   show($('events-body'), views.events(report, now));
-  show($('tasks-note'), `calls made on ${report.node.id} since its start at ${moment(Date.parse(report.node.since), now)}`);
+  show($('tasks-note'), views.tasksNote(report));
   show($('tasks-body'), views.tasks({ report, rates }));
   renderMastership(now);
   $('groups-section').hidden = !report.groups;

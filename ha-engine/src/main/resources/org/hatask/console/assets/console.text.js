@@ -43,7 +43,7 @@ export function isoMillis(text) {
 }
 
 export function rate(perSecond) {
-  return perSecond === null ? '…' : perSecond === 0 ? '0/s' : perSecond >= 100 ? `${Math.round(perSecond)}/s`
+  return perSecond === 0 ? '0/s' : perSecond >= 100 ? `${Math.round(perSecond)}/s`
     : perSecond >= 10 ? `${perSecond.toFixed(1)}/s` : `${perSecond.toFixed(2)}/s`;
 }
 

@@ -5,7 +5,7 @@ import { duration, isoMillis, megabytes, moment, number, plural, rate } from './
 
 const SLOW = 3;
 const CHANGES_SHOWN = 5;
-const GROUPS_SHOWN = 10;
+const ROWS_SHOWN = 10;
 const HOW = { IN_ORDER: ', in order', VANISHED: ', without signing off' };
 
 // ---- The one line
@@ -46,16 +46,18 @@ export function nodes({ report, now, commands, consoles }) {
     cell('State', ...condition(node)),
     cell('Up for', duration(now - Date.parse(node.since))),
     reasons.size > 0 && cell('Reason', reasons.get(node.id) ?? unknown()),
-    cell('In flight', node.inFlight === null ? unknown() : number(node.inFlight)),
+    cell('Calls', node.totals ? [rate(node.totals.perSecond), node.totals.failures > 0 && h('small', { class: 'failed' }, `${number(node.totals.failures)} failed`)] : unknown()),
+    cell('Executed', node.totals ? number(node.totals.executed) : unknown()),
+    cell('In flight', node.inFlight === null ? unknown() : number(node.inFlight), node.totals?.queued > 0 && h('small', null, `${number(node.totals.queued)} queued`)),
     cell('Load', node.load?.system == null ? unknown() : node.load.system.toFixed(2)),
     cell('Heap', node.load ? heap(node.load) : unknown()),
     commands && h('td', { class: 'actions' }, nodeActions(node))));
   const gone = report.departed.map(node => h('tr', { 'data-key': `gone-${node.id}`, class: 'gone' },
     h('th', { scope: 'row' }, node.id),
-    h('td', { colspan: 6 + (commands ? 1 : 0) + (reasons.size > 0 ? 1 : 0) },
+    h('td', { colspan: 8 + (commands ? 1 : 0) + (reasons.size > 0 ? 1 : 0) },
       badge(node.how === 'VANISHED' ? 'bad' : 'quiet', node.how === 'VANISHED' ? 'GONE' : 'LEFT'), ' ',
       `${duration(now - Date.parse(node.at))} ago${HOW[node.how] ?? ''}`)));
-  return table('Nodes', ['Node', 'Role', 'State', '#Up for', reasons.size > 0 && 'Reason', '#In flight', '#Load', 'Heap', commands && 'Commands'], [...rows, ...gone]);
+  return table('Nodes', ['Node', 'Role', 'State', '#Up for', reasons.size > 0 && 'Reason', '#Calls', '#Executed', '#In flight', '#Load', 'Heap', commands && 'Commands'], [...rows, ...gone]);
 }
 
 function condition(node) {
@@ -129,7 +131,7 @@ export function groups({ groups: all, commands, now }) {
       cell('Since', moment(Date.parse(last.since), now)),
       cell('Cause', last.cause ?? unknown(), group.drained && h('small', null, `drained: ${group.drained.join(', ')}`)),
       commands && h('td', { class: 'actions' }, groupActions(group)));
-  }), GROUPS_SHOWN, 'more');
+  }), ROWS_SHOWN, 'more');
 }
 
 /** The master that was the last to get something. */
@@ -213,8 +215,19 @@ export function running({ report, seconds }) {
       h('th', { scope: 'row' }, task.task, h('small', { class: 'id' }, task.taskId)),
       cell('Node', task.node),
       cell('For', duration(elapsed)),
-      cell('Usual time', ...(time ? against(elapsed, time) : [unknown('not known here yet')])));
+      cell('Usual time', ...(time ? against(elapsed, time) : [unknown('not known yet')])));
   }));
+}
+
+/** Calls that no node takes. */
+export function blocked({ report, seconds }) {
+  return report.blocked.length > 0 && folded('Calls that wait', ['Waiting for a node', 'On', '#Calls', '#For', 'Reason'], report.blocked.map(some =>
+    h('tr', { 'data-key': `${some.node} ${some.task}` },
+      h('th', { scope: 'row' }, some.task),
+      cell('On', some.node),
+      cell('Calls', number(some.calls)),
+      cell('For', duration(some.longestMillis + seconds * 1000)),
+      cell('Reason', h('span', { class: 'failed' }, some.reason)))), ROWS_SHOWN, 'more');
 }
 
 function against(elapsed, usual) {
@@ -226,6 +239,12 @@ function against(elapsed, usual) {
 
 // ---- Tasks
 
+export function tasksNote({ totals, members }) {
+  const silent = members.filter(node => !node.totals).map(node => node.id);
+  return `${plural(totals.calls, 'call', 'calls')}, ${rate(totals.perSecond)}, ${number(totals.failures)} failed, on all nodes since their start`
+    + (silent.length > 0 ? ` · without ${silent.join(', ')}: no answer` : '');
+}
+
 export function tasks({ report, rates }) {
   if (report.tasks.length === 0) {
     return h('p', { class: 'empty' }, 'This application has no tasks.');
@@ -236,14 +255,20 @@ export function tasks({ report, rates }) {
       h('th', { scope: 'row' }, task.name),
       cell('Role', task.role),
       cell('Calls', number(task.calls)),
-      cell('Rate', h('span', { class: 'rate' }, rate(rates.perSecond(task.name))), task.calls > 0 && sparkline(rates.curve(task.name))),
+      cell('Rate', h('span', { class: 'rate' }, rate(task.perSecond)), task.calls > 0 && sparkline(rates.curve(task.name))),
       cell('Median', time(task.p50Millis)),
       cell('99 %', time(task.p99Millis)),
       cell('Failed', task.failures === 0 ? '0' : h('span', { class: 'failed' }, `${number(task.failures)} (${share(task.failures / task.calls)})`)),
       cell('Retries', number(task.retries)),
       cell('On', `${task.nodes.length} of ${report.members.length}`,
-        missing.length > 0 && h('small', null, missing.map(([node, lack]) => `${node} ${lack}`).join(', '))));
+        missing.length > 0 && h('small', null, missing.map(([node, lack]) => `${node} ${lack}`).join(', ')), byNode(task)));
   }));
+}
+
+function byNode(task) {
+  const nodes = Object.entries(task.byNode);
+  return nodes.length > 0 && h('details', { 'data-key': 'by-node' }, h('summary', null, 'by node'), nodes.map(([node, its]) =>
+    h('small', null, h('b', null, node), ` called ${number(its.calls)}, ${rate(its.perSecond)}, ${number(its.failures)} failed · executed ${number(its.executed)}`)));
 }
 
 function time(millis) {
@@ -284,6 +309,7 @@ export function durable({ overview, filter, page, commands, now }) {
     cell('What it says', task.error ? h('span', { class: 'failed' }, task.error) : task.progress ?? unknown('nothing')),
     commands && h('td', { class: 'actions' }, taskActions(task))));
   return [
+    byName(overview.byTask),
     h('div', { class: 'chips', role: 'group', 'aria-label': 'Show durable tasks by state' }, chips.map(([state, name, count]) =>
       h('button', { type: 'button', 'data-key': `chip-${name}`, 'data-filter': state, 'aria-pressed': String(filter === state) }, name, h('b', null, number(count))))),
     overview.paused.map(name => h('p', { class: 'held' }, h('b', null, name), ' is paused ', commands && button('resume', 'Resume', { name }))),
@@ -293,6 +319,18 @@ export function durable({ overview, filter, page, commands, now }) {
       paged && h('button', { type: 'button', 'data-page': '' }, 'Newest'),
       overview.next && h('button', { type: 'button', 'data-page': overview.next }, 'Older')),
   ];
+}
+
+const COUNTED = {
+  Waiting: ['PENDING', 'RETRY_WAIT'], Running: ['LEASED', 'RUNNING'], Succeeded: ['SUCCEEDED'], Failed: ['FAILED'], Parked: ['PARKED'], Cancelled: ['CANCELLED'],
+};
+
+function byName(counts) {
+  const rows = Object.entries(counts).map(([name, its]) => h('tr', { 'data-key': name },
+    h('th', { scope: 'row' }, name),
+    Object.entries(COUNTED).map(([column, states]) => cell(column, number(states.reduce((sum, state) => sum + (its[state] ?? 0), 0))))));
+  return h('div', { id: 'durable-totals' },
+    rows.length > 0 && folded('Durable tasks by name', ['Name', ...Object.keys(COUNTED).map(column => `#${column}`)], rows, ROWS_SHOWN, 'more'));
 }
 
 export function durableNote(overview) {
@@ -319,8 +357,8 @@ function taskActions(task) {
 // ---- Schedules
 
 export function schedules({ schedules: all = [], paused = [], commands, now }) {
-  return all.length === 0 ? null : table('Schedules', ['Schedule', 'When', 'Next', 'Last run', '#Took', 'What it says', commands && 'Commands'], all.map(schedule => {
-    const { task, id, last } = schedule;
+  return all.length === 0 ? null : table('Schedules', ['Schedule', 'When', 'Next', 'Last run', '#Took', '#Runs', 'What it says', commands && 'Commands'], all.map(schedule => {
+    const { task, id, last, totals } = schedule;
     const name = id ? `${task}, ${id}` : task;
     const began = last && Date.parse(last.startedAt);
     const isPaused = paused.includes(task);
@@ -328,12 +366,15 @@ export function schedules({ schedules: all = [], paused = [], commands, now }) {
       h('th', { scope: 'row' }, task, id && h('small', { class: 'id' }, id)),
       cell('When', schedule.timings.map(timing).join(', '),
         schedule.declared && h('small', null, `ordered; the application says ${schedule.declared.map(timing).join(', ')}`)),
-      cell('Next', isPaused ? badge('info', 'PAUSED') : schedule.state === 'PENDING' ? moment(Date.parse(schedule.dueAt), now) : badge(tone(schedule.state), schedule.state)),
+      cell('Next', isPaused || schedule.paused ? badge('info', 'PAUSED') : schedule.state === 'PENDING' ? moment(Date.parse(schedule.dueAt), now) : badge(tone(schedule.state), schedule.state)),
       cell('Last run', last ? `${moment(began, now)} on ${last.node}` : unknown('none yet'), last?.outcome && badge(tone(last.outcome), last.outcome)),
       cell('Took', last ? duration((last.endedAt ? Date.parse(last.endedAt) : now) - began) : unknown()),
+      cell('Runs', number(totals.runs),
+        totals.failed > 0 && h('small', { class: 'failed' }, `${number(totals.failed)} failed`),
+        totals.missed > 0 && h('small', { class: 'failed' }, `${number(totals.missed)} missed, last from ${moment(Date.parse(totals.missedFrom), now)}`)),
       cell('What it says', last?.error ? h('span', { class: 'failed' }, last.error) : unknown('nothing')),
       commands && h('td', { class: 'actions' },
-        [['run', 'Run now'], isPaused ? ['resume', 'Resume'] : ['pause', 'Pause'], ['change', 'Change'], schedule.declared && ['restore', 'Restore']]
+        [['run', 'Run now'], (id ? schedule.paused : isPaused) ? ['resume', 'Resume'] : ['pause', 'Pause'], ['change', 'Change'], schedule.declared && ['restore', 'Restore']]
           .filter(Boolean).map(([action, text]) => button(action, text, { task, schedule: id, name }))));
   }));
 }
@@ -383,7 +424,7 @@ function table(caption, columns, rows) {
 
 /** On a telephone these take a line of their own. */
 const LONG = new Set(['Reason', 'Cause', 'Masters', 'What it says', 'Submitted']);
-const FIGURES = new Set(['In flight', 'Load', 'Up for', 'Lasted', 'Nobody before', 'For', 'Calls', 'Median', '99 %', 'Failed', 'Retries', 'Attempts', 'Took']);
+const FIGURES = new Set(['Executed', 'Runs', 'Waiting', 'Running', 'Succeeded', 'Parked', 'Cancelled', 'In flight', 'Load', 'Up for', 'Lasted', 'Nobody before', 'For', 'Calls', 'Median', '99 %', 'Failed', 'Retries', 'Attempts', 'Took']);
 
 function cell(label, ...content) {
   return h('td', { 'data-label': label, class: FIGURES.has(label) ? 'figure' : LONG.has(label) ? 'long' : null }, h('div', null, content));
