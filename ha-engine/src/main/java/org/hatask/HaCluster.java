@@ -47,6 +47,12 @@ public interface HaCluster {
      */
     Optional<HaNode> master(String group, @Nullable Object key);
 
+    /**
+     * The parts of a group that have a master, by number. Empty for an unknown group, and where the cluster's master executes the tasks of
+     * all groups.
+     */
+    List<HaPartition> partitions(String group);
+
     /** Epoch of the last known master; it grows with every change of master. Empty before the first. */
     OptionalLong epoch();
 

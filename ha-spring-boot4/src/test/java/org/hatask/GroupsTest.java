@@ -16,6 +16,7 @@ import java.util.stream.IntStream;
 import org.hatask.autoconfigure.HaAutoConfiguration;
 import org.hatask.autoconfigure.HaCoordinationAutoConfiguration;
 import org.hatask.autoconfigure.HaLinkAutoConfiguration;
+import org.hatask.cluster.ClusterState;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
 import org.hatask.test.HaTestNode;
@@ -34,6 +35,8 @@ class GroupsTest {
 
     private static final Duration SOON = Duration.ofSeconds(30);
 
+    private static final CompletableFuture<Void> AUDITED = new CompletableFuture<>();
+
     static class Ledger {
 
         private final HaCluster cluster;
@@ -47,6 +50,11 @@ class GroupsTest {
             TaskContext.current().checkMaster();
             assertThat(cluster.isMaster("accounts", account)).isTrue();
             return cluster.self().id();
+        }
+
+        @HaTask(role = Role.MASTER, group = "accounts")
+        public CompletableFuture<String> audit(@MasterKey String account) {
+            return AUDITED.thenApply(done -> cluster.self().id());
         }
 
         @HaTask(role = Role.MASTER, group = "imports")
@@ -123,11 +131,37 @@ class GroupsTest {
 
         Map<String, String> after = masters(cluster.node("n1"));
         assertThat(after.values()).doesNotContain("n2");
+        assertThat(cluster.node("n1").bean(HaCluster.class).partitions("accounts"))
+                .hasSize(12)
+                .noneMatch(partition -> partition.master().equals("n2"))
+                .anyMatch(partition -> partition.cause().equals("n2 is gone"));
         before.forEach((account, master) -> {
             if (!master.equals("n2")) {
                 assertThat(after).containsEntry(account, master);
             }
         });
+    }
+
+    @Test
+    void aNodeThatJoinsInterruptsNoLongTaskAndGetsItsShareAfterIt(HaTestCluster cluster) {
+        cluster.restart("n1", "spring.lifecycle.timeout-per-shutdown-phase=200ms", "ha.election.wait=3s");
+        cluster.stop("n2");
+        cluster.stop("n3");
+        ClusterState state = cluster.node("n1").bean(ClusterState.class);
+        await().ignoreExceptions().until(() -> masters(cluster.node("n1")).containsValue("n1"));
+        List<CompletableFuture<String>> audits = masters(cluster.node("n1")).keySet().stream()
+                .map(cluster.node("n1").bean(Ledger.class)::audit)
+                .toList();
+
+        cluster.restart("n2");
+        await().until(() -> state.view().assignment().leaders().size() == 2);
+
+        await().during(Duration.ofSeconds(2))
+                .until(() -> !masters(cluster.node("n2")).containsValue("n2"));
+        AUDITED.complete(null);
+        assertThat(audits)
+                .allSatisfy(audit -> assertThat(audit).succeedsWithin(SOON).isEqualTo("n1"));
+        await().until(() -> masters(cluster.node("n2")).containsValue("n2"));
     }
 
     @Test

@@ -115,9 +115,9 @@ public final class ClusterEvents implements ClusterListener, MastershipListener,
     }
 
     @Override
-    public void gained(Map<Partition, Long> epochs) {
-        log.info("This node is master of {} in cluster '{}'", words(epochs.keySet()), clusterName);
-        publish(new PartitionsGainedEvent(byName(epochs)));
+    public void gained(Map<Partition, Long> epochs, String cause) {
+        log.info("This node is master of {} in cluster '{}': {}", words(epochs.keySet()), clusterName, cause);
+        publish(new PartitionsGainedEvent(byName(epochs), cause));
     }
 
     @Override

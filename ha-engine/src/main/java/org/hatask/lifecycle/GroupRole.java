@@ -4,6 +4,8 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.hatask.cluster.ClusterState;
 import org.hatask.cluster.Partition;
 import org.hatask.coordination.groups.GroupListener;
 import org.hatask.execute.TaskExecutor;
@@ -20,13 +22,17 @@ public final class GroupRole implements GroupListener {
 
     private final Supplier<TaskExecutor> executor;
     private final Audience audience;
+    private final ClusterState cluster;
     private final Duration drainTimeout;
+
+    /** How long calls may be held up only to spread the work. */
+    private final Duration patience;
 
     /** Told when it has happened. */
     public interface Audience {
 
         /** This node became master of these, in these epochs. */
-        void gained(Map<Partition, Long> epochs);
+        void gained(Map<Partition, Long> epochs, String cause);
 
         /** It is not any more. */
         void lost(Map<Partition, Long> epochs, String cause);
@@ -36,16 +42,29 @@ public final class GroupRole implements GroupListener {
      * @param executor looked up late, as it knows the mastership
      * @param audience told of what was gained and lost
      * @param drainTimeout how long running tasks may take to end before a hand-over
+     * @param electionWait how long calls wait for a master
      */
-    public GroupRole(Supplier<TaskExecutor> executor, Audience audience, Duration drainTimeout) {
+    public GroupRole(
+            Supplier<TaskExecutor> executor,
+            Audience audience,
+            ClusterState cluster,
+            Duration drainTimeout,
+            Duration electionWait) {
         this.executor = executor;
         this.audience = audience;
+        this.cluster = cluster;
         this.drainTimeout = drainTimeout;
+        this.patience = electionWait.dividedBy(3);
     }
 
     @Override
     public void gained(Map<Partition, Long> epochs) {
-        audience.gained(epochs);
+        String cause = cluster.view().assignment().changes().entrySet().stream()
+                .filter(change -> epochs.containsValue(change.getKey()))
+                .map(change -> change.getValue().cause())
+                .distinct()
+                .collect(Collectors.joining("; "));
+        audience.gained(epochs, cause);
     }
 
     @Override
@@ -65,5 +84,15 @@ public final class GroupRole implements GroupListener {
                 executor.get().stopMasterTasks(partition, epoch);
             }
         });
+    }
+
+    @Override
+    public boolean isBusy(Partition partition) {
+        return executor.get().runsLongMasterTask(partition, patience);
+    }
+
+    @Override
+    public CompletableFuture<Boolean> rebalancing(Partition partition, long epoch) {
+        return executor.get().masterTasksEnded(partition, patience);
     }
 }

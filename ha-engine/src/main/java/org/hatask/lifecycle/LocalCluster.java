@@ -1,11 +1,14 @@
 package org.hatask.lifecycle;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import org.hatask.HaCluster;
 import org.hatask.HaNode;
+import org.hatask.HaPartition;
 import org.hatask.Role;
+import org.hatask.cluster.Assignment;
 import org.hatask.cluster.ClusterState;
 import org.hatask.cluster.ClusterView;
 import org.hatask.cluster.Mastership;
@@ -20,11 +23,14 @@ public final class LocalCluster implements HaCluster {
     private final String name;
     private final ClusterState cluster;
     private final Mastership mastership;
+    private final boolean hasGroups;
 
-    public LocalCluster(String name, ClusterState cluster, Mastership mastership) {
+    /** @param hasGroups false where the cluster's master executes the tasks of all groups */
+    public LocalCluster(String name, ClusterState cluster, Mastership mastership, boolean hasGroups) {
         this.name = name;
         this.cluster = cluster;
         this.mastership = mastership;
+        this.hasGroups = hasGroups;
     }
 
     @Override
@@ -64,8 +70,28 @@ public final class LocalCluster implements HaCluster {
                 .findFirst();
     }
 
+    @Override
+    public List<HaPartition> partitions(String group) {
+        Assignment now = cluster.view().assignment();
+        List<Assignment.State> states = now.groups().getOrDefault(group, List.of());
+        List<HaPartition> led = new ArrayList<>();
+        for (int number = 0; number < states.size(); number++) {
+            Assignment.State state = states.get(number);
+            Assignment.Change change = now.changes().get(state.epoch());
+            if (state.master() != null && change != null) {
+                led.add(new HaPartition(
+                        new Partition(group, number).toString(),
+                        state.master().nodeId(),
+                        state.epoch(),
+                        change.at(),
+                        change.cause()));
+            }
+        }
+        return List.copyOf(led);
+    }
+
     private Partition partition(String group, @Nullable Object key) {
-        return cluster.view().partition(group, key == null ? null : BalanceSettings.key(key));
+        return cluster.view().partition(hasGroups ? group : "", key == null ? null : BalanceSettings.key(key));
     }
 
     @Override

@@ -326,6 +326,26 @@ final class SimulatedNode implements MastershipListener {
         }
 
         @Override
+        public boolean isBusy(Partition partition) {
+            return isTaskLong();
+        }
+
+        @Override
+        public CompletableFuture<Boolean> rebalancing(Partition partition, long epoch) {
+            if (!isTaskLong()) {
+                return handingOver(partition, epoch).thenApply(ended -> true);
+            }
+            CompletableFuture<Boolean> inVain = new CompletableFuture<>();
+            process.schedule(LONGEST_TASK, () -> inVain.complete(false));
+            return inVain;
+        }
+
+        /** One in ten is. */
+        private boolean isTaskLong() {
+            return simulation.between(Duration.ZERO, LONGEST_TASK).compareTo(LONGEST_TASK.dividedBy(10)) < 0;
+        }
+
+        @Override
         public CompletableFuture<?> handingOver(Partition partition, long epoch) {
             CompletableFuture<Void> ended = new CompletableFuture<>();
             if (mutation == Mutation.NO_WAIT_AT_HANDOVER) {

@@ -346,8 +346,8 @@ public class HaAutoConfiguration {
     }
 
     @Bean
-    HaCluster haCluster(ClusterName name, ClusterState cluster, StoreGroups masterships) {
-        return new LocalCluster(name.value(), cluster, masterships);
+    HaCluster haCluster(ClusterName name, ClusterState cluster, StoreGroups masterships, HaProperties properties) {
+        return new LocalCluster(name.value(), cluster, masterships, properties.partitions() != null);
     }
 
     @Bean

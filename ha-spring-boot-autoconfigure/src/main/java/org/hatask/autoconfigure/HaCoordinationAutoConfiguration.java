@@ -234,7 +234,9 @@ public class HaCoordinationAutoConfiguration {
                 new GroupRole(
                         SingletonSupplier.of(() -> beans.getBean(TaskExecutor.class)),
                         events,
-                        drainTimeout(environment)));
+                        cluster,
+                        drainTimeout(environment),
+                        properties.election().waitTime()));
     }
 
     @Bean

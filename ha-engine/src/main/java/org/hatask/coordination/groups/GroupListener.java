@@ -27,4 +27,14 @@ public interface GroupListener {
      * @return completes, with whatever, when no task of this partition runs any more
      */
     CompletableFuture<?> handingOver(Partition partition, long epoch);
+
+    /** Whether a task of this partition runs that will not end soon, so that a move which can wait does. */
+    boolean isBusy(Partition partition);
+
+    /**
+     * As {@link #handingOver}, for a move that only spreads the work: no task is interrupted for it.
+     *
+     * @return completes soon, with whether no task of this partition runs any more; if one does, this node goes on leading
+     */
+    CompletableFuture<Boolean> rebalancing(Partition partition, long epoch);
 }

@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import org.hatask.cluster.Assignment;
 import org.hatask.cluster.Assignment.Leader;
@@ -31,10 +32,11 @@ final class Holdings {
     private final Map<Partition, Held> held = new HashMap<>();
     private volatile Snapshot snapshot = new Snapshot(null, Map.of());
     private @Nullable StoreSession session;
+    private boolean postponed;
 
     enum Phase {
         LEADING,
-        /** Still master, but nothing new begins. Ends when what runs has ended. */
+        /** Still master, but nothing new begins. Ends when what runs has ended, or goes back where the move can wait. */
         ENDING,
         /** Master no more: nothing runs, and who is the next is being written. */
         ENDED
@@ -45,8 +47,8 @@ final class Holdings {
         private final long epoch;
         private volatile Phase phase = Phase.LEADING;
 
-        /** Whether the listener believes in it. */
-        private boolean told;
+        /** Whether the listener believes in it. Before, nothing begins, as nobody would wait for it or stop it. */
+        private volatile boolean told;
 
         Held(long epoch) {
             this.epoch = epoch;
@@ -78,7 +80,12 @@ final class Holdings {
 
     boolean keeps(Partition partition) {
         Held known = snapshot.held().get(partition);
-        return known != null && known.phase == Phase.LEADING;
+        return known != null && known.told && known.phase == Phase.LEADING;
+    }
+
+    /** Whether a move waits for a task, so that the assignment is to be followed again in a while. */
+    boolean hasPostponed() {
+        return postponed;
     }
 
     boolean isEmpty() {
@@ -90,9 +97,11 @@ final class Holdings {
      *
      * @param self under which name this node leads, with that session
      * @param leaves whether this node gives everything away
+     * @param mayLead whether it could keep what it has, as it is not drained
      */
-    void follow(Assignment now, Leader self, StoreSession current, boolean leaves) {
+    void follow(Assignment now, Leader self, StoreSession current, boolean leaves, boolean mayLead) {
         session = current;
+        postponed = false;
         Map<Partition, State> mine = new HashMap<>();
         now.of(self).forEach(partition -> mine.put(partition, now.state(partition)));
         Predicate<Partition> goneFrom = partition -> {
@@ -104,7 +113,9 @@ final class Holdings {
         mine.forEach((partition, state) -> {
             Held known = held.computeIfAbsent(partition, any -> new Held(state.epoch()));
             if ((leaves || state.next() != null) && known.phase == Phase.LEADING) {
-                end(partition, known);
+                boolean canWait =
+                        !leaves && mayLead && state.order() == null && !now.isDrained(partition.group(), self.nodeId());
+                end(partition, known, canWait);
             }
         });
         publish();
@@ -136,21 +147,33 @@ final class Holdings {
         return ended;
     }
 
-    private void end(Partition partition, Held known) {
-        known.phase = Phase.ENDING;
+    private void end(Partition partition, Held known, boolean canWait) {
         if (!known.told) {
             known.phase = Phase.ENDED;
             return;
         }
-        listener.handingOver(partition, known.epoch)
-                .whenCompleteAsync(
-                        (done, error) -> {
-                            if (held.get(partition) == known) {
-                                known.phase = Phase.ENDED;
-                                ended.run();
-                            }
-                        },
-                        loop);
+        if (canWait && listener.isBusy(partition)) {
+            postponed = true;
+            return;
+        }
+        known.phase = Phase.ENDING;
+        CompletableFuture<Boolean> idle = canWait
+                ? listener.rebalancing(partition, known.epoch)
+                : listener.handingOver(partition, known.epoch).handle((done, error) -> true);
+        idle.thenAcceptAsync(
+                isIdle -> {
+                    if (held.get(partition) != known) {
+                        return;
+                    }
+                    if (isIdle) {
+                        known.phase = Phase.ENDED;
+                        ended.run();
+                    } else {
+                        known.phase = Phase.LEADING;
+                        postponed = true;
+                    }
+                },
+                loop);
     }
 
     /** Tells the listener what is new, as soon as the session is proved. */

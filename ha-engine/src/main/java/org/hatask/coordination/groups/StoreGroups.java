@@ -310,6 +310,9 @@ public final class StoreGroups implements Mastership, AutoCloseable {
             if (!holdings.isEmpty() || ticks % TICKS_PER_WARM_WRITE == 0) {
                 renew();
             }
+            if (holdings.hasPostponed()) {
+                follow();
+            }
             handOver();
             if (again || ticks % TICKS_PER_SESSION == 0) {
                 again = false;
@@ -363,7 +366,12 @@ public final class StoreGroups implements Mastership, AutoCloseable {
         StoreSession current = session;
         if (self != null && current != null) {
             boolean hadNothing = holdings.isEmpty();
-            holdings.follow(watch.assignment(), self, current, leaving != null);
+            holdings.follow(
+                    watch.assignment(),
+                    self,
+                    current,
+                    leaving != null,
+                    state.view().self().mayLead());
             if (hadNothing && !holdings.isEmpty() && !current.holds()) {
                 renew();
                 loop.schedule(store.proofDelay(), this::renew);

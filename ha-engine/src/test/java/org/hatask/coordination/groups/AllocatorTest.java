@@ -23,14 +23,16 @@ class AllocatorTest {
     private final List<Candidate> candidates = new ArrayList<>();
     private Assignment now = Assignment.NONE;
 
-    private static Candidate node(String id, int weight) {
+    private int partitions = 64;
+
+    private Candidate node(String id, int weight) {
         return new Candidate(
                 new Leader(id, "x", 1),
                 weight,
                 true,
                 false,
                 false,
-                Map.of("accounts", 64, "imports", 1, "reports", 1),
+                Map.of("accounts", partitions, "imports", 1, "reports", 1),
                 Set.of());
     }
 
@@ -85,6 +87,20 @@ class AllocatorTest {
                         .mapToObj(number -> new Partition("accounts", number))
                         .filter(partition -> now.state(partition).equals(before.state(partition))))
                 .hasSize(32);
+    }
+
+    @Test
+    void aThousandPartitionsCostNoWriteAtRestAndLessThanOneForAMove() {
+        partitions = 1000;
+        candidates.addAll(List.of(node("n1", 1), node("n2", 1)));
+        assertThat(settle()).isEqualTo(1);
+        candidates.add(node("n3", 1));
+
+        assertThat(settle()).as("for 333 moves").isLessThan(150);
+
+        assertThat(accounts().values()).containsExactlyInAnyOrder(333, 333, 334);
+        assertThat(settle()).isZero();
+        assertThat(GroupRecords.write(now)).hasSizeLessThan(32_000);
     }
 
     @Test
