@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.regex.Pattern;
@@ -14,6 +15,7 @@ import org.apache.zookeeper.ZKUtil;
 import org.apache.zookeeper.ZooDefs;
 import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.data.ACL;
+import org.apache.zookeeper.data.Id;
 import org.apache.zookeeper.data.Stat;
 import org.hatask.cluster.Coordination;
 import org.hatask.cluster.OperatorAction;
@@ -134,7 +136,7 @@ class ZooKeeperAclTest {
 
         nodes.start("n2", "ha.zookeeper.auth=" + CREDENTIALS);
 
-        await().until(() -> output.getOut().contains("are from the time before it and open to whoever"));
+        await().until(() -> output.getOut().contains("or by somebody else, and are open to others"));
         assertThat(output).contains("/ha/test/epoch", "deleteall /ha/test in zkCli.sh");
         assertThat(nodes.bean("n2", Coordination.class).status().problem()).contains("ha.zookeeper.auth is set, but");
 
@@ -144,6 +146,24 @@ class ZooKeeperAclTest {
         nodes.start("n3", "ha.zookeeper.auth=" + CREDENTIALS);
         nodes.awaitAgreement();
         assertThat(nodes.bean("n3", Coordination.class).status().problem()).isNull();
+    }
+
+    @Test
+    void aStrangerWhoMadeTheClustersNodeFirstAndKeepsHisRightsIsFoundOut() throws Exception {
+        nodes = new TestNodes(Application.class);
+        ZooKeeper stranger = client("stranger:his");
+        stranger.create("/ha", new byte[0], ZooDefs.Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
+        stranger.create(
+                "/ha/test",
+                new byte[0],
+                Arrays.asList(new ACL(ZooDefs.Perms.ALL, new Id("ip", "127.0.0.0/8"))),
+                CreateMode.PERSISTENT);
+
+        nodes.start("n1", "ha.zookeeper.auth=" + CREDENTIALS);
+
+        await().untilAsserted(() -> assertThat(
+                        nodes.bean("n1", Coordination.class).status().problem())
+                .contains("/ha/test in ZooKeeper", "open to others"));
     }
 
     @Test

@@ -1,6 +1,7 @@
 package org.hatask.zookeeper;
 
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.apache.zookeeper.data.ACL;
@@ -54,9 +55,15 @@ final class OpenNodes implements Store.Listener {
         last.thenRunAsync(() -> tell(open), store.loop());
     }
 
+    /** Ours name one password, and besides it only whom ZooKeeper itself has authenticated. */
     private static boolean isOpen(@Nullable List<ACL> acl) {
-        return acl != null
-                && acl.stream().anyMatch(entry -> "world".equals(entry.getId().getScheme()) && entry.getPerms() != 0);
+        List<String> schemes = acl == null
+                ? List.of()
+                : acl.stream()
+                        .filter(entry -> entry.getPerms() != 0)
+                        .map(entry -> entry.getId().getScheme())
+                        .toList();
+        return schemes.contains("world") || schemes.contains("ip") || Collections.frequency(schemes, "digest") > 1;
     }
 
     private void tell(List<String> open) {
@@ -66,7 +73,7 @@ final class OpenNodes implements Store.Listener {
         }
         String root = store.paths().root();
         String text = "ha.zookeeper.auth is set, but " + String.join(", ", open)
-                + " in ZooKeeper are from the time before it and open to whoever reaches ZooKeeper: stop all nodes of the"
+                + " in ZooKeeper were made before it, or by somebody else, and are open to others: stop all nodes of the"
                 + " cluster and delete " + root + " (deleteall " + root
                 + " in zkCli.sh), then it is made anew";
         if (store.problems().show(PROBLEM, text)) {

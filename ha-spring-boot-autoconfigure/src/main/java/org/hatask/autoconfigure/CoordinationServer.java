@@ -38,10 +38,20 @@ record CoordinationServer(String connectString, @Nullable String own, Duration t
                 : EnsembleSettings.parse(ensemble).connectString();
     }
 
-    static MeetingPlace place(HaProperties.Zookeeper zookeeper) {
+    static MeetingPlace place(HaProperties properties) {
+        HaProperties.Zookeeper zookeeper = properties.zookeeper();
         String servers = connectString(zookeeper);
+        String host = properties.ownNode().host();
+        // Each machine may have a server of the ensemble, or a proxy to it, at localhost.
+        boolean expectsOthers = zookeeper.isExternal()
+                && properties.security().key() != null
+                && StringUtils.hasText(host)
+                && !host.equals("::1")
+                && !NodeIdentity.isLoopback(host);
+        // No password is what a missing file or variable leaves behind.
+        boolean isOpen = zookeeper.auth() == null || zookeeper.auth().matches("[^:]*:\\s*");
         return new MeetingPlace(
-                servers, NodeIdentity.isLoopback(servers), zookeeper.auth() == null, directory(zookeeper));
+                servers, NodeIdentity.isLoopback(servers) && !expectsOthers, isOpen, directory(zookeeper));
     }
 
     /** Beside the data of the development server, so that only who works with the same data has the same key. */

@@ -87,7 +87,7 @@ public class HaCoordinationAutoConfiguration {
 
         @Bean
         MeetingPlace haMeetingPlace(HaProperties properties) {
-            return CoordinationServer.place(properties.zookeeper());
+            return CoordinationServer.place(properties);
         }
 
         /** Nothing is started or asked before the key is known, by which the nodes know each other. */

@@ -2,7 +2,6 @@ package org.hatask.autoconfigure;
 
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
@@ -80,10 +79,14 @@ final class SecretCheck {
      * Base64 by accident: letters of one case, or words and numbers, in which one small letter follows another, a third are vowels, and
      * some count up. Of random bytes, one key in a million looks so.
      */
-    private static boolean isWords(String key) {
-        if (key.equals(key.toLowerCase(Locale.ROOT)) || key.equals(key.toUpperCase(Locale.ROOT))) {
+    private static boolean isWords(String text) {
+        long small = text.chars().filter(Character::isLowerCase).count();
+        long capital = text.chars().filter(Character::isUpperCase).count();
+        if (Math.min(small, capital) <= 2) {
             return true;
         }
+        // 32 bytes end with padding. Where there is none, these two may stand between words.
+        String key = text.endsWith("=") ? text : text.replaceAll("[+/]", "");
         int signs = 0;
         for (int i = 1; i < key.length(); i++) {
             signs += Character.isLowerCase(key.charAt(i)) && Character.isLetter(key.charAt(i - 1)) ? 1 : 0;

@@ -54,8 +54,7 @@ class ClusterKeyLookupTest {
                 .run(context -> {
                     ClusterKeys keys = ClusterKeyLookup.find(
                             context.getBean(HaProperties.class).security(),
-                            CoordinationServer.place(
-                                    context.getBean(HaProperties.class).zookeeper()));
+                            CoordinationServer.place(context.getBean(HaProperties.class)));
                     found.addAll(keys.all());
                 });
         assertThat(found).hasSize(1);
@@ -89,6 +88,18 @@ class ClusterKeyLookupTest {
         assertEndsTheStart("--ha.zookeeper.connect-string=192.0.2.1:2181", "--" + TestNodes.KEY);
 
         assertThat(output).contains("ha.zookeeper.auth, or").doesNotContain("ha.security.key, or");
+    }
+
+    @Test
+    void aPasswordThatIsEmptyIsNone() {
+        assertEndsTheStart(
+                "--ha.zookeeper.connect-string=192.0.2.1:2181", "--ha.zookeeper.auth=desk:", "--" + TestNodes.KEY);
+    }
+
+    @Test
+    void aZooKeeperAtLocalhostIsNoExcuseForANodeThatOtherMachinesCall() {
+        assertEndsTheStart(
+                "--ha.zookeeper.connect-string=localhost:2181", "--ha.node.host=192.0.2.7", "--" + TestNodes.KEY);
     }
 
     private void assertEndsTheStart(String... settings) {

@@ -74,6 +74,8 @@ class ClusterKeySettingsTest {
                 "thekeyofourclusterwhichnobodywilleverguesssurely",
                 "THEKEYOFOURCLUSTERWHICHNOBODYWILLEVERGUESSSURELY",
                 "CorrectHorseBatteryStapleCorrectHorseBattery",
+                "Correct+Horse+Battery+Staple+For+My+App+2026",
+                "MYSUPERSECRETCLUSTERKEYFORPRODUCTIONUSE2026v1x",
                 "MySuperSecretClusterKey2024ForProductionUse1",
                 "Sommer2024GeheimesPasswortFuerUnserenCluster",
                 "ProductionClusterKey12345678901234567890ABCD",

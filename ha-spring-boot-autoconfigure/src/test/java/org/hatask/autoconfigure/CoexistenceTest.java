@@ -227,6 +227,7 @@ class CoexistenceTest {
         for (String property : List.of(
                 "ha.enabled=false",
                 "ha.zookeeper.connect-string=zk:2181",
+                "ha.coordination.type=jdbc",
                 "ha.zookeeper.embedded.ensemble[0]=n1@10.0.0.1",
                 "server.forward-headers-strategy=native")) {
             String[] parts = property.split("=");
