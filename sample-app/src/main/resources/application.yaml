@@ -27,7 +27,7 @@ management:
   endpoints:
     web:
       exposure:
-        include: health, ha
+        include: health, ha, prometheus
 
 ha:
   groups:

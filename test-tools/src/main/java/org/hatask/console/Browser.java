@@ -1,5 +1,6 @@
 package org.hatask.console;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -126,6 +127,13 @@ public final class Browser implements AutoCloseable {
         } catch (ConditionTimeoutException e) {
             throw new AssertionError("not so within " + PATIENCE + ": " + expression + " on\n" + text("body"), e);
         }
+    }
+
+    /** Waits until a person sees all of these in an element. */
+    public void awaitText(String selector, String... parts) {
+        await().untilAsserted(() -> assertThat(text(selector))
+                .as(() -> selector + " on\n" + text("body"))
+                .contains(parts));
     }
 
     /** The text that a person sees of an element; empty where it is not there. */

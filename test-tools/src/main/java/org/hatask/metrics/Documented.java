@@ -15,11 +15,11 @@ import java.util.regex.Pattern;
 import org.yaml.snakeyaml.Yaml;
 
 /** What the documentation says of meters: its page, the dashboard and the alert rules. */
-final class Documented {
+public final class Documented {
 
     private static final Path DOCS = Path.of("..", "docs");
     static final Path PAGE = DOCS.resolve("metrics.md");
-    static final Path ALERTS = DOCS.resolve("metrics/alerts.yml");
+    public static final Path ALERTS = DOCS.resolve("metrics/alerts.yml");
     static final Path ALERT_TESTS = DOCS.resolve("metrics/alerts-test.yml");
     private static final Path DASHBOARD = DOCS.resolve("metrics/dashboard.json");
 

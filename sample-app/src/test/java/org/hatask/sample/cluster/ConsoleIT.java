@@ -1,25 +1,38 @@
 package org.hatask.sample.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import java.io.IOException;
+import java.math.BigDecimal;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
+import java.util.concurrent.FutureTask;
 import org.hatask.Proof;
 import org.hatask.console.Browser;
+import org.hatask.sample.booking.TradeOrder;
 import org.hatask.sample.cluster.MasterWatch.Sighting;
+import org.hatask.sample.pricing.Contracts;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** The console of a node that lives, while the master is killed. */
-@Timeout(180)
+/** The console of a node that lives, while others are killed and paused. */
+@Timeout(400)
 @Proof
 class ConsoleIT extends ProcessTest {
 
     /** Two seconds on a machine that does little else. */
     private static final Duration BOUND = Duration.ofSeconds(5);
+
+    private static final DeskClient CLIENT = new DeskClient(PATIENCE);
+    private static final String CONTRACT =
+            new Contracts().all().iterator().next().id();
 
     /** Notes on the page itself when a person could first see that something has changed, and who leads now. */
     private static final String WATCH = """
@@ -70,5 +83,106 @@ class ConsoleIT extends ProcessTest {
             assertThat(browser.complaints()).isEmpty();
         }
         stopLoadAndJudge();
+        assertThat(log(witness)).containsPattern("WARN .* " + old.master() + " .*did not sign off");
+    }
+
+    @Test
+    void itTellsTheTruthThroughABadNight() throws Exception {
+        assumeTrue(Browser.isThere(), "there is no Chromium on this machine");
+        startClusterWithItsOwnQuorum(
+                Duration.ofSeconds(6), "--ha.console.enabled=true", "--management.endpoint.ha.access=unrestricted");
+        String master = awaitAgreement().master();
+        NodeProcess asked = cluster.nodes().stream()
+                .filter(node -> !node.id().equals(master))
+                .findFirst()
+                .orElseThrow();
+        List<NodeProcess> others =
+                cluster.nodes().stream().filter(node -> node != asked).toList();
+        Browser page = console(asked);
+
+        callsThroughOthersAreSeen(page, others);
+        aPausedNameIsSeenAndResumed(page, asked, others.get(0));
+        aLostMajorityIsRedUntilItIsBack(page, asked, others);
+        aDeadDatabaseIsRedUntilItIsBack(page, asked);
+
+        Files.writeString(Path.of("target/console/bad-night.log"), log(asked));
+    }
+
+    private static void callsThroughOthersAreSeen(Browser page, List<NodeProcess> others) throws Exception {
+        for (int call = 0; call < 70; call++) {
+            assertThat(get(others.get(call % 2), "/price/" + CONTRACT)).isEqualTo(200);
+        }
+
+        page.awaitText("[data-key=price] [data-label=Calls]", "70");
+        page.click("[data-key=price] summary");
+        for (NodeProcess node : others) {
+            page.awaitText("[data-key=price] details", node.id() + " called 35");
+            page.awaitText("#nodes-body [data-key=" + node.id() + "] [data-label=Heap]", "MB");
+        }
+        page.screenshot(Path.of("target/console/whole-cluster.png"));
+    }
+
+    private static void aPausedNameIsSeenAndResumed(Browser page, NodeProcess asked, NodeProcess other)
+            throws Exception {
+        post(other, "/actuator/ha/durable", "{\"action\": \"pause\", \"task\": \"confirm\"}");
+        for (int trade = 0; trade < 300; trade++) {
+            assertThat(book(asked, "trade-" + trade).status()).isEqualTo(200);
+        }
+
+        page.awaitText("#concerns", "Durable tasks confirm are paused; waiting: 300");
+        page.awaitText("#level", "DEGRADED");
+        page.awaitText("#durable-totals [data-key=confirm] [data-label=Waiting]", "300");
+        page.click("[data-key=resume-confirm]");
+        page.click("#confirm-yes");
+        page.awaitText("#durable-totals [data-key=confirm] [data-label=Succeeded]", "300");
+        page.awaitText("#level", "OK");
+    }
+
+    private static void aLostMajorityIsRedUntilItIsBack(Browser page, NodeProcess asked, List<NodeProcess> others)
+            throws Exception {
+        Instant paused = Instant.now();
+        others.forEach(NodeProcess::pause);
+
+        page.awaitText("#state", "OUTAGE", "MASTER", "cannot run");
+        say("FIGURE two of three nodes paused: the page is red after %s", millis(paused, Instant.now()));
+        assertThat(get(asked, "/actuator/ha/status")).isEqualTo(503);
+        await().until(() -> log(asked).contains("tasks cannot run"));
+        FutureTask<DeskClient.Answer> waiting = new FutureTask<>(() -> book(asked, "waits"));
+        new Thread(waiting).start();
+        page.awaitText("#blocked-body", "book", asked.id());
+        page.awaitText("#tasks-note", "no answer");
+        page.screenshot(Path.of("target/console/no-majority.png"));
+
+        others.forEach(NodeProcess::resume);
+        page.awaitText("#level", "OK");
+        await().until(() ->
+                get(asked, "/actuator/ha/status") == 200 && log(asked).contains("tasks can run again"));
+        waiting.get();
+    }
+
+    private void aDeadDatabaseIsRedUntilItIsBack(Browser page, NodeProcess asked) throws Exception {
+        ChildProcess database = cluster.processes().get(cluster.nodes().size());
+        Instant killed = Instant.now();
+        database.kill9();
+
+        page.awaitText("#state", "OUTAGE", "DURABLE");
+        say("FIGURE the database killed: the page is red after %s", millis(killed, Instant.now()));
+        page.awaitText("#concerns", "The store of durable tasks does not answer");
+        int before = log(asked).length();
+        String allClear = "answers this node again";
+        await().during(Duration.ofSeconds(6))
+                .until(() -> !log(asked).substring(before).contains(allClear));
+
+        database.start();
+        page.awaitText("#level", "OK");
+        assertThat(log(asked).substring(before)).contains(allClear);
+    }
+
+    private static DeskClient.Answer book(NodeProcess node, String reference) throws IOException {
+        return CLIENT.book(node.uri(), "ACC-1", new TradeOrder(reference, CONTRACT, 1, BigDecimal.TEN));
+    }
+
+    private static String log(NodeProcess node) throws IOException {
+        return Files.readString(node.log(), StandardCharsets.ISO_8859_1);
     }
 }

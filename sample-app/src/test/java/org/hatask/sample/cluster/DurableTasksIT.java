@@ -144,18 +144,8 @@ class DurableTasksIT extends ProcessTest {
         all.add("--proof.directory=" + runs);
         all.add("--ha.durable.lease=5s");
         all.add("--ha.durable.concurrency=" + CONCURRENCY);
-        String classes = Path.of(ProofNode.class
-                        .getProtectionDomain()
-                        .getCodeSource()
-                        .getLocation()
-                        .toURI())
-                .toString();
-        startCluster(
-                SESSION,
-                Duration.ofSeconds(20),
-                new NodeProcess.Program(ProofNode.class.getName(), List.of("-Xmx256m", "-Dloader.path=" + classes)),
-                database,
-                all.toArray(String[]::new));
+
+        startCluster(SESSION, Duration.ofSeconds(20), program(ProofNode.class), database, all.toArray(String[]::new));
     }
 
     private void prove(String store, int tasks, int perSecond, int kills) throws Exception {
@@ -214,6 +204,9 @@ class DurableTasksIT extends ProcessTest {
                 assertThat(run.getKey())
                         .as("planned time of schedule %s, every %d s", schedule.getKey(), period)
                         .isBeforeOrEqualTo(next);
+                assertThat(run.getValue().attempts())
+                        .as("attempts of %s for %s", schedule.getKey(), run.getKey())
+                        .doesNotHaveDuplicates();
                 long seenTo = Math.max(run.getValue().began(), run.getKey().getEpochSecond());
                 next = Instant.ofEpochSecond((seenTo / period + 1) * period);
             }

@@ -2,6 +2,11 @@ package org.hatask.sample.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.IOException;
+import java.net.URISyntaxException;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -14,6 +19,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.hatask.console.Browser;
 import org.hatask.process.UnpackedJar;
 import org.hatask.sample.PricingDeskApplication;
 import org.hatask.sample.cluster.MasterWatch.Sighting;
@@ -31,6 +37,8 @@ abstract class ProcessTest {
     static final Duration PATIENCE = Duration.ofSeconds(180);
     static final Duration TICK = Duration.ofMillis(500);
     private static final Duration CALL_PATIENCE = Duration.ofSeconds(20);
+    private static final HttpClient HTTP =
+            HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
     final Path directory =
             Path.of("target/process-tests/" + getClass().getSimpleName()).toAbsolutePath();
@@ -94,6 +102,39 @@ abstract class ProcessTest {
                                 properties.stream(), ways.get(i).nodeArguments().stream())
                         .toList()));
         startNodes(Duration.ofSeconds(3));
+    }
+
+    /** An application among the tests, with the libraries of the desk. */
+    static NodeProcess.Program program(Class<?> main) throws URISyntaxException {
+        Path classes =
+                Path.of(main.getProtectionDomain().getCodeSource().getLocation().toURI());
+        return new NodeProcess.Program(main.getName(), List.of("-Xmx256m", "-Dloader.path=" + classes));
+    }
+
+    /** @return the status of the answer */
+    static int get(NodeProcess node, String path) throws IOException, InterruptedException {
+        return send(HttpRequest.newBuilder(node.uri().resolve(path)));
+    }
+
+    static void post(NodeProcess node, String path, String json) throws IOException, InterruptedException {
+        HttpRequest.Builder request = HttpRequest.newBuilder(node.uri().resolve(path))
+                .header("Content-Type", "application/json")
+                .POST(HttpRequest.BodyPublishers.ofString(json));
+        assertThat(send(request)).as("%s %s", path, json).isEqualTo(200);
+    }
+
+    private static int send(HttpRequest.Builder request) throws IOException, InterruptedException {
+        return HTTP.send(request.timeout(PATIENCE).build(), HttpResponse.BodyHandlers.discarding())
+                .statusCode();
+    }
+
+    /** The console of a node, in a browser that is closed after the test. */
+    Browser console(NodeProcess node) throws IOException {
+        Browser browser = open(Browser.start());
+        browser.resize(1440, 900);
+        browser.open(node.uri() + "/ha");
+        browser.awaitText("#level", "OK");
+        return browser;
     }
 
     @BeforeAll

@@ -25,12 +25,15 @@ record ProofRuns(
     /**
      * @param period of the schedule, in seconds
      * @param began the first attempt, in seconds since 1970
-     * @param ended how many attempts came to their end
+     * @param attempts the numbers of those that began
      */
-    record ScheduledRun(int period, long began, int ended) {
+    record ScheduledRun(int period, long began, List<String> attempts) {
 
         ScheduledRun and(ScheduledRun other) {
-            return new ScheduledRun(period, Math.min(began, other.began), ended + other.ended);
+            return new ScheduledRun(
+                    period,
+                    Math.min(began, other.began),
+                    Stream.concat(attempts.stream(), other.attempts.stream()).toList());
         }
     }
 
@@ -62,7 +65,7 @@ record ProofRuns(
         ScheduledRun run = new ScheduledRun(
                 Integer.parseInt(words.get(1).substring(ProofTasks.SCHEDULED.length() + 1)),
                 begins ? Long.parseLong(words.get(2)) : Long.MAX_VALUE,
-                begins ? 0 : 1);
+                begins ? List.of(words.get(4)) : List.of());
         String[] id = words.get(3).split("@");
         schedules.computeIfAbsent(id[0], task -> new TreeMap<>()).merge(Instant.parse(id[1]), run, ScheduledRun::and);
     }
