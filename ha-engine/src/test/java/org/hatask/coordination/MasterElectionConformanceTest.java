@@ -293,9 +293,12 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
 
     @Test
     void twoNodesThatFightNeverHoldItAtTheSameInstant() throws InterruptedException {
-        N n1 = start("n1");
+        N n1 = startAsMaster("n1");
         N n2 = start("n2");
-        awaitMaster(n1, n2);
+        // Only a member may give an order.
+        await().until(() -> n1.state.view().members().size() == 2
+                && n2.state.view().members().size() == 2
+                && n2.masterId().equals("n1"));
         AtomicBoolean stop = new AtomicBoolean();
         AtomicReference<String> overlap = new AtomicReference<>();
         Map<Long, String> owners = new ConcurrentHashMap<>();
