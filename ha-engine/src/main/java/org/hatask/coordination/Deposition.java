@@ -83,8 +83,8 @@ final class Deposition {
                 count(master);
             }
         });
-        log.warn(
-                "[{}] the process of master {} of epoch {} is gone and did not sign off: MASTER tasks wait for the next master",
+        log.info(
+                "[{}] the process of master {} of epoch {} is gone: MASTER tasks wait for the next master",
                 store.cluster(),
                 master.nodeId(),
                 master.epoch());

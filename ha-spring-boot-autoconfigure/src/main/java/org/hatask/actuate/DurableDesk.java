@@ -388,7 +388,8 @@ public final class DurableDesk {
             manager.resume(task);
         }
         log.info("Durable task '{}': {} by order of {}", shown(task), what, shown(by));
-        return new Answer("Paused now: " + manager.paused() + ".", null);
+        Set<String> paused = manager.paused();
+        return new Answer(paused.isEmpty() ? "Nothing is paused now." : "Paused now: " + paused + ".", null);
     }
 
     /** What an order says, so that it cannot begin a line of its own in the log. */

@@ -25,13 +25,18 @@ import org.hatask.cluster.NodeState;
 import org.hatask.cluster.OneLine;
 import org.hatask.cluster.Partition;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.context.event.EventListener;
 
 /**
- * Remembers what this node has seen of the cluster since its start: the last {@value #MOST} events, and who left. Told on the
+ * Remembers what this node has seen of the cluster since its start: the last {@value #MOST} events, and who left; warns of those who did so
+ * without a word. Told on the
  * thread of all events, read by any; its monitor guards all.
  */
 public final class RecentEvents implements ClusterListener {
+
+    private static final Logger log = LoggerFactory.getLogger(RecentEvents.class);
 
     static final int MOST = 100;
     private static final int MOST_DEPARTED = 50;
@@ -117,6 +122,9 @@ public final class RecentEvents implements ClusterListener {
 
     private void left(Node node, ClusterView before, ClusterView after) {
         HaReport.Departure how = departure(node, before);
+        if (how == HaReport.Departure.VANISHED && !node.isSameProcessAs(after.self())) {
+            log.warn("Node {} is gone and did not sign off: see the end of its log, and start it again", node.id());
+        }
         add(
                 HaReport.EventKind.LEFT,
                 node.id(),

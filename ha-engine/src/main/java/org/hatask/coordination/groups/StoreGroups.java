@@ -170,10 +170,7 @@ public final class StoreGroups implements Mastership, AutoCloseable {
             if (current == null || cluster.heldEpoch() == 0 || records.isEmpty()) {
                 return;
             }
-            log.warn(
-                    "[{}] the process of {}, master of groups, is gone and did not sign off",
-                    store.cluster(),
-                    node.id());
+            log.info("[{}] the process of {}, master of groups, is gone", store.cluster(), node.id());
             records.forEach(entry -> delete(current, entry));
             // Nor is it a member any more, whose word would be waited for.
             current.read(List.of(paths.member(node.id())))

@@ -221,10 +221,9 @@ export function running({ report, seconds }) {
 
 /** Calls that no node takes. */
 export function blocked({ report, seconds }) {
-  return report.blocked.length > 0 && folded('Calls that wait', ['Waiting for a node', 'On', '#Calls', '#For', 'Reason'], report.blocked.map(some =>
+  return report.blocked.length > 0 && folded('Calls that wait', ['Waiting for a node', '#Calls', '#For', 'Reason'], report.blocked.map(some =>
     h('tr', { 'data-key': `${some.node} ${some.task}` },
-      h('th', { scope: 'row' }, some.task),
-      cell('On', some.node),
+      h('th', { scope: 'row' }, some.task, h('small', null, `on ${some.node}`)),
       cell('Calls', number(some.calls)),
       cell('For', duration(some.longestMillis + seconds * 1000)),
       cell('Reason', h('span', { class: 'failed' }, some.reason)))), ROWS_SHOWN, 'more');
@@ -249,7 +248,7 @@ export function tasks({ report, rates }) {
   if (report.tasks.length === 0) {
     return h('p', { class: 'empty' }, 'This application has no tasks.');
   }
-  return table('Tasks', ['Task', 'Role', '#Calls', 'Rate', '#Median', '#99 %', '#Failed', '#Retries', 'On'], report.tasks.map(task => {
+  return table('Tasks', ['Task', 'Role', '#Calls', 'Rate', '#Median', '#99 %', '#Failed', '#Retries', '#Executed', 'On'], report.tasks.map(task => {
     const missing = Object.entries(task.missingOn);
     return h('tr', { 'data-key': task.name },
       h('th', { scope: 'row' }, task.name),
@@ -260,6 +259,7 @@ export function tasks({ report, rates }) {
       cell('99 %', time(task.p99Millis)),
       cell('Failed', task.failures === 0 ? '0' : h('span', { class: 'failed' }, `${number(task.failures)} (${share(task.failures / task.calls)})`)),
       cell('Retries', number(task.retries)),
+      cell('Executed', number(task.executed)),
       cell('On', `${task.nodes.length} of ${report.members.length}`,
         missing.length > 0 && h('small', null, missing.map(([node, lack]) => `${node} ${lack}`).join(', ')), byNode(task)));
   }));
@@ -367,7 +367,7 @@ export function schedules({ schedules: all = [], paused = [], commands, now }) {
       cell('When', schedule.timings.map(timing).join(', '),
         schedule.declared && h('small', null, `ordered; the application says ${schedule.declared.map(timing).join(', ')}`)),
       cell('Next', isPaused || schedule.paused ? badge('info', 'PAUSED') : schedule.state === 'PENDING' ? moment(Date.parse(schedule.dueAt), now) : badge(tone(schedule.state), schedule.state)),
-      cell('Last run', last ? `${moment(began, now)} on ${last.node}` : unknown('none yet'), last?.outcome && badge(tone(last.outcome), last.outcome)),
+      cell('Last run', last ? `${moment(began, now)} on ${last.node} ` : unknown('none yet'), last?.outcome && badge(tone(last.outcome), last.outcome)),
       cell('Took', last ? duration((last.endedAt ? Date.parse(last.endedAt) : now) - began) : unknown()),
       cell('Runs', number(totals.runs),
         totals.failed > 0 && h('small', { class: 'failed' }, `${number(totals.failed)} failed`),

@@ -83,7 +83,9 @@ class ConsoleIT extends ProcessTest {
             assertThat(browser.complaints()).isEmpty();
         }
         stopLoadAndJudge();
-        assertThat(log(witness)).containsPattern("WARN .* " + old.master() + " .*did not sign off");
+        assertThat(log(witness))
+                .containsOnlyOnce("did not sign off")
+                .containsPattern("WARN .* " + old.master() + " .*did not sign off");
     }
 
     @Test
@@ -104,6 +106,7 @@ class ConsoleIT extends ProcessTest {
         aPausedNameIsSeenAndResumed(page, asked, others.get(0));
         aLostMajorityIsRedUntilItIsBack(page, asked, others);
         aDeadDatabaseIsRedUntilItIsBack(page, asked);
+        aDeadWorkerIsMissed();
 
         Files.writeString(Path.of("target/console/bad-night.log"), log(asked));
     }
@@ -176,6 +179,20 @@ class ConsoleIT extends ProcessTest {
         database.start();
         page.awaitText("#level", "OK");
         assertThat(log(asked).substring(before)).contains(allClear);
+    }
+
+    private void aDeadWorkerIsMissed() throws IOException {
+        NodeProcess master = cluster.node(awaitAgreement().master());
+        NodeProcess worker = cluster.nodes().stream()
+                .filter(node -> node != master && !cluster.leadsQuorum(node))
+                .findFirst()
+                .orElseThrow();
+        int before = log(master).length();
+
+        worker.kill9();
+
+        await().untilAsserted(() -> assertThat(log(master).substring(before))
+                .containsPattern("WARN .* " + worker.id() + " is gone and did not sign off"));
     }
 
     private static DeskClient.Answer book(NodeProcess node, String reference) throws IOException {
