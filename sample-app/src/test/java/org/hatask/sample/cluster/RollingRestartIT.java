@@ -4,11 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
 import java.time.Instant;
+import org.hatask.Proof;
 import org.hatask.sample.cluster.MasterWatch.Sighting;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 @Timeout(300)
+@Proof
 class RollingRestartIT extends ProcessTest {
 
     @Test
