@@ -1,6 +1,9 @@
 package org.hatask.execute;
 
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
@@ -15,6 +18,15 @@ public final class DaemonThreads implements ThreadFactory {
     /** @param prefix of the threads' names, before their number */
     public DaemonThreads(String prefix) {
         this.prefix = prefix;
+    }
+
+    /**
+     * Executes in order, on one thread that ends after ten idle seconds. It has no core thread: one of these that is made anew would begin
+     * with the newest task, before those in the queue.
+     */
+    public static ThreadPoolExecutor oneWhileNeeded(String prefix) {
+        return new ThreadPoolExecutor(
+                0, 1, 10, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), new DaemonThreads(prefix));
     }
 
     @Override

@@ -1,12 +1,11 @@
 package org.hatask.lifecycle;
 
 import java.time.Duration;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.hatask.coordination.Loop;
 import org.hatask.coordination.Problems;
+import org.hatask.execute.DaemonThreads;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -21,7 +20,6 @@ final class ApplicationEvents implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(ApplicationEvents.class);
     private static final String PROBLEM = "events";
     private static final Duration PATIENCE = Duration.ofSeconds(10);
-    private static final Duration IDLE = Duration.ofSeconds(10);
 
     private final ApplicationEventPublisher publisher;
     private final Loop loop;
@@ -38,13 +36,7 @@ final class ApplicationEvents implements AutoCloseable {
         this.publisher = publisher;
         this.loop = loop;
         this.problems = problems;
-        this.thread =
-                new ThreadPoolExecutor(1, 1, IDLE.toSeconds(), TimeUnit.SECONDS, new LinkedBlockingQueue<>(), task -> {
-                    Thread created = new Thread(task, "ha-application-events");
-                    created.setDaemon(true);
-                    return created;
-                });
-        thread.allowCoreThreadTimeOut(true);
+        this.thread = DaemonThreads.oneWhileNeeded("ha-application-events-");
         thread.setRejectedExecutionHandler((task, closed) -> log.trace("dropped after close"));
     }
 

@@ -16,18 +16,17 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.SynchronousQueue;
-import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.hatask.cluster.Node;
 import org.hatask.execute.ArgumentCodec;
 import org.hatask.execute.Attempt;
+import org.hatask.execute.DaemonThreads;
 import org.hatask.execute.Outcome;
 import org.hatask.link.PeerLinks.Failure;
 import org.jspecify.annotations.Nullable;
@@ -228,8 +227,13 @@ public final class LinkTransport implements TaskTransport {
         this.dialers.execute(connector::prepare);
         this.closers = pool(MAX_CLOSES, "ha-link-close-");
         this.writers = new ThreadPoolExecutor(
-                0, Integer.MAX_VALUE, 10, TimeUnit.SECONDS, new SynchronousQueue<>(), threads("ha-link-write-"));
-        this.timer = new ScheduledThreadPoolExecutor(1, threads("ha-link-timer-"));
+                0,
+                Integer.MAX_VALUE,
+                10,
+                TimeUnit.SECONDS,
+                new SynchronousQueue<>(),
+                new DaemonThreads("ha-link-write-"));
+        this.timer = new ScheduledThreadPoolExecutor(1, new DaemonThreads("ha-link-timer-"));
         this.timer.setRemoveOnCancelPolicy(true);
         this.heartbeats = new Heartbeats(settings.heartbeatInterval(), System.nanoTime());
         long period = heartbeats.periodNanos();
@@ -237,21 +241,10 @@ public final class LinkTransport implements TaskTransport {
     }
 
     private static ThreadPoolExecutor pool(int size, String prefix) {
-        ThreadPoolExecutor pool =
-                new ThreadPoolExecutor(size, size, 10, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), threads(prefix));
+        ThreadPoolExecutor pool = new ThreadPoolExecutor(
+                size, size, 10, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), new DaemonThreads(prefix));
         pool.allowCoreThreadTimeOut(true);
         return pool;
-    }
-
-    private static ThreadFactory threads(String prefix) {
-        AtomicInteger count = new AtomicInteger();
-        return task -> {
-            Thread thread = new Thread(task, prefix + count.incrementAndGet());
-            thread.setDaemon(true);
-            // Not that of whoever causes the first dial.
-            thread.setContextClassLoader(LinkTransport.class.getClassLoader());
-            return thread;
-        };
     }
 
     // --- calls

@@ -7,7 +7,6 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.TimeGauge;
 import java.time.Duration;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -16,10 +15,10 @@ import org.hatask.TaskReassignedEvent;
 import org.hatask.TaskState;
 import org.hatask.durable.TaskCounts;
 import org.hatask.durable.TaskManager;
+import org.hatask.execute.DaemonThreads;
 import org.jspecify.annotations.Nullable;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.context.event.EventListener;
-import org.springframework.scheduling.concurrent.CustomizableThreadFactory;
 
 /**
  * How many durable tasks there are in the cluster, and how long they wait. Binds its meters when the task manager, on which it
@@ -38,10 +37,7 @@ public final class DurableMeters implements SmartLifecycle, AutoCloseable {
     public DurableMeters(TaskManager manager, Supplier<MeterRegistry> registry, Duration keep) {
         this.manager = manager;
         this.registry = registry;
-        CustomizableThreadFactory threads = new CustomizableThreadFactory("ha-metrics-");
-        threads.setDaemon(true);
-        this.asking = new ThreadPoolExecutor(1, 1, 10, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), threads);
-        this.asking.allowCoreThreadTimeOut(true);
+        this.asking = DaemonThreads.oneWhileNeeded("ha-metrics-");
         this.figures = new DurableFigures(manager::counts, keep, asking, System::nanoTime);
     }
 

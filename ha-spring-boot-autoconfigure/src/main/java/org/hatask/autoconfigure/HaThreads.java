@@ -1,7 +1,6 @@
 package org.hatask.autoconfigure;
 
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -28,9 +27,7 @@ record HaThreads(ExecutorService events, ExecutorService duties, ExecutorService
                 new DaemonThreads("ha-callback-"));
         callbacks.allowCoreThreadTimeOut(true);
         return new HaThreads(
-                Executors.newSingleThreadExecutor(new DaemonThreads("ha-events-")),
-                Executors.newSingleThreadExecutor(new DaemonThreads("ha-duties-")),
-                callbacks);
+                DaemonThreads.oneWhileNeeded("ha-events-"), DaemonThreads.oneWhileNeeded("ha-duties-"), callbacks);
     }
 
     @Override

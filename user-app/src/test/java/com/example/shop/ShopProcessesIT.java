@@ -124,7 +124,7 @@ class ShopProcessesIT {
             assertThat(process.log()).contains("restartedMain");
             assertThat(here.getBean(Shop.class).order(new Order("tea", 2))).isEqualTo("2 tea by dev");
             Map<String, Long> before = threads(port);
-            assertThat(before).containsKey("ha-events-#");
+            assertThat(before).containsKey("ha-link-timer-#");
 
             for (int restart = 1; restart <= 2; restart++) {
                 String incarnation = incarnation().orElseThrow();

@@ -23,8 +23,8 @@ final class RunningApplication implements AutoCloseable {
 
     private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(60);
 
-    /** Whatever a start leaves to later has happened after it. */
-    private static final int SETTLE_MILLIS = 2_500;
+    /** Whatever a start leaves to later has happened after it, and threads that only the start needed have ended. */
+    private static final int SETTLE_MILLIS = 13_000;
 
     private final Process process;
     private final long startNanos;

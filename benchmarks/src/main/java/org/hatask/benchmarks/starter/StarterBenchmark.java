@@ -99,7 +99,7 @@ public final class StarterBenchmark {
     }
 
     public static void run(Arguments arguments) throws Exception {
-        int number = arguments.number("rounds", 9, 1);
+        int number = arguments.number("rounds", 5, 1);
         StarterBenchmark benchmark = new StarterBenchmark(Arguments.words(arguments.text("java-options", "-Xmx256m")));
         arguments.nothingElse();
         benchmark.run(number);
