@@ -139,7 +139,7 @@ public record Recurrence(
     /** Lets it run now, and then go on as planned; what is due already runs once. */
     Recurrence runningNow(Instant now) {
         return new Recurrence(
-                timings, zone, misfire, arguments, next, next.isAfter(now), declared, former, totals, paused);
+                timings, zone, misfire, arguments, next, paused || next.isAfter(now), declared, former, totals, paused);
     }
 
     /** As the application says from now on. What an operator has ordered stays in force. */

@@ -52,6 +52,7 @@ public final class Schedules {
     private final Mastership mastership;
     private final ArgumentCodec codec;
     private final Supplier<String> ids;
+    private final Duration lease;
     private final Change change;
     private final Consumer<ScheduleMissedEvent> missed;
     private boolean declared;
@@ -64,6 +65,7 @@ public final class Schedules {
 
     /**
      * @param ids gives new ones
+     * @param lease for how long a node that was lost may go on with its run
      * @param missed told of what nobody could begin in time
      */
     Schedules(
@@ -73,6 +75,7 @@ public final class Schedules {
             Mastership mastership,
             ArgumentCodec codec,
             Supplier<String> ids,
+            Duration lease,
             Change change,
             Consumer<ScheduleMissedEvent> missed) {
         this.store = store;
@@ -81,6 +84,7 @@ public final class Schedules {
         this.mastership = mastership;
         this.codec = codec;
         this.ids = ids;
+        this.lease = lease;
         this.change = change;
         this.missed = missed;
     }
@@ -122,7 +126,8 @@ public final class Schedules {
         TaskRecord kept = findOrSubmit(task, key, fresh, now);
         UnaryOperator<TaskRecord> step = record -> record.recurringAs(
                 record.recurrence() == null
-                        ? fresh
+                        // A run from before it was removed is not that of the first planned time.
+                        ? record.state() == TaskState.RUNNING ? fresh.runningNow(now) : fresh
                         : record.recurrence().declaredAs(fresh.timings(), fresh.misfire(), fresh.arguments(), now),
                 task.signature(),
                 task.retry().maxAttempts());
@@ -326,8 +331,16 @@ public final class Schedules {
             if (schedule == null) {
                 throw new IllegalStateException(record + " is no schedule");
             }
-            return record.recurringAs(step.apply(schedule), record.signature(), record.maxAttempts());
+            return afterLostRun(record.recurringAs(step.apply(schedule), record.signature(), record.maxAttempts()));
         });
+    }
+
+    /** Other times do not shorten the wait for a node that may still be in the last run. */
+    private TaskRecord afterLostRun(TaskRecord schedule) {
+        List<TaskAttempt> attempts = schedule.attempts();
+        TaskAttempt last = attempts.isEmpty() ? null : attempts.get(attempts.size() - 1);
+        Instant lost = last != null && last.end() == TaskAttempt.End.LOST ? last.endedAt() : null;
+        return lost != null && schedule.runAttempt() == 0 ? schedule.notBefore(lost.plus(lease)) : schedule;
     }
 
     private Optional<HaSchedule> change(String task, String id, UnaryOperator<TaskRecord> step) {

@@ -103,6 +103,7 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable {
                 parts.mastership(),
                 parts.codec(),
                 this::nextId,
+                settings.lease(),
                 this::change,
                 parts.events()::accept);
         TaskWorker worker = new TaskWorker(

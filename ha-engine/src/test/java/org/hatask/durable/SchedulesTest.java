@@ -109,6 +109,8 @@ class SchedulesTest {
             new Node("n1", "i1", URI.create("http://h:1"), NodeState.UP, true, true, 1, null, Instant.EPOCH),
             Runnable::run);
 
+    private static final Duration LEASE = Duration.ofSeconds(15);
+
     private final Time time = new Time();
     private final MemoryTaskStore store = new MemoryTaskStore(time, 1000);
     private final List<ScheduleMissedEvent> missed = new ArrayList<>();
@@ -123,6 +125,7 @@ class SchedulesTest {
                 () -> epoch,
                 Tasks.CODEC,
                 () -> UUID.randomUUID().toString(),
+                LEASE,
                 this::change,
                 missed::add);
         schedules.declare();
@@ -365,6 +368,33 @@ class SchedulesTest {
     }
 
     @Test
+    void toResumeItLetsNoRunBeginBesideOneThatWasLost() {
+        Schedules node = node();
+        node.put(Tasks.of(Jobs.class, "nightly"), "anna", Timing.atRate(Duration.ofSeconds(1)), "[]");
+        time.now = at("01T12:05");
+        begin(node, "nightly");
+        node.pause("nightly", "anna", true);
+        change(only("nightly").id(), found -> found.lost(time.now, "frozen", 3));
+
+        assertThat(node.pause("nightly", "anna", false).orElseThrow().dueAt()).isEqualTo(time.now.plus(LEASE));
+    }
+
+    @Test
+    void whatIsRemovedAndPutAgainDuringARunKeepsItsFirstTime() {
+        TaskDefinition task = Tasks.of(Jobs.class, "nightly");
+        Schedules node = node();
+        node.put(task, "anna", Timing.atRate(Duration.ofMinutes(5)), "[]");
+        time.now = at("01T12:05");
+        begin(node, "nightly");
+
+        node.remove("nightly", "anna");
+        node.put(task, "anna", Timing.atRate(Duration.ofMinutes(9)), "[]");
+        change(only("nightly").id(), found -> found.succeeded(time.now, "null"));
+
+        assertThat(only("nightly").dueAt()).isEqualTo(at("01T12:14"));
+    }
+
+    @Test
     void whatIsRemovedDuringARunIsNotTriedAgain() {
         Schedules node = node();
         node.put(Tasks.of(LaterJobs.class, "nightly"), "anna", Timing.atRate(Duration.ofMinutes(5)), "[]");
@@ -470,6 +500,7 @@ class SchedulesTest {
                 () -> 1,
                 Tasks.CODEC,
                 () -> "t" + seed,
+                LEASE,
                 (id, step) -> Optional.empty(),
                 event -> {});
         node.declare();

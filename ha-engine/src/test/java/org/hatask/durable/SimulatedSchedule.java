@@ -129,6 +129,7 @@ public final class SimulatedSchedule {
                     () -> 0,
                     Tasks.CODEC,
                     self::incarnation,
+                    LEASE,
                     (id, step) -> Optional.empty(),
                     event -> {});
         }
