@@ -614,10 +614,12 @@ public final class TaskExecutor implements AutoCloseable {
 
     /** Whether an attempt for the master of this partition runs that has taken longer than this, or usually does. */
     public boolean runsLongMasterTask(Partition partition, Duration limit) {
-        return running.stream().filter(entry -> entry.isForMasterOf(partition)).anyMatch(entry -> {
-            Duration usual = usualDuration(entry.taskName());
-            return entry.age().compareTo(limit) >= 0 || usual != null && usual.compareTo(limit) >= 0;
-        });
+        return running.stream()
+                .filter(entry -> entry.isForMasterOf(partition) && !entry.isDeaf(DEAF_AFTER))
+                .anyMatch(entry -> {
+                    Duration usual = usualDuration(entry.taskName());
+                    return entry.age().compareTo(limit) >= 0 || usual != null && usual.compareTo(limit) >= 0;
+                });
     }
 
     /** The mastership of this epoch is over: stops the tasks that run under it. */

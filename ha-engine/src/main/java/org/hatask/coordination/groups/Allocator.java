@@ -92,7 +92,7 @@ final class Allocator {
         for (Partition partition : partitions) {
             List<State> states = Objects.requireNonNull(groups.get(partition.group()));
             State state = states.get(partition.number());
-            boolean named = state.next() != null && present.containsKey(state.next());
+            boolean named = state.next() != null && mayInherit(partition.group(), state.next());
             if (state.order() != null) {
                 causes.add(state.order());
             }
@@ -151,10 +151,16 @@ final class Allocator {
         return after;
     }
 
+    /** A move may wait long for a task, while its heir goes or is drained. */
+    private boolean mayInherit(String group, Leader heir) {
+        Candidate candidate = present.get(heir);
+        return candidate != null && !candidate.mustLeave(group, size(group));
+    }
+
     private State withMaster(String group, State state) {
         Leader next = state.next();
         State known =
-                next == null || present.containsKey(next) ? state : change(group, state, state.withNext(null, null));
+                next == null || mayInherit(group, next) ? state : change(group, state, state.withNext(null, null));
         Leader master = known.master();
         if (master != null && present.containsKey(master)) {
             return known;

@@ -104,6 +104,19 @@ class AllocatorTest {
     }
 
     @Test
+    void aMoveThatWaitsIsCalledOffWhenItsHeirIsDrained() {
+        candidates.add(node("n1", 1));
+        settle();
+        Candidate heir = node("n2", 1);
+        now = new Allocator(now, List.of(candidates.get(0), heir), 0).next(NOON);
+        assertThat(now.leaders()).contains(heir.leader());
+
+        candidates.add(new Candidate(heir.leader(), 1, false, true, false, heir.groups(), Set.of()));
+
+        assertThat(new Allocator(now, candidates, 0).next(NOON).leaders()).doesNotContain(heir.leader());
+    }
+
+    @Test
     void whatADeadNodeLedIsSharedInOneWrite() {
         candidates.addAll(List.of(node("n1", 1), node("n2", 1), node("n3", 1)));
         settle();
