@@ -65,9 +65,10 @@ public final class TaskStatistics {
                         Duration.ofNanos(now - oldest.sinceNanos()),
                         oldest.reason().get()))
                 .orElse(null);
+        double perSecond = perSecond(now);
         return new Snapshot(
                 calls.sum(),
-                perSecond(now),
+                perSecond,
                 failures.sum(),
                 retries.sum(),
                 durations.percentile(50),

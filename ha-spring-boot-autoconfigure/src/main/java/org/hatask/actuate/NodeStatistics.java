@@ -24,6 +24,9 @@ record NodeStatistics(int queued, Map<String, HaReport.TaskOnNode> tasks, List<H
     NodeStatistics {
         tasks = Map.copyOf(tasks);
         blocked = List.copyOf(blocked);
+        if (!tasks.values().stream().allMatch(task -> task.perSecond() >= 0 && task.perSecond() <= task.calls())) {
+            throw new IllegalArgumentException("a rate that cannot be");
+        }
     }
 
     static NodeStatistics of(String node, TaskRegistry registry, Dispatcher dispatcher, TaskExecutor executor) {

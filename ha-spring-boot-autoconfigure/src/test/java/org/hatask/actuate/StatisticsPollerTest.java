@@ -65,7 +65,15 @@ class StatisticsPollerTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"", "null", "{}", "[", "{\"tasks\": {\"a\": null}, \"blocked\": []}"})
+    @ValueSource(
+            strings = {
+                "",
+                "null",
+                "{}",
+                "[",
+                "{\"tasks\": {\"a\": {\"perSecond\": \"NaN\"}}, \"blocked\": []}",
+                "{\"tasks\": {\"a\": null}, \"blocked\": []}"
+            })
     void nonsenseIsNoAnswer(String json) {
         answer = CompletableFuture.completedFuture(json.getBytes(StandardCharsets.UTF_8));
 

@@ -11,6 +11,7 @@ import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
@@ -323,8 +324,7 @@ class ConsoleTest {
         assertThat(isDrained(worker)).isTrue();
         browser.awaitTrue("document.getElementById('notice').dataset.kind === 'done'");
         awaitLevel("OK"); // Somebody wanted it so.
-        assertThat(browser.evaluate("document.activeElement.dataset.key").asText())
-                .isEqualTo("resume-" + worker);
+        browser.awaitTrue("document.activeElement.dataset.key === 'resume-" + worker + "'");
         judge("drained");
 
         browser.click("[data-key=\"resume-" + worker + "\"]");
@@ -386,6 +386,7 @@ class ConsoleTest {
 
     @Test
     void aGroupIsGivenToAnotherNode() {
+        awaitLeaders();
         ClusterState cluster = nodes.bean("n1", ClusterState.class);
         open("n1");
         browser.awaitTrue("document.querySelector('[data-key=\"group-imports\"] [data-action=promote]') !== null");
@@ -482,6 +483,10 @@ class ConsoleTest {
                         .allMatch(node -> IntStream.range(0, 100).anyMatch(key -> node.isMaster("accounts", key)))
                 && Stream.of("n1", "n2", "n3")
                         .anyMatch(id -> nodes.bean(id, HaCluster.class).isMaster("imports", null)));
+        ClusterState cluster = nodes.bean("n1", ClusterState.class);
+        await().during(Duration.ofMillis(500)).until(() -> cluster.view().assignment().groups().values().stream()
+                .flatMap(List::stream)
+                .allMatch(state -> state.next() == null));
     }
 
     @Test

@@ -32,7 +32,7 @@ final class Http {
     private Optional<String> send(HttpRequest.Builder request) {
         try {
             HttpResponse<String> response =
-                    client.send(request.timeout(Duration.ofSeconds(2)).build(), HttpResponse.BodyHandlers.ofString());
+                    client.send(request.timeout(Duration.ofSeconds(3)).build(), HttpResponse.BodyHandlers.ofString());
             return response.statusCode() < 300 ? Optional.of(response.body()) : Optional.empty();
         } catch (IOException e) {
             return Optional.empty();

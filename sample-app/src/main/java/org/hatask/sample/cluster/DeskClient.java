@@ -104,7 +104,7 @@ final class DeskClient {
     private Optional<Answer> look(URI node, String path) {
         try {
             return Optional.of(
-                    send(request(node, path, Duration.ofSeconds(2)).GET().build()));
+                    send(request(node, path, Duration.ofSeconds(3)).GET().build()));
         } catch (IOException e) {
             return Optional.empty();
         }
