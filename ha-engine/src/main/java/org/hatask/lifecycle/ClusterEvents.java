@@ -70,6 +70,12 @@ public final class ClusterEvents implements ClusterListener, MastershipListener,
             log.info("Node {} joined cluster '{}'", node, clusterName);
             publish(new NodeJoinedEvent(LocalCluster.toHaNode(after, node)));
         }
+        for (Node node : after.members()) {
+            boolean drained = after.orders().isDrained(node.id());
+            if (drained != before.orders().isDrained(node.id())) {
+                log.info("Node {} of cluster '{}' was {}", node.id(), clusterName, drained ? "drained" : "resumed");
+            }
+        }
         Master master = after.master();
         if (master != null && !master.equals(before.master())) {
             log.info(

@@ -59,11 +59,11 @@ final class Concerns {
         this.known = known;
     }
 
-    static HaReport.Status judge(Known known) {
-        return new Concerns(known).judge();
+    static HaReport.Status judge(Known known, FirstSeen firstSeen) {
+        return new Concerns(known).judge(firstSeen);
     }
 
-    private HaReport.Status judge() {
+    private HaReport.Status judge(FirstSeen firstSeen) {
         judge(Work.MASTER, masterProblem());
         if (!known.groups().isEmpty()) {
             groups();
@@ -94,7 +94,9 @@ final class Concerns {
                     case WARNING -> Level.DEGRADED;
                     case CRITICAL -> Level.OUTAGE;
                 };
-        return new HaReport.Status(level, level == Level.OK ? null : earliest(gravest), summary(), canRun, found);
+        List<Concern> dated = firstSeen.dated(found, known.now());
+        return new HaReport.Status(
+                level, level == Level.OK ? null : earliest(dated, gravest), summary(), canRun, dated);
     }
 
     // ---- which tasks can run
@@ -173,6 +175,7 @@ final class Concerns {
         Map<String, Integer> masterless = new TreeMap<>();
         Instant since = known.now();
         for (HaReport.Group group : known.groups()) {
+            group.drained().forEach(node -> inform(node, "is drained for group " + group.name(), null));
             HaReport.MasterlessPartitions some = group.masterless();
             if (some != null && isLongerThanAnElection(some.since())) {
                 masterless.put(group.name(), some.partitions());
@@ -180,14 +183,15 @@ final class Concerns {
             }
         }
         if (!masterless.isEmpty()) {
-            obstacles.add(critical(
-                    Runbook.GROUP_WITHOUT_MASTER,
-                    null,
-                    "No node leads " + GroupReporter.named(masterless),
-                    since,
-                    known.master() == null || known.masterless() != null
-                            ? "One will as soon as there is a master of the cluster"
-                            : "Start or resume a node that may be master"));
+            obstacles.add(
+                    critical(
+                            Runbook.GROUP_WITHOUT_MASTER,
+                            null,
+                            "No node leads " + GroupReporter.named(masterless),
+                            since,
+                            known.master() == null || known.masterless() != null
+                                    ? "One will as soon as there is a master of the cluster"
+                                    : "Start a node that may be master, or resume one: with 'group' where it is drained for that"));
         }
         known.members().stream()
                 .filter(this::keepsGroupsWaiting)
@@ -389,8 +393,8 @@ final class Concerns {
         found.add(new Concern(Severity.INFO, node, text, since, null, Runbook.NODE_DRAINED.anchor()));
     }
 
-    private @Nullable Instant earliest(Severity severity) {
-        return found.stream()
+    private static @Nullable Instant earliest(List<Concern> concerns, Severity severity) {
+        return concerns.stream()
                 .filter(concern -> concern.severity() == severity)
                 .map(Concern::since)
                 .filter(Objects::nonNull)

@@ -42,6 +42,7 @@ public final class HaReporter {
     private final NodeHealth health;
     private final MemberReporter members;
     private final StatisticsPoller poller;
+    private final FirstSeen firstSeen = new FirstSeen();
     private final RecentEvents events;
     private final Clock clock;
     private final Supplier<@Nullable StandbyStatus> standby;
@@ -105,7 +106,7 @@ public final class HaReporter {
         Concerns.Known known = known(view, self, statistics);
         return new HaReport(
                 known.now(),
-                Concerns.judge(known),
+                Concerns.judge(known, firstSeen),
                 clusterName,
                 architecture.topology(),
                 architecture,
@@ -132,7 +133,7 @@ public final class HaReporter {
     /** How the cluster is: the same wherever it is shown. */
     HaReport.Status status() {
         ClusterView view = cluster.view();
-        return Concerns.judge(known(view, ownNode(view), ClusterStatistics.NONE));
+        return Concerns.judge(known(view, ownNode(view), ClusterStatistics.NONE), firstSeen);
     }
 
     /** Whether tasks of this kind can run now; null where this application has none. Thread-safe. */

@@ -32,7 +32,7 @@ public final class OutageLog implements SmartLifecycle {
     private volatile @Nullable ScheduledExecutorService timer;
 
     private int looks;
-    private Set<Work> told = Set.of();
+    private final Set<Work> told = EnumSet.noneOf(Work.class);
 
     public OutageLog(HaReporter reporter) {
         this(reporter::status);
@@ -51,12 +51,17 @@ public final class OutageLog implements SmartLifecycle {
             }
         });
         looks = blocked.isEmpty() ? 0 : looks + 1;
-        if (blocked.isEmpty() && !told.isEmpty()) {
-            log.info("{} tasks can run again", told.stream().map(Work::name).collect(Collectors.joining(" and ")));
-            told = blocked;
-        } else if (looks > PATIENCE && !blocked.equals(told)) {
+        String over = told.stream()
+                .filter(work -> !blocked.contains(work))
+                .map(Work::name)
+                .collect(Collectors.joining(" and "));
+        if (!over.isEmpty()) {
+            log.info("{} tasks can run again", over);
+            told.retainAll(blocked);
+        }
+        if (looks > PATIENCE && !blocked.equals(told)) {
             log.warn("{}. {}", now.summary(), reasons(now));
-            told = blocked;
+            told.addAll(blocked);
         }
     }
 

@@ -32,6 +32,8 @@ class ConcernsTest {
 
     private HaReport.MasterInfo master = new HaReport.MasterInfo("n1", "a", 3, NOON, "first master");
     private HaReport.Masterless masterless;
+    private final FirstSeen firstSeen = new FirstSeen();
+    private Instant now = NOON.plusSeconds(60);
     private boolean operated;
     private HaReport.OwnNode self = SELF;
     private List<HaReport.Group> groups = List.of();
@@ -44,20 +46,22 @@ class ConcernsTest {
     private Map<String, Integer> leads = Map.of();
 
     private HaReport.Status judge(HaReport.Member... members) {
-        return Concerns.judge(new Concerns.Known(
-                NOON.plusSeconds(60),
-                self,
-                master,
-                masterless,
-                operated,
-                List.of(members),
-                groups,
-                departed,
-                new HaReport.CoordinationInfo(connection, NOON, meetingPlace, Duration.ofSeconds(6), null),
-                failureDetection,
-                null,
-                Set.of(Role.MASTER, Role.ANY),
-                durable));
+        return Concerns.judge(
+                new Concerns.Known(
+                        now,
+                        self,
+                        master,
+                        masterless,
+                        operated,
+                        List.of(members),
+                        groups,
+                        departed,
+                        new HaReport.CoordinationInfo(connection, NOON, meetingPlace, Duration.ofSeconds(6), null),
+                        failureDetection,
+                        null,
+                        Set.of(Role.MASTER, Role.ANY),
+                        durable),
+                firstSeen);
     }
 
     private HaReport.Member member(String id, String incarnation, String state, HaReport.Health health) {
@@ -166,7 +170,10 @@ class ConcernsTest {
         HaReport.Status status = judge(member("n1", "a", "UP", WELL));
 
         assertOutage(
-                status, Work.GROUP, "No node leads accounts (3), imports", "Start or resume a node that may be master");
+                status,
+                Work.GROUP,
+                "No node leads accounts (3), imports",
+                "Start a node that may be master, or resume one: with 'group' where it is drained for that");
         assertThat(status.since()).isEqualTo(NOON.plusSeconds(30));
         assertThat(status.summary()).isEqualTo("GROUP tasks cannot run, MASTER, ANY and DURABLE tasks can");
 
@@ -298,5 +305,21 @@ class ConcernsTest {
 
         assertThat(headings)
                 .containsAll(Stream.of(Runbook.values()).map(Runbook::anchor).toList());
+    }
+
+    @Test
+    void whatHasNoRecordedBeginningCountsFromWhenItWasFirstSeen() {
+        HaReport.Member n1 = member("n1", "a", "UP", WELL);
+        DurableOutlook well = durable;
+        for (int time = 0; time < 2; time++) {
+            Instant begin = now;
+            for (long waiting = 9; waiting < 12; waiting++) {
+                durable = new DurableOutlook(null, Map.of("mail", waiting), List.of());
+                assertThat(judge(n1).since()).isEqualTo(begin);
+                now = now.plusSeconds(5);
+            }
+            durable = well;
+            assertThat(judge(n1).since()).isNull();
+        }
     }
 }

@@ -58,4 +58,15 @@ class OutageLogTest {
 
         assertThat(output.toString()).doesNotContain(" tasks ");
     }
+
+    @Test
+    void eachKindOfTasksHasItsOwnAllClear(CapturedOutput output) {
+        status = new Status(
+                Level.OUTAGE, null, "No task can run", Map.of(Work.MASTER, false, Work.WORKER, false), List.of());
+        look(3);
+        status = OUTAGE;
+        look(1);
+
+        assertThat(output).contains("WORKER tasks can run again").doesNotContain("MASTER tasks");
+    }
 }
