@@ -732,7 +732,16 @@ public final class LinkTransport implements TaskTransport {
      * process comes back and asks; and one that leaves in order waits for its last answers when its record is gone. Returns at once.
      */
     public void retainOnly(Collection<Node> currentMembers) {
-        members = currentMembers.stream().collect(Collectors.toUnmodifiableMap(Handshake.Peer::of, node -> node));
+        Map<Handshake.Peer, Node> before = members;
+        Map<Handshake.Peer, Node> now =
+                currentMembers.stream().collect(Collectors.toUnmodifiableMap(Handshake.Peer::of, node -> node));
+        members = now;
+        // To dial a frozen master takes seconds, in which the next one could answer.
+        peers.forEach((process, peer) -> {
+            if (before != null && before.containsKey(process) && !now.containsKey(process)) {
+                peer.takeWaiting().forEach(call -> call.notSent(process.nodeId() + " has left the cluster"));
+            }
+        });
     }
 
     /**

@@ -393,6 +393,21 @@ class LinkTransportTest {
     }
 
     @Test
+    void aCallWaitsNoLongerForAConnectionToANodeThatHasLeft() {
+        TestNode a = start("a");
+        TestNode b = start("b");
+        FreezableProxy proxy = keep(new FreezableProxy(b.port()));
+        Node frozen = b.behind(proxy.port());
+        proxy.freeze();
+        a.transport.retainOnly(List.of(frozen));
+        CompletableFuture<Outcome> waiting = a.call(frozen, "x");
+
+        a.transport.retainOnly(List.of());
+
+        assertThat(waiting).isCompletedWithValue(new Outcome.NotSent("b has left the cluster"));
+    }
+
+    @Test
     void fullQueueMeansNotSent() {
         TestNode a = start("a", TestNode.settings(Duration.ofSeconds(5), 32));
         TestNode b = start("b");
