@@ -269,7 +269,9 @@ final class MastershipHolder implements Mastership {
         }
         StoreSession current = connected();
         if (current != null && candidacy != null) {
-            ticks++;
+            if (++ticks == TICKS_PER_WARM_WRITE) {
+                takeover.rehearse();
+            }
             switch (position.phase) {
                 case AWAY -> prepare(current);
                 case WAITING -> waited(candidacy);

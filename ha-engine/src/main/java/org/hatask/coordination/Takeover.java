@@ -91,6 +91,18 @@ final class Takeover {
                 .thenComposeAsync(scene -> decide(scene, ended, isNew), store.loop());
     }
 
+    /** Makes and reads the records of a takeover without sending them: the first time is slow, and calls would wait for it. */
+    void rehearse() {
+        Node self = state.view().self();
+        Master master =
+                new Master(self.id(), self.incarnation(), 1, store.loop().now(), "rehearsal");
+        List<MasterChange> history = List.of(MasterRecords.change(master, Duration.ZERO));
+        records.taking(Entitlement.ofCandidate(paths.election()), master, history, 0, 0);
+        Records.readLease(Records.write(
+                        new Records.Lease(self.id(), self.incarnation(), 1, Records.LeaseState.HELD, null, null)))
+                .ifPresent(last -> MasterRecords.causeAfter(last, self, Deposition.witnesses(List.of(), 1)));
+    }
+
     /** What an attempt has found. */
     private record Scene(
             StoreSession session,

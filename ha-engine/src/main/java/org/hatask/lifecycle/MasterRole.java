@@ -108,6 +108,11 @@ public final class MasterRole implements MastershipListener {
         this.drainTimeout = drainTimeout;
     }
 
+    /** Looks up what it needs now, and not while calls wait for a new master. */
+    public void prepare() {
+        parts.get();
+    }
+
     /** Whether this node has taken its mastership up, and has not lost it since. */
     public boolean isActive() {
         return active;

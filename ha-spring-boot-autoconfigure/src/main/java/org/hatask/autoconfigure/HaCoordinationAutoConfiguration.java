@@ -38,6 +38,7 @@ import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
@@ -271,6 +272,11 @@ public class HaCoordinationAutoConfiguration {
                 new Audience(threads.events(), events, SingletonSupplier.of(readiness::getObject)),
                 threads.duties(),
                 drainTimeout(environment));
+    }
+
+    @Bean
+    SmartInitializingSingleton haMasterRolePreparation(MasterRole role) {
+        return role::prepare;
     }
 
     /** How long running tasks may take to end before a stop or a hand-over. */

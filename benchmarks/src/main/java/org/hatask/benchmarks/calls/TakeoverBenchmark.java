@@ -28,9 +28,11 @@ public final class TakeoverBenchmark {
     }
 
     private final int callers;
+    private final List<End> ends;
     private final Rounds gaps = new Rounds();
 
-    private TakeoverBenchmark(int callers) {
+    private TakeoverBenchmark(int callers, List<End> ends) {
+        this.ends = ends;
         this.callers = callers;
     }
 
@@ -40,8 +42,14 @@ public final class TakeoverBenchmark {
         int warmUpSeconds = arguments.number("warm-up-seconds", 30, 1);
         List<Contenders> contenders = Contenders.of(arguments.text("only", "ha-task"));
         List<String> javaOptions = Arguments.words(arguments.text("java-options", ""));
+        List<End> ends = Stream.of(arguments
+                        .text("ends", "killed,frozen,stopped")
+                        .toUpperCase(Locale.ROOT)
+                        .split(","))
+                .map(End::valueOf)
+                .toList();
         arguments.nothingElse();
-        new TakeoverBenchmark(callers).run(rounds, contenders, warmUpSeconds, javaOptions);
+        new TakeoverBenchmark(callers, ends).run(rounds, contenders, warmUpSeconds, javaOptions);
     }
 
     private void run(int rounds, List<Contenders> contenders, int warmUpSeconds, List<String> javaOptions)
@@ -56,7 +64,7 @@ public final class TakeoverBenchmark {
             }
             for (int round = 1; round <= rounds; round++) {
                 System.out.println("round " + round);
-                for (End end : End.values()) {
+                for (End end : ends) {
                     for (Team team : teams) {
                         measure(team, end);
                     }
@@ -67,7 +75,7 @@ public final class TakeoverBenchmark {
                 team.close();
             }
         }
-        List<String> columns = Stream.of(End.values()).map(end -> end.title).toList();
+        List<String> columns = ends.stream().map(end -> end.title).toList();
         Rounds.print("median, ms", "%.0f", gaps.subjects(), columns, gaps::median);
         Rounds.print("worst, ms", "%.0f", gaps.subjects(), columns, gaps::highest);
         System.out.println();
