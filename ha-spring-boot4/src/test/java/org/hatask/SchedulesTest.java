@@ -9,6 +9,7 @@ import java.time.ZoneId;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
@@ -55,6 +56,17 @@ class SchedulesTest {
             GREETED.merge(customer, 1, Integer::sum);
         }
 
+        @HaTask(
+                name = "archive",
+                role = Role.MASTER,
+                group = "archives",
+                delivery = Delivery.DURABLE,
+                timeout = "500ms")
+        public void archive() {
+            ARCHIVES.add(TaskContext.current().partition());
+            ARCHIVED.join();
+        }
+
         @HaTask(name = "take-inventory", delivery = Delivery.DURABLE)
         public void takeInventory() throws InterruptedException {
             INVENTORIES.incrementAndGet();
@@ -63,6 +75,8 @@ class SchedulesTest {
     }
 
     private static final Map<String, Integer> GREETED = new ConcurrentHashMap<>();
+    private static final List<String> ARCHIVES = new CopyOnWriteArrayList<>();
+    private static final CompletableFuture<Void> ARCHIVED = new CompletableFuture<>();
     private static final AtomicInteger INVENTORIES = new AtomicInteger();
     private static final CountDownLatch LAST_ARTICLE = new CountDownLatch(1);
 
@@ -81,6 +95,7 @@ class SchedulesTest {
 
     @BeforeEach
     void start() throws Exception {
+        RUNS.clear(); // Those of another test's cluster.
         nodes = new TestNodes(Application.class);
         nodes.start("n1");
         nodes.start("n2", "spring.threads.virtual.enabled=true");
@@ -136,6 +151,20 @@ class SchedulesTest {
 
         LAST_ARTICLE.countDown();
         await().atMost(TestNodes.PATIENCE).until(() -> INVENTORIES.get() > 2);
+    }
+
+    @Test
+    void aRunThatIgnoresItsTimeoutGetsNoCompany() {
+        nodes.bean("n1", HaSchedules.class).put("archive", "all", Timing.atRate(Duration.ofSeconds(1)));
+
+        try {
+            await().during(Duration.ofSeconds(4)).until(() -> ARCHIVES.size() == 1);
+        } finally {
+            ARCHIVED.complete(null);
+        }
+
+        await().until(() -> ARCHIVES.size() > 1);
+        assertThat(ARCHIVES).containsOnly("archives/0");
     }
 
     @Test
