@@ -84,4 +84,7 @@ sealed interface Frame {
 
     /** The sender takes no calls any more; it still answers those it has. */
     record GoAway() implements Frame {}
+
+    /** The answer to {@link GoAway}: no call of the sender follows. */
+    record GoAwayAck() implements Frame {}
 }

@@ -35,6 +35,7 @@ final class FrameCodec {
     private static final byte PART = 11;
     private static final byte POLL = 12;
     private static final byte STATISTICS = 13;
+    private static final byte GO_AWAY_ACK = 14;
 
     /** Length, type and correlation id. */
     static final int HEAD = 4 + 1 + 8;
@@ -87,8 +88,10 @@ final class FrameCodec {
                     .array();
         } else if (frame instanceof Frame.Statistics statistics) {
             return withoutId(STATISTICS, statistics.json());
+        } else if (frame instanceof Frame.Poll) {
+            return withoutId(POLL, new byte[0]);
         }
-        return withoutId(frame instanceof Frame.Poll ? POLL : GO_AWAY, new byte[0]);
+        return withoutId(frame instanceof Frame.GoAway ? GO_AWAY : GO_AWAY_ACK, new byte[0]);
     }
 
     private static byte[] withoutId(byte type, byte[] rest) {
@@ -279,6 +282,7 @@ final class FrameCodec {
                     case CANCEL -> new Frame.Cancel(correlationId(in));
                     case HEARTBEAT -> heartbeat(in);
                     case GO_AWAY -> new Frame.GoAway();
+                    case GO_AWAY_ACK -> new Frame.GoAwayAck();
                     case POLL -> new Frame.Poll();
                     case STATISTICS -> new Frame.Statistics(rest(in));
                     case ASK -> new Frame.Ask(correlationId(in));

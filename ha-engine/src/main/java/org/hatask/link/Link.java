@@ -74,6 +74,7 @@ final class Link {
     private volatile long lastReceivedNanos;
     private volatile long lastUsedNanos;
     private volatile boolean leaving;
+    private volatile boolean callsNoMore;
     private volatile @Nullable NodeReport report;
     private volatile @Nullable Heard heard;
 
@@ -323,6 +324,9 @@ final class Link {
         } else if (frame instanceof Frame.GoAway) {
             leaving = true;
             listener.leaving(this);
+            outbox.offerAfterLastCall(FrameCodec.encode(new Frame.GoAwayAck()), limitOfAnswers());
+        } else if (frame instanceof Frame.GoAwayAck) {
+            callsNoMore = true;
         } else {
             throw new MalformedFrameException("a frame out of place");
         }
@@ -550,6 +554,11 @@ final class Link {
     /** Whether nothing has been called in either direction for so long, and nothing is under way. */
     boolean isIdle(long now, Duration howLong) {
         return pending.isEmpty() && serving.isEmpty() && now - lastUsedNanos > howLong.toNanos();
+    }
+
+    /** Whether the peer has said that no call follows, and all before are answered. */
+    boolean isDrained() {
+        return callsNoMore && serving.isEmpty();
     }
 
     /** Completes when nothing waits to be sent. */

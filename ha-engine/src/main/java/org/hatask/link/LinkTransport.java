@@ -21,6 +21,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.hatask.cluster.Node;
@@ -90,9 +91,9 @@ public final class LinkTransport implements TaskTransport {
 
         @Override
         public Link established(AcceptingEndpoint endpoint, Handshake.Agreement agreement, Wire wire) {
-            handshakeOver(endpoint);
             Link link = link(agreement, false, wire);
             register(link);
+            handshakeOver(endpoint);
             return link;
         }
 
@@ -576,6 +577,10 @@ public final class LinkTransport implements TaskTransport {
         AcceptingEndpoint endpoint = new AcceptingEndpoint(
                 acceptor, client, System.nanoTime() + settings.connectTimeout().toNanos(), host);
         handshakes.add(endpoint);
+        if (acceptsNone) { // In between, so that nobody would wait for it.
+            handshakeOver(endpoint);
+            throw RefusedException.stopping();
+        }
         return endpoint;
     }
 
@@ -774,6 +779,7 @@ public final class LinkTransport implements TaskTransport {
      */
     public void closeAccepted() {
         acceptsNone = true;
+        awaitLastCalls();
         List<Link> accepted =
                 allLinks().stream().filter(link -> !link.isDialled()).toList();
         awaitFlush(accepted);
@@ -805,6 +811,16 @@ public final class LinkTransport implements TaskTransport {
         }
         pools.forEach(ThreadPoolExecutor::shutdownNow);
         connector.close();
+    }
+
+    /** A call that crosses {@link #goAway()} must be refused: left without an answer, nobody would know that it did not run. */
+    private void awaitLastCalls() {
+        long deadline = System.nanoTime() + settings.flushTimeout().toNanos();
+        while (leaving
+                && deadline - System.nanoTime() > 0
+                && !(handshakes.isEmpty() && allLinks().stream().allMatch(Link::isDrained))) {
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1));
+        }
     }
 
     /** Answers that are ready shall still arrive. */

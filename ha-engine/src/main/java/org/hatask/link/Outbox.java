@@ -43,6 +43,7 @@ final class Outbox {
     private CompletableFuture<Void> flushed = CompletableFuture.completedFuture(null);
     private long queuedBytes;
     private boolean busy;
+    private boolean takesCalls = true;
     private boolean closed;
 
     /**
@@ -82,13 +83,21 @@ final class Outbox {
         return offer(frame, null, limit, false, true);
     }
 
+    /** Takes no calls from now on, and this frame behind those that it has. */
+    void offerAfterLastCall(byte[] frame, long limit) {
+        synchronized (queue) {
+            takesCalls = false;
+        }
+        offerBehindLarge(frame, limit);
+    }
+
     static boolean isLarge(byte[] frame) {
         return frame.length > PART;
     }
 
     private Offer offer(byte[] frame, @Nullable PendingCall call, long limit, boolean directly, boolean behindLarge) {
         synchronized (queue) {
-            if (closed) {
+            if (closed || !takesCalls && call != null && !call.isQuestion()) {
                 return Offer.CLOSED;
             }
             if (queuedBytes > 0 && queuedBytes + frame.length > limit) {

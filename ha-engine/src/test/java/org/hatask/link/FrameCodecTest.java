@@ -46,6 +46,7 @@ class FrameCodecTest {
                                 7),
                         new Frame.Pulse(1, 2, 3)),
                 new Frame.GoAway(),
+                new Frame.GoAwayAck(),
                 new Frame.Poll(),
                 new Frame.Statistics(new byte[] {'{', '}'}),
                 new Frame.Ask(7),

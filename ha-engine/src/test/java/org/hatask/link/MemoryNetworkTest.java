@@ -7,11 +7,14 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.hatask.cluster.Node;
 import org.hatask.execute.Outcome;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Links without sockets between them: all is as with them, and what breaks breaks when it is told to. */
 @Timeout(60)
@@ -83,5 +86,25 @@ class MemoryNetworkTest {
         otherPort.close();
 
         await().until(() -> TestTasks.get(call("x")) instanceof Outcome.NotSent && a.isGone(other));
+    }
+
+    /** The node reads nothing for a moment, so that the call, and perhaps the end of the handshake, are on their way when it stops. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aCallThatCrossesAnOrderlyStopIsAnswered(boolean linkedBefore) {
+        if (linkedBefore) {
+            TestTasks.get(call("x"));
+        }
+        CompletableFuture<Void> reads = new CompletableFuture<>();
+        otherPort.reader().execute(reads::join);
+        CompletableFuture<Outcome> crossing = call("late");
+        await().until(() -> a.links().stream().anyMatch(link -> link.pending() == 1));
+
+        b.goAway();
+        reads.completeOnTimeout(null, 50, TimeUnit.MILLISECONDS);
+        b.closeAccepted();
+        otherPort.close();
+
+        assertThat(TestTasks.get(crossing)).isEqualTo(new Outcome.Succeeded("late"));
     }
 }

@@ -119,6 +119,11 @@ public class HaLinkAutoConfiguration {
         MemoryPort haMemoryPort(MemoryNetwork network) {
             return new MemoryPort(network);
         }
+
+        @Bean
+        LinkClosing haLinkClosing(LinkTransport transport) {
+            return LinkClosing.afterRequests(transport);
+        }
     }
 
     /** Where other nodes' links are accepted in applications on a servlet container. */
