@@ -51,7 +51,7 @@ export function nodes({ report, now, commands, consoles }) {
     cell('In flight', node.inFlight === null ? unknown() : number(node.inFlight), node.totals?.queued > 0 && h('small', null, `${number(node.totals.queued)} queued`)),
     cell('Load', node.load?.system == null ? unknown() : node.load.system.toFixed(2)),
     cell('Heap', node.load ? heap(node.load) : unknown()),
-    commands && h('td', { class: 'actions' }, nodeActions(node))));
+    commands && h('td', { class: 'actions', 'data-key': 'actions' }, nodeActions(node))));
   const gone = report.departed.map(node => h('tr', { 'data-key': `gone-${node.id}`, class: 'gone' },
     h('th', { scope: 'row' }, node.id),
     h('td', { colspan: 8 + (commands ? 1 : 0) + (reasons.size > 0 ? 1 : 0) },
@@ -130,7 +130,7 @@ export function groups({ groups: all, commands, now }) {
       group.partitions > 1 ? cell('Masters', shares(group)) : cell('Master', onlyMaster(group)),
       cell('Since', moment(Date.parse(last.since), now)),
       cell('Cause', last.cause ?? unknown(), group.drained && h('small', null, `drained: ${group.drained.join(', ')}`)),
-      commands && h('td', { class: 'actions' }, groupActions(group)));
+      commands && h('td', { class: 'actions', 'data-key': 'actions' }, groupActions(group)));
   }), ROWS_SHOWN, 'more');
 }
 
@@ -307,7 +307,7 @@ export function durable({ overview, filter, page, commands, now }) {
     cell('Node', task.node ?? unknown('none')),
     cell('Attempts', task.attempts > task.maxAttempts ? `${task.attempts}` : `${task.attempts} of ${task.maxAttempts}`),
     cell('What it says', task.error ? h('span', { class: 'failed' }, task.error) : task.progress ?? unknown('nothing')),
-    commands && h('td', { class: 'actions' }, taskActions(task))));
+    commands && h('td', { class: 'actions', 'data-key': 'actions' }, taskActions(task))));
   return [
     byName(overview.byTask),
     h('div', { class: 'chips', role: 'group', 'aria-label': 'Show durable tasks by state' }, chips.map(([state, name, count]) =>
@@ -373,7 +373,7 @@ export function schedules({ schedules: all = [], paused = [], commands, now }) {
         totals.failed > 0 && h('small', { class: 'failed' }, `${number(totals.failed)} failed`),
         totals.missed > 0 && h('small', { class: 'failed' }, `${number(totals.missed)} missed, last from ${moment(Date.parse(totals.missedFrom), now)}`)),
       cell('What it says', last?.error ? h('span', { class: 'failed' }, last.error) : unknown('nothing')),
-      commands && h('td', { class: 'actions' },
+      commands && h('td', { class: 'actions', 'data-key': 'actions' },
         [['run', 'Run now'], (id ? schedule.paused : isPaused) ? ['resume', 'Resume'] : ['pause', 'Pause'], ['change', 'Change'], schedule.declared && ['restore', 'Restore']]
           .filter(Boolean).map(([action, text]) => button(action, text, { task, schedule: id, name }))));
   }));
