@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import java.time.Duration;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -97,13 +96,18 @@ class GroupsTest {
                 .collect(Collectors.toMap(account -> account, ledger::book, (a, b) -> a, TreeMap::new));
     }
 
-    private static void awaitSpread(HaTestCluster cluster, int nodes) {
-        await().until(() -> new HashSet<>(masters(cluster.master()).values()).size() == nodes);
+    /** Until all know that each has its share, so that nothing moves any more. */
+    private static void awaitSpread(HaTestCluster cluster) {
+        Map<String, Long> shares = Map.of("n1", 4L, "n2", 4L, "n3", 4L);
+        await().until(() -> shares.keySet().stream()
+                .allMatch(id -> cluster.node(id).bean(HaCluster.class).partitions("accounts").stream()
+                        .collect(Collectors.groupingBy(HaPartition::master, Collectors.counting()))
+                        .equals(shares)));
     }
 
     @Test
     void eachKeyHasOneMasterWhoeverCallsAndAllNodesShareThem(HaTestCluster cluster) {
-        awaitSpread(cluster, 3);
+        awaitSpread(cluster);
 
         Map<String, String> masters = masters(cluster.node("n1"));
 
@@ -124,7 +128,7 @@ class GroupsTest {
 
     @Test
     void theDeathOfANodeLeavesTheOthersTheirKeys(HaTestCluster cluster) {
-        awaitSpread(cluster, 3);
+        awaitSpread(cluster);
         Map<String, String> before = masters(cluster.node("n1"));
 
         cluster.kill("n2");
@@ -166,7 +170,7 @@ class GroupsTest {
 
     @Test
     void aRestartInOrderFailsNoCall(HaTestCluster cluster) {
-        awaitSpread(cluster, 3);
+        awaitSpread(cluster);
         Set<String> masters = ConcurrentHashMap.newKeySet();
         Ledger ledger = cluster.node("n1").bean(Ledger.class);
         CompletableFuture<Void> restarted = CompletableFuture.runAsync(() -> cluster.restart("n2"));

@@ -38,7 +38,9 @@ class VerdictTest {
             progress.add(
                     restarts.applyAsLong(minute),
                     0,
-                    List.of("{\"master\":{\"epoch\":1},\"tasks\":[{\"calls\":" + calls.applyAsLong(minute) + "}]}"));
+                    List.of(
+                            "{\"node\":{\"id\":\"n1\"},\"master\":{\"epoch\":1},\"tasks\":[{\"byNode\":{\"n1\":{\"calls\":"
+                                    + calls.applyAsLong(minute) + "}}}]}"));
         }
         return Verdict.of(recorder, progress);
     }

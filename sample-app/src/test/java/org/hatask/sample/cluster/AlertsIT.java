@@ -127,11 +127,21 @@ class AlertsIT extends ProcessTest {
     }
 
     private void zooKeeperHangs(NodeProcess stray) throws Throwable {
+        // The last second of the lease may fall between two scrapes; then the next master is tried.
+        until(
+                () -> {
+                    awaitAgreement();
+                    zooKeeper.pause();
+                    Waiting.pause(Duration.ofSeconds(5));
+                    zooKeeper.resume();
+                    Waiting.pause(Duration.ofSeconds(2));
+                },
+                "HaLeaseShort");
+
         zooKeeper.pause();
         stray.start();
         until(
                 () -> call(n1, "forTheMaster", 1),
-                "HaLeaseShort",
                 "HaCoordinationLost",
                 "HaTasksStopped",
                 "HaCallsNotExecuted",
