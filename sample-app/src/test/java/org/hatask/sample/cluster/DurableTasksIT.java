@@ -33,6 +33,7 @@ import org.hatask.sample.cluster.ProofClient.Task;
 import org.hatask.sample.cluster.ProofRuns.ScheduledRun;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.springframework.util.StringUtils;
 
 /**
  * Thousands of durable tasks on three nodes that are killed at random, the master and the node that submits among them: every
@@ -281,13 +282,19 @@ class DurableTasksIT extends ProcessTest {
         }
         Collections.shuffle(victims, random);
         Waiting.until(PATIENCE, () -> acknowledged.size() > 50);
-        for (Victim victim : victims) {
+        for (int i = 0; i < kills; i++) {
+            Victim victim = victims.get(i);
             NodeProcess node = node(victim);
             // Somebody must be there to go on; who has just been killed may still be on its way back.
             assertThat(Waiting.until(PATIENCE, () -> cluster.nodes().stream()
                             .anyMatch(other -> other != node && other.isReady())))
                     .as("another node than " + node.id() + " is ready")
                     .isTrue();
+            if (i == 0) { // On a slow machine all later ones may meet nodes that start, or have nothing left to do.
+                assertThat(Waiting.until(PATIENCE, () -> freezesInATask(node)))
+                        .as(node.id() + " executes a task")
+                        .isTrue();
+            }
             say(
                     "kill -9 of %s (%s) after %d acknowledged, %s",
                     node.id(),
@@ -299,6 +306,23 @@ class DurableTasksIT extends ProcessTest {
             node.start();
             Waiting.pause(Duration.ofMillis(1500 + random.nextInt(3000)));
         }
+    }
+
+    /** Whether it now stands still in the middle of a task; if not, it goes on. */
+    private boolean freezesInATask(NodeProcess node) {
+        if (isInATask(node)) {
+            node.pause();
+            if (isInATask(node)) {
+                return true;
+            }
+            node.resume();
+        }
+        return false;
+    }
+
+    private boolean isInATask(NodeProcess node) {
+        String notes = notes(node);
+        return StringUtils.countOccurrencesOf(notes, "begin once") > StringUtils.countOccurrencesOf(notes, "end once");
     }
 
     private NodeProcess node(Victim victim) {
