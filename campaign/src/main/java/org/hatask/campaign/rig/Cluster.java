@@ -256,10 +256,12 @@ public final class Cluster implements AutoCloseable {
     private List<String> zooKeeperArguments(String node) {
         return switch (setup.ensemble()) {
             case EXTERNAL ->
-                List.of("--ha.zookeeper.connect-string="
-                        + zooKeepers().stream()
-                                .map(server -> "127.0.0.1:" + lineToZooKeeper(node, server))
-                                .collect(Collectors.joining(",")));
+                List.of(
+                        "--ha.zookeeper.auth=campaign:" + KEY,
+                        "--ha.zookeeper.connect-string="
+                                + zooKeepers().stream()
+                                        .map(server -> "127.0.0.1:" + lineToZooKeeper(node, server))
+                                        .collect(Collectors.joining(",")));
             case EMBEDDED ->
                 List.of(
                         "--ha.zookeeper.auth=campaign:" + KEY,
