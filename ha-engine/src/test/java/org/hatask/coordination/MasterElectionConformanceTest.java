@@ -67,6 +67,9 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
     /** As when the store has not heard of the node for too long. */
     protected abstract void endSession(N node) throws Exception;
 
+/** For a strategy under which {@link #endSession} has to keep the node away, lest it be its own successor. */
+protected void letBack() {}
+
     /** Takes the mastership from the one, in a way of which it hears before the other can begin. */
     protected abstract void unseat(N master, N other);
 
@@ -124,7 +127,7 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
         N n1 = startAsMaster("n1");
         n1.election().resign("enough", ElectionNode.SOON);
         await().during(Duration.ofMillis(800)).until(() -> !n1.isMaster());
-        assertThat(n1.masterId()).isEqualTo("nobody");
+        await().until(() -> n1.masterId().equals("nobody"));
         assertThat(n1.events).hasSize(2);
     }
 
@@ -143,7 +146,7 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
     @Test
     void aMastershipWonUnnoticedByANodeThatIsNotEntitledAnyMoreIsGivenFree() {
         N n0 = start(ElectionNode.node("n0", 1, false));
-        await().until(() -> n0.write(Write.exists(paths.lease())) == Answer.Result.DONE);
+        await().until(() -> n0.write(Write.exists(paths.lease()), Write.exists(paths.epoch())) == Answer.Result.DONE);
         Master unnoticed = new Master("n0", n0.node.incarnation(), 1, Instant.now(), "test");
         assertThat(n0.write(
                         Write.createOwned(paths.master(), Records.write(unnoticed)),
@@ -177,6 +180,7 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
         long begin = System.nanoTime();
         endSession(n1);
         awaitHeld(n2);
+letBack();
         System.out.println("take-over after a killed session " + (n2.gainedNanos - begin) / 1_000_000 + " ms");
         assertThat(n2.events.get(0)).isEqualTo("gained 2");
         await().until(() -> n1.events.size() >= 2);
@@ -414,7 +418,6 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
         N n3 = start("n3");
         awaitStanding(n2);
         awaitStanding(n3);
-        await().until(() -> n2.memberIds().size() == 3 && n3.memberIds().size() == 3);
         Master first = n2.state.view().master();
 
         n2.election().masterIsGone(first);
@@ -435,7 +438,6 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
         N n1 = startAsMaster("n1");
         N n2 = start("n2");
         awaitStanding(n2);
-        await().until(() -> n2.memberIds().size() == 2);
         long begin = System.nanoTime();
 
         n2.election().masterIsGone(n2.state.view().master());
@@ -452,11 +454,11 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
         N n3 = start("n3");
         awaitStanding(n2);
         awaitStanding(n3);
-        await().until(() -> n2.memberIds().size() == 3 && n3.memberIds().size() == 3);
         Master master = n2.state.view().master();
 
         n2.election().masterIsGone(master);
-        n2.election().masterIsBack(master);
+        await().until(() -> List.of("1~n2").equals(n3.names(paths.gone())));
+n2.election().masterIsBack(master);
         await().until(() -> List.of().equals(n3.names(paths.gone())));
         n3.election().masterIsGone(master);
 
@@ -469,7 +471,6 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
         N n1 = startAsMaster("n1");
         N n2 = start("n2");
         awaitStanding(n2);
-        await().until(() -> n2.memberIds().size() == 2);
         Master master = n2.state.view().master();
 
         n2.election()
@@ -493,7 +494,8 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
         CompletableFuture<Void> running = new CompletableFuture<>();
         n1.quiet = running;
 
-        CompletableFuture<OperatorAction> order = CompletableFuture.supplyAsync(() -> n3.order(Kind.PROMOTE, "n2"));
+        CompletableFuture<OperatorAction> order = n3.ordering(Kind.PROMOTE, "n2", null);
+await("the hand-over waits").until(() -> running.getNumberOfDependents() > 0);
 
         await().during(Duration.ofMillis(300)).until(n1::isMaster);
         running.complete(null);
@@ -560,14 +562,18 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
 
     @Test
     void ofTwoPromotionsAtOnceOneIsRefusedAndChangesNothing() {
-        startAsMaster("n1");
-        N n2 = start("n2");
-        N n3 = start("n3");
-        awaitStanding(n2);
-        awaitStanding(n3);
+N n1 = startAsMaster("n1");
+N n2 = start("n2");
+N n3 = start("n3");
+awaitStanding(n2);
+awaitStanding(n3);
+// Whichever is written first stays under way until the other is answered.
+n1.quiet = new CompletableFuture<>();
 
-        CompletableFuture<OperatorAction> first = CompletableFuture.supplyAsync(() -> n2.order(Kind.PROMOTE, "n2"));
-        CompletableFuture<OperatorAction> second = CompletableFuture.supplyAsync(() -> n3.order(Kind.PROMOTE, "n3"));
+CompletableFuture<OperatorAction> first = n2.ordering(Kind.PROMOTE, "n2", null);
+CompletableFuture<OperatorAction> second = n3.ordering(Kind.PROMOTE, "n3", null);
+CompletableFuture.anyOf(first, second).join();
+n1.quiet.complete(null);
 
         List<OperatorAction> both = List.of(first.join(), second.join());
         assertThat(both).extracting(OperatorAction::result).containsExactlyInAnyOrder(Result.DONE, Result.REFUSED);
@@ -597,7 +603,8 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
         assertThat(refusal(n1, Kind.DEMOTE, "n2", null)).contains("that is n1");
         assertThat(refusal(n1, Kind.RESUME, "n2", null)).contains("not drained");
         assertThat(n1.order(Kind.DRAIN, "n2").result()).isEqualTo(Result.DONE);
-        assertThat(refusal(n1, Kind.PROMOTE, "n2", null)).contains("resume it first");
+        await().until(() -> n1.stateOf("n2") == NodeState.DRAINED);
+assertThat(refusal(n1, Kind.PROMOTE, "n2", null)).contains("resume it first");
         assertThat(refusal(n1, Kind.DRAIN, "n1", null)).contains("no other node could be");
         assertThat(n1.epoch()).isEqualTo(1);
         assertThat(n1.events).containsExactly("gained 1");
@@ -729,11 +736,21 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
                 .orElseThrow();
     }
 
-    /** Until it would win at once: it stands and its lease is warm. */
-    protected void awaitStanding(N node) {
-        String own = node.node.id() + "~" + node.node.incarnation();
-        await().until(() -> node.isWarm()
-                && node.names(paths.election()) != null
-                && node.names(paths.election()).stream().anyMatch(name -> name.startsWith(own)));
-    }
+    /** Until it would win at once, knows the master, and it and all others know each other: orders are judged by that. */
+protected final void awaitStanding(N node) {
+await().until(() -> node.isWarm()
+&& nodes.stream().allMatch(other -> knows(node, other) && knows(other, node))
+&& nodes.stream().anyMatch(other -> other.isMaster() && node.masterId().equals(other.node.id()))
+&& isCandidate(node));
+}
+
+private static boolean knows(ElectionNode one, ElectionNode other) {
+return one.memberIds().contains(other.node.id());
+}
+
+protected boolean isCandidate(N node) throws Exception {
+String own = node.node.id() + "~" + node.node.incarnation();
+List<String> names = node.names(paths.election());
+return names != null && names.stream().anyMatch(name -> name.startsWith(own));
+}
 }

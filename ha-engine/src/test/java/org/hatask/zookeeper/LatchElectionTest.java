@@ -24,9 +24,9 @@ class LatchElectionTest extends ZooKeeperElectionTest {
     }
 
     @Override
-    protected void awaitStanding(TestNode node) {
-        await().until(() -> latchNodeOf(node) != null && node.isWarm());
-    }
+    protected boolean isCandidate(TestNode node) throws Exception {
+return latchNodeOf(node) != null;
+}
 
     @Test
     void aMasterWhoseLatchNodeIsDeletedIsDeposedAtOnceAndStandsAnew() throws Exception {

@@ -29,6 +29,7 @@ class JdbcElectionTest extends MasterElectionConformanceTest<ElectionNode> {
 
     private final String table = "ha_election_" + TABLES.incrementAndGet();
     private volatile boolean down;
+private volatile String keptAway;
     private HikariDataSource pool;
     private JdbcTemplate jdbc;
 
@@ -47,13 +48,16 @@ class JdbcElectionTest extends MasterElectionConformanceTest<ElectionNode> {
     /** The database as it may be away for this test. */
     private final class Reached extends DelegatingDataSource {
 
-        Reached() {
-            super(pool);
+        private final String nodeId;
+
+Reached(String nodeId) {
+super(pool);
+this.nodeId = nodeId;
         }
 
         @Override
         public Connection getConnection() throws SQLException {
-            if (down) {
+            if (down || nodeId.equals(keptAway)) {
                 throw new SQLException("connection refused");
             }
             return super.getConnection();
@@ -68,7 +72,7 @@ class JdbcElectionTest extends MasterElectionConformanceTest<ElectionNode> {
     @Override
     protected ElectionNode newNode(Node node, Duration session, ElectionNode.Strategy strategy) {
         JdbcStore store = JdbcStore.over(
-                new Reached(), new JdbcCoordinationSettings("test", node.id(), "test", "test", table, session));
+                new Reached(node.id()), new JdbcCoordinationSettings("test", node.id(), "test", "test", table, session));
         return new ElectionNode(node, store, strategy, false);
     }
 
@@ -103,7 +107,13 @@ class JdbcElectionTest extends MasterElectionConformanceTest<ElectionNode> {
     }
 
     @Override
-    protected void endSession(ElectionNode node) {
+    protected void letBack() {
+keptAway = null;
+}
+
+@Override
+protected void endSession(ElectionNode node) {
+keptAway = node.node.id();
         jdbc.update("DELETE FROM " + table + "_session WHERE node_id = ?", node.node.id());
     }
 

@@ -52,7 +52,7 @@ class AssignedElectionTest {
         n1 = start("n1");
         awaitHeld(n1);
         n2 = start("n2");
-        awaitMembers(n2, 2);
+        await().until(() -> n1.memberIds().size() == 2 && n2.memberIds().size() == 2 && n2.masterId().equals("n1"));
     }
 
     @Test
@@ -86,7 +86,8 @@ class AssignedElectionTest {
         CompletableFuture<Void> running = new CompletableFuture<>();
         n1.quiet = running;
 
-        CompletableFuture<OperatorAction> order = CompletableFuture.supplyAsync(() -> n2.order(Kind.PROMOTE, "n2"));
+        CompletableFuture<OperatorAction> order = n2.ordering(Kind.PROMOTE, "n2", null);
+await("the hand-over waits").until(() -> running.getNumberOfDependents() > 0);
 
         await().during(Duration.ofMillis(300)).until(n1::isMaster);
         assertThat(order).isNotDone();
@@ -124,7 +125,8 @@ class AssignedElectionTest {
         assertThat(demotion.result()).isEqualTo(Result.DONE);
         assertThat(n1.isMaster()).isFalse();
         await().during(Duration.ofMillis(600)).until(() -> !n1.isMaster() && !n2.isMaster());
-        assertThat(n1.order(Kind.PROMOTE, "n1").result()).isEqualTo(Result.DONE);
+        await().until(() -> n1.masterId().equals("nobody"));
+assertThat(n1.order(Kind.PROMOTE, "n1").result()).isEqualTo(Result.DONE);
         assertThat(n1.epoch()).isEqualTo(2);
     }
 
@@ -157,7 +159,8 @@ class AssignedElectionTest {
         await().until(() -> n1.events.size() == 2);
         await().during(Duration.ofMillis(800)).until(() -> n1.events.size() == 2);
         n1.failing = null;
-        assertThat(n1.order(Kind.PROMOTE, "n1").result()).isEqualTo(Result.DONE);
+        await().until(() -> n1.masterId().equals("nobody"));
+assertThat(n1.order(Kind.PROMOTE, "n1").result()).isEqualTo(Result.DONE);
         assertThat(n1.isMaster()).isTrue();
     }
 
