@@ -164,9 +164,9 @@ class CutOffServerTest {
             ZooKeeper reader = reader(server);
 
             way.freeze();
-            stopsBeforeTheNextOneStarts(master, next, reader, "a follower, round " + round);
+            long nextEpoch = stopsBeforeTheNextOneStarts(master, next, reader, "a follower, round " + round);
             // To this moment its server knows of nothing.
-            assertThat(epochOf(reader)).isLessThan(next.epoch());
+            assertThat(epochOf(reader)).isLessThan(nextEpoch);
 
             way.thaw();
             way.cut();
@@ -190,14 +190,16 @@ class CutOffServerTest {
         return node.start();
     }
 
-    private static void stopsBeforeTheNextOneStarts(TestNode master, TestNode next, ZooKeeper reader, String server)
+    /** Returns the epoch of the next one. */
+private static long stopsBeforeTheNextOneStarts(TestNode master, TestNode next, ZooKeeper reader, String server)
             throws Exception {
-        long epoch = master.epoch();
+        long epoch = master.state.view().lastEpoch(); // Its lease may be over already.
         long cut = System.nanoTime();
         long held = 0;
         long stopped = 0;
         long taken = 0;
         long answered = 0;
+long nextEpoch = 0;
         while (taken == 0 && System.nanoTime() - cut < LONG.toNanos()) {
             // In this order: what is held here was held when the next one is asked, or the line below tells.
             long before = System.nanoTime();
@@ -208,7 +210,8 @@ class CutOffServerTest {
                 stopped = System.nanoTime();
                 answered = epochOf(reader);
             }
-            if (next.epoch() != 0) {
+            nextEpoch = next.epoch();
+if (nextEpoch != 0) {
                 assertThat(master.epoch()).as("held by both").isZero();
                 // Else this thread was held up since it asked the master: that has stopped, as the next round sees.
                 taken = stopped == 0 ? 0 : System.nanoTime();
@@ -218,12 +221,13 @@ class CutOffServerTest {
 
         assertThat(taken).as("the next one took over").isNotZero();
         assertThat(stopped).as("the master stopped first").isNotZero().isLessThan(taken);
-        assertThat(next.epoch()).isGreaterThan(epoch);
+        assertThat(nextEpoch).isGreaterThan(epoch);
         assertThat(answered).as("of what its server said then").isEqualTo(epoch);
         System.out.printf(
                 "FIGURE master's server cut off, %s: held for %d ms more, the next one %d ms after it had stopped; its server"
                         + " still answered with epoch %d%n",
                 server, (held - cut) / 1_000_000, (taken - stopped) / 1_000_000, epoch);
+return nextEpoch;
     }
 
     /** The server knows of nothing: not that the session has ended, not that there is another master. */

@@ -69,6 +69,7 @@ class EmbeddedServersTest {
 
         first.close();
         await().atMost(LONG).until(second::isHosting);
+await().atMost(LONG).until(() -> n1.write(Op.check(n1.store.paths().root(), -1)) == Code.OK);
         await().atMost(LONG).until(n1::isMaster);
         await().atMost(LONG).until(() -> n1.state.view().isJoined());
         assertThat(n1.handle().getSessionId()).isEqualTo(session);
@@ -78,7 +79,7 @@ class EmbeddedServersTest {
     @Test
     void aPortTakenByAnotherProgramMakesThisNodeAClient() throws Exception {
         DevelopmentServer server;
-        try (ServerSocket other = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
+        try (ServerSocket other = new ServerSocket(TestZooKeeper.freePorts(1).get(0), 1, InetAddress.getByName("127.0.0.1"))) {
             server = open(new DevelopmentServer(other.getLocalPort(), directory, TestNode.TICK));
             server.start();
             await().during(Duration.ofSeconds(1)).atMost(LONG).until(() -> !server.isHosting());
@@ -136,11 +137,10 @@ class EmbeddedServersTest {
                 .start();
         TestNode n2 = open(new TestNode("n2", 2, ensemble.connectString(), TestNode.OLDEST))
                 .start();
-        await().atMost(LONG).until(() -> n1.isMaster() || n2.isMaster());
-        long epoch = Math.max(n1.epoch(), n2.epoch());
+        long epoch = awaitEpoch(n1, n2);
         byte[] data = {1};
         Op create = Op.create("/kept", data, ZooDefs.Ids.OPEN_ACL_UNSAFE, 0);
-        await().atMost(LONG).until(() -> n1.write(create) == Code.OK);
+        await().atMost(LONG).until(() -> n1.write(create), code -> code == Code.OK || code == Code.NODEEXISTS);
 
         long begin = System.nanoTime();
         p1.close();
@@ -148,10 +148,9 @@ class EmbeddedServersTest {
         assertThat(closed).isLessThan(LONG.toMillis());
         assertThat(configurationsBelow("n1")).isEmpty();
         await().atMost(LONG).until(() -> n1.write(Op.check("/kept", -1)) == Code.OK);
-        await().atMost(LONG).until(() -> n1.isMaster() || n2.isMaster());
+        assertThat(awaitEpoch(n1, n2)).isGreaterThanOrEqualTo(epoch);
         System.out.println("peer stopped in " + closed + " ms; master again after "
                 + TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begin) + " ms");
-        assertThat(Math.max(n1.epoch(), n2.epoch())).isGreaterThanOrEqualTo(epoch);
 
         p2.close();
         p3.close();
@@ -159,8 +158,7 @@ class EmbeddedServersTest {
         startPeer(ensemble, "n1");
         startPeer(ensemble, "n2");
         await().atMost(LONG).until(() -> n1.write(Op.check("/kept", -1)) == Code.OK);
-        await().atMost(LONG).until(() -> n1.isMaster() || n2.isMaster());
-        assertThat(Math.max(n1.epoch(), n2.epoch())).isGreaterThanOrEqualTo(epoch);
+        assertThat(awaitEpoch(n1, n2)).isGreaterThanOrEqualTo(epoch);
     }
 
     @Test
@@ -184,7 +182,11 @@ class EmbeddedServersTest {
                 .hasMessageContaining("order of the list");
     }
 
-    private EnsembleSettings ensemble() throws IOException {
+    private static long awaitEpoch(TestNode n1, TestNode n2) {
+return await().atMost(LONG).until(() -> Math.max(n1.epoch(), n2.epoch()), epoch -> epoch != 0);
+}
+
+private EnsembleSettings ensemble() throws IOException {
         List<Integer> ports = TestZooKeeper.freePorts(9);
         List<String> texts = new ArrayList<>();
         for (int i = 0; i < 3; i++) {

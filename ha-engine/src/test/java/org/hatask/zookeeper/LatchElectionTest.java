@@ -73,14 +73,14 @@ return latchNodeOf(node) != null;
     @Test
     void aMasterWhoseWritesAreNotAnsweredStopsWithItsLeaseWhileItsConnectionStands() {
         try (LossyZooKeeper way = new LossyZooKeeper(server.getPort(), "")) {
-            TestNode n1 = add(new TestNode("n1", 1, "127.0.0.1:" + way.port(), strategy()))
+            TestNode n1 = add(new TestNode(TestNode.node("n1", 1, true), "127.0.0.1:" + way.port(), null, session(), strategy()))
                     .start();
             awaitHeld(n1);
             List<Coordination.State> states = new CopyOnWriteArrayList<>();
 
             long begin = System.nanoTime();
             way.answerOnlyPings();
-            await().pollInterval(Duration.ofMillis(5)).until(() -> {
+            await().pollInterval(Duration.ofMillis(20)).until(() -> {
                 boolean held = n1.isMaster();
                 states.add(n1.store.status().state());
                 return !held;

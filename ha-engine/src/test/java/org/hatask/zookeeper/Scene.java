@@ -159,7 +159,8 @@ final class Scene implements AutoCloseable {
     void end(LossyZooKeeper.LostSession session) throws Exception {
         ZooKeeper twin = new ZooKeeper(serverAddress, 10_000, event -> {}, session.id(), session.password());
         try {
-            await().atMost(BOUND).until(() -> twin.getState().isConnected());
+            // It may have ended by itself meanwhile.
+await().atMost(BOUND).until(twin::getState, state -> state.isConnected() || !state.isAlive());
         } finally {
             twin.close();
         }
@@ -283,9 +284,13 @@ final class Scene implements AutoCloseable {
     }
 
     private String lackingCandidates(Set<String> candidates) throws Exception {
-        Map<Long, String> sessions = candidates.stream()
-                .filter(id -> node(id).store.session() != null)
-                .collect(Collectors.toMap(id -> node(id).store.session().id(), id -> id));
+        Map<Long, String> sessions = new LinkedHashMap<>();
+for (String id : candidates) {
+Session session = node(id).store.session();
+if (session != null) {
+sessions.put(session.id(), id);
+}
+}
         List<String> found = new ArrayList<>();
         for (String child : eye.getChildren(paths.election(), false)) {
             Stat stat = eye.exists(paths.election() + "/" + child, false);

@@ -1,5 +1,7 @@
 package org.hatask.zookeeper;
 
+import org.apache.zookeeper.Watcher.Event.KeeperState;
+import java.util.concurrent.CompletableFuture;
 import static org.awaitility.Awaitility.await;
 
 import java.time.Duration;
@@ -15,6 +17,9 @@ final class TestNode extends ElectionNode {
 
     static final Duration TICK = Duration.ofMillis(100);
     static final Duration SESSION = Duration.ofMillis(1200);
+
+/** Outlasts the halts of a busy machine, and the two seconds that a client may need to find back. */
+static final Duration STEADY_SESSION = Duration.ofSeconds(5);
 
     final ZooKeeperStore store;
 
@@ -59,13 +64,15 @@ final class TestNode extends ElectionNode {
 
     /** What a stranger does who knows the session: the server ends it at once. */
     static void kill(ZooKeeper victim, String connectString) throws Exception {
-        ZooKeeper twin =
-                new ZooKeeper(connectString, 10_000, event -> {}, victim.getSessionId(), victim.getSessionPasswd());
-        try {
-            await().until(() -> twin.getState().isConnected());
-        } finally {
-            twin.close();
-        }
+        long id = victim.getSessionId();
+byte[] password = victim.getSessionPasswd();
+// Until the server says so: the victim may take its session back before the twin has closed it.
+await().until(() -> {
+CompletableFuture<KeeperState> told = new CompletableFuture<>();
+try (ZooKeeper twin = new ZooKeeper(connectString, 10_000, event -> told.complete(event.getState()), id, password)) {
+return told.get() == KeeperState.Expired;
+}
+});
     }
 
     /** Does it through this node's connection for reading. */

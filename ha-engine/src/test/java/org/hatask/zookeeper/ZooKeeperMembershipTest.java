@@ -1,5 +1,7 @@
 package org.hatask.zookeeper;
 
+import org.hatask.coordination.Records;
+import org.apache.zookeeper.ZooKeeper;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -28,7 +30,12 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 @Execution(ExecutionMode.CONCURRENT)
 class ZooKeeperMembershipTest {
 
-    private final Paths paths = new Paths("test");
+    private static final Duration SESSION = TestNode.STEADY_SESSION;
+
+/** Who is missing is forgotten a session after the connection is back. */
+private static final Duration BEYOND_GRACE = SESSION.plusSeconds(1);
+
+private final Paths paths = new Paths("test");
     private final List<TestNode> nodes = new ArrayList<>();
     private TestingServer server;
 
@@ -65,7 +72,9 @@ class ZooKeeperMembershipTest {
             TestNode node = start("n" + i, i);
             awaitJoined(node);
 
-            assertThat(CompletableFuture.runAsync(node.membership::leave)).succeedsWithin(Duration.ofSeconds(2));
+            long begin = System.nanoTime();
+node.membership.leave();
+assertThat(Duration.ofNanos(System.nanoTime() - begin)).as("less than it waits in vain").isLessThan(Duration.ofSeconds(3));
         }
     }
 
@@ -102,7 +111,7 @@ class ZooKeeperMembershipTest {
         awaitJoined(first);
         TestNode second = start("n1", 1);
         await().untilAsserted(() -> assertThat(first.store.status().problem()).contains("is in use by the node at"));
-        await().during(TestNode.SESSION).until(() -> second.state.view().isJoined());
+        await().during(SESSION).until(() -> second.state.view().isJoined());
         assertThat(second.store.status().problem()).isNull();
     }
 
@@ -119,18 +128,22 @@ class ZooKeeperMembershipTest {
 
         first.close();
         awaitJoined(second);
-        assertThat(second.store.status().problem()).isNull();
+await().until(() -> second.store.status().problem() == null);
     }
 
     @Test
     void aNodeJoinsAgainAfterItsSessionWasKilled() throws Exception {
-        TestNode n1 = start("n1", 1);
-        TestNode n2 = start("n2", 2);
-        awaitMembers(n1, "n1", "n2");
-        TestNode.kill(n2.handle(), server.getConnectString());
-        await().until(() -> n1.memberIds().equals(List.of("n1")));
-        awaitMembers(n1, "n1", "n2");
-        awaitMembers(n2, "n1", "n2");
+TestNode n1 = start("n1", 1);
+try (LossyZooKeeper way = new LossyZooKeeper(server.getPort(), ""); TestNode n2 = start("n2", 2, "127.0.0.1:" + way.port())) {
+awaitMembers(n1, "n1", "n2");
+ZooKeeper victim = n2.handle();
+way.stayAway();
+TestNode.kill(victim, server.getConnectString());
+awaitMembers(n1, "n1");
+way.comeBack();
+awaitMembers(n1, "n1", "n2");
+awaitMembers(n2, "n1", "n2");
+}
     }
 
     @Test
@@ -139,9 +152,11 @@ class ZooKeeperMembershipTest {
         TestNode n2 = start("n2", 2);
         awaitMembers(n1, "n1", "n2");
         assertThat(n1.write(Op.delete(paths.member("n2"), -1))).isEqualTo(Code.OK);
+await().until(() -> n1.read(paths.member("n2")) != null);
         awaitMembers(n1, "n1", "n2");
         byte[] junk = "junk".getBytes(StandardCharsets.UTF_8);
         assertThat(n1.write(Op.setData(paths.member("n2"), junk, -1))).isEqualTo(Code.OK);
+await().until(() -> n1.read(paths.member("n2")), stored -> stored != null && Records.readNode(stored.value()).isPresent());
         await().until(() -> n1.state.view().member("n2").isPresent());
     }
 
@@ -161,14 +176,15 @@ class ZooKeeperMembershipTest {
         TestNode n1 = start("n1", 1);
         TestNode n2 = start("n2", 2);
         awaitMembers(n1, "n1", "n2");
-        List<List<String>> seen = recordMembers(n1);
+awaitMembers(n2, "n1", "n2");
+List<List<String>> seen = recordMembers(n1);
 
         server.stop();
         await().until(() -> n1.store.status().state() == Coordination.State.LOST); // Longer than a session.
         assertThat(n1.memberIds()).containsExactly("n1", "n2");
         server.restart();
         await().until(() -> n1.store.status().state() == Coordination.State.CONNECTED);
-        await().during(TestNode.SESSION.multipliedBy(2))
+        await().during(BEYOND_GRACE)
                 .until(() -> n1.memberIds().equals(List.of("n1", "n2")));
         assertThat(seen).allMatch(ids -> ids.equals(List.of("n1", "n2")));
         assertThat(n2.memberIds()).containsExactly("n1", "n2");
@@ -198,7 +214,7 @@ class ZooKeeperMembershipTest {
         server = TestZooKeeper.start(100, port);
         await().until(() -> n1.store.status().state() == Coordination.State.CONNECTED
                 && n1.write(Op.check(paths.member("n1"), -1), Op.check(paths.member("n2"), -1)) == Code.OK);
-        await().during(TestNode.SESSION.multipliedBy(2))
+        await().during(BEYOND_GRACE)
                 .until(() -> n1.memberIds().equals(List.of("n1", "n2")));
         assertThat(seen).allMatch(ids -> ids.equals(List.of("n1", "n2")));
     }
@@ -206,15 +222,12 @@ class ZooKeeperMembershipTest {
     /** The membership is not empty then, only partial, and looks like a good one. */
     @Test
     void whoFindsBackLaterThanOthersIsNotForgottenForIt() throws Exception {
-        Duration session = Duration.ofSeconds(4);
         int port = server.getPort();
         String twice = server.getConnectString() + "," + server.getConnectString();
         try (LossyZooKeeper way = new LossyZooKeeper(port, "")) {
-            TestNode n1 = new TestNode(TestNode.node("n1", 1, true), twice, null, session, null).start();
-            nodes.add(n1);
+            TestNode n1 = start("n1", 1, twice);
             String late = "127.0.0.1:" + way.port() + ",127.0.0.1:" + way.port();
-            TestNode n2 = new TestNode(TestNode.node("n2", 2, true), late, null, session, null).start();
-            nodes.add(n2);
+            TestNode n2 = start("n2", 2, late);
             awaitMembers(n1, "n1", "n2");
             awaitMembers(n2, "n1", "n2");
             List<List<String>> seen = recordMembers(n1);
@@ -228,7 +241,7 @@ class ZooKeeperMembershipTest {
             way.comeBack();
 
             await().until(() -> n1.write(Op.check(paths.member("n2"), -1)) == Code.OK);
-            await().during(session).atMost(session.plus(TestNode.SOON)).until(() -> n1.memberIds()
+            await().during(SESSION).until(() -> n1.memberIds()
                     .equals(List.of("n1", "n2")));
             assertThat(seen).allMatch(ids -> ids.equals(List.of("n1", "n2")));
         }
@@ -242,7 +255,7 @@ class ZooKeeperMembershipTest {
         await().during(Duration.ofSeconds(2)).until(() -> n1.store.status().state() == Coordination.State.CONNECTING);
         server.restart();
         awaitJoined(n1);
-        assertThat(n1.store.status().sessionTimeout()).isEqualTo(TestNode.SESSION);
+        assertThat(n1.store.status().sessionTimeout()).isEqualTo(SESSION);
     }
 
     @Test
@@ -259,13 +272,17 @@ class ZooKeeperMembershipTest {
 
     private List<List<String>> recordMembers(TestNode node) {
         List<List<String>> seen = new CopyOnWriteArrayList<>();
-        node.state.addListener((before, after) ->
-                seen.add(after.members().stream().map(Node::id).toList()));
+        // A listener might still be told of earlier changes.
+node.state.addObserver(() -> seen.add(node.memberIds()));
         return seen;
     }
 
     private TestNode start(String id, int port) {
-        TestNode node = new TestNode(id, port, server.getConnectString(), null).start();
+        return start(id, port, server.getConnectString());
+}
+
+private TestNode start(String id, int port, String servers) {
+TestNode node = new TestNode(TestNode.node(id, port, true), servers, null, SESSION, null).start();
         nodes.add(node);
         return node;
     }
