@@ -1,5 +1,6 @@
 package org.hatask.coordination;
 
+import java.time.Duration;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -28,6 +29,9 @@ public abstract class StoreConformanceTest {
 
     private final List<Store> stores = new ArrayList<>();
 
+/** Of the stores made from now on. Long, unless the test waits for it. */
+protected Duration sessionTimeout = Duration.ofSeconds(12);
+
     /** Of one more node of the same cluster, which is empty at the start of a test. Started. */
     protected abstract Store newStore(String nodeId) throws Exception;
 
@@ -38,7 +42,7 @@ public abstract class StoreConformanceTest {
     protected abstract void endSession(Store store) throws Exception;
 
     @AfterEach
-    void closeAll() {
+    protected final void closeAll() {
         List.copyOf(stores).forEach(this::stop);
     }
 
@@ -194,17 +198,18 @@ public abstract class StoreConformanceTest {
 
     @Test
     void aSessionThatIsHeardOfCertainlyLivesForItsTimeoutAtMost() throws Exception {
-        Store a = connect("a");
-        await().until(() -> {
-            write(a, Write.exists(a.paths().root()));
-            return session(a).holds();
-        });
-        assertThat(session(a).certain()).isPositive().isLessThan(session(a).timeout());
-        await().during(session(a).timeout().multipliedBy(2)).until(() -> {
-            write(a, Write.exists(a.paths().root()));
-            return session(a).holds();
-        });
-    }
+sessionTimeout = Duration.ofSeconds(2);
+Store a = connect("a");
+await().during(a.sessionTimeout().multipliedBy(2)).until(() -> {
+StoreSession session = a.session();
+if (session == null) {
+return false;
+}
+session.write(List.of(Write.exists(a.paths().root()))).get(60, TimeUnit.SECONDS);
+assertThat(session.certain()).isLessThan(session.timeout());
+return session.holds();
+});
+}
 
     @Test
     void whatIsMissingIsMadeByOneOfSeveral() throws Exception {

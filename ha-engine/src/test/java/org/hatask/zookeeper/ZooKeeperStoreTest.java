@@ -19,13 +19,14 @@ class ZooKeeperStoreTest extends StoreConformanceTest {
 
     @AfterEach
     void stopServer() throws Exception {
-        server.close();
+        closeAll(); // Without the server each would wait for it.
+server.close();
     }
 
     @Override
     protected Store newStore(String nodeId) {
         ZooKeeperStore store = new ZooKeeperStore(new ZooKeeperSettings(
-                "test", server.getConnectString(), Duration.ofSeconds(2), TestNode.TICK, Duration.ofSeconds(1), null));
+                "test", server.getConnectString(), sessionTimeout, TestNode.TICK, Duration.ofSeconds(1), null));
         store.start();
         return store;
     }

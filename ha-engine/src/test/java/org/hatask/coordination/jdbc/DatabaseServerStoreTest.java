@@ -30,12 +30,14 @@ abstract class DatabaseServerStoreTest extends JdbcStoreConformanceTest {
 
     @Test
     void aServerThatHangsEndsWhatIsHeldAndIsFoundAgain() throws Exception {
-        JdbcStore a = (JdbcStore) connect("a");
+        sessionTimeout = SHORT_SESSION;
+JdbcStore a = (JdbcStore) connect("a");
         StoreSession session = session(a);
         assertThat(session.holds()).isTrue();
         AutoCloseable frozen = server.freeze();
         try {
-            await().atMost(SESSION).until(() -> !session.holds());
+            await().pollDelay(SHORT_SESSION).until(() -> true);
+assertThat(session.holds()).isFalse();
             await().untilAsserted(() -> assertThat(a.status().problem()).contains("ledger"));
         } finally {
             frozen.close();

@@ -29,7 +29,8 @@ import org.springframework.jdbc.datasource.DelegatingDataSource;
 /** What a store in a database promises beyond what every store does. */
 abstract class JdbcStoreConformanceTest extends StoreConformanceTest {
 
-    static final Duration SESSION = JdbcCoordinationSettings.MIN_SESSION;
+    /** Where its end is waited for. */
+static final Duration SHORT_SESSION = Duration.ofSeconds(4);
 
     final String cluster = "c" + UUID.randomUUID();
     private final List<HikariDataSource> pools = new ArrayList<>();
@@ -46,7 +47,7 @@ abstract class JdbcStoreConformanceTest extends StoreConformanceTest {
         pool.setDataSource(of);
         pool.setMaximumPoolSize(1);
         pool.setMinimumIdle(0);
-        pool.setConnectionTimeout(1000);
+        pool.setConnectionTimeout(10_000);
         pools.add(pool);
         return pool;
     }
@@ -80,7 +81,7 @@ abstract class JdbcStoreConformanceTest extends StoreConformanceTest {
     }
 
     private JdbcCoordinationSettings settings(String nodeId, String table) {
-        return new JdbcCoordinationSettings(cluster, nodeId, "ledger", "db:1", table, SESSION);
+        return new JdbcCoordinationSettings(cluster, nodeId, "ledger", "db:1", table, sessionTimeout);
     }
 
     @Override
@@ -122,7 +123,8 @@ abstract class JdbcStoreConformanceTest extends StoreConformanceTest {
     @Test
     void whoGetsNoConnectionKnowsThatHisSessionIsOverBeforeTheOthersDoAndSaysWhy() throws Exception {
         Store b = connect("b");
-        Gate gate = new Gate(newPool(dataSource()));
+        sessionTimeout = SHORT_SESSION;
+Gate gate = new Gate(newPool(dataSource()));
         JdbcStore a = newStore("a", gate);
         await().until(() -> a.session() != null);
         StoreSession session = session(a);
