@@ -1,5 +1,7 @@
 package org.hatask;
 
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.net.DatagramSocket;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.InetAddress;
@@ -14,7 +16,10 @@ import org.apache.curator.test.TestingServer;
 /** A real ZooKeeper server of its own for a test, with ticks short enough for short sessions, which may be long, too. */
 public final class TestZooKeeper {
 
-    private TestZooKeeper() {}
+    /** Who has a port for UDP has its number for TCP, too: no other test, of any process, gets it while its server is down. */
+private static final List<DatagramSocket> RESERVED = new CopyOnWriteArrayList<>();
+
+private TestZooKeeper() {}
 
     /**
      * Ports that nobody uses now, all different. Below those that the system gives to whoever does not care: what is bound a
@@ -26,7 +31,8 @@ public final class TestZooKeeper {
             while (sockets.size() < count) {
                 try {
                     int port = ThreadLocalRandom.current().nextInt(15_000, 32_000);
-                    sockets.add(new ServerSocket(port, 1, InetAddress.getByName("127.0.0.1")));
+                    RESERVED.add(new DatagramSocket(port, InetAddress.getByName("127.0.0.1")));
+sockets.add(new ServerSocket(port, 1, InetAddress.getByName("127.0.0.1")));
                 } catch (BindException e) {
                     // Another one is free.
                 }
