@@ -1,5 +1,12 @@
 package org.hatask.zookeeper;
 
+import org.apache.zookeeper.server.quorum.auth.SaslQuorumAuthServer;
+import org.slf4j.LoggerFactory;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.AppenderBase;
+import java.util.concurrent.CountDownLatch;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -92,16 +99,12 @@ class QuorumStrangersTest {
 
     @Test
     void anObserverWithoutTheKeyIsGivenNothing() throws Exception {
-        ZooKeeper observer = observe(null);
-
-        await().during(Duration.ofSeconds(10)).atMost(LONG).until(() -> !hasTheData(observer));
+        isGivenNothing(null);
     }
 
     @Test
     void anObserverWithAnotherKeyIsGivenNothing() throws Exception {
-        ZooKeeper observer = observe(new QuorumLogin(List.of(random())));
-
-        await().during(Duration.ofSeconds(10)).atMost(LONG).until(() -> !hasTheData(observer));
+        isGivenNothing(new QuorumLogin(List.of(random())));
     }
 
     /** So the attack is one. */
@@ -114,7 +117,29 @@ class QuorumStrangersTest {
                 .isNull();
     }
 
-    private ZooKeeper observe(@Nullable QuorumLogin login) throws Exception {
+    private void isGivenNothing(@Nullable QuorumLogin login) throws Exception {
+CountDownLatch refusals = new CountDownLatch(8); // Four attempts at both servers.
+AppenderBase<ILoggingEvent> counter = new AppenderBase<>() {
+@Override
+protected void append(ILoggingEvent line) {
+// A server that lets the stranger in all the same only warns.
+if (line.getLevel().equals(Level.ERROR) && line.getMessage().startsWith("Failed to authenticate")) {
+refusals.countDown();
+}
+}
+};
+counter.start();
+Logger log = (Logger) LoggerFactory.getLogger(SaslQuorumAuthServer.class);
+log.addAppender(counter);
+opened.add(() -> log.detachAppender(counter));
+
+ZooKeeper observer = observe(login);
+
+await().atMost(LONG).until(() -> refusals.getCount() == 0);
+assertThat(hasTheData(observer)).isFalse();
+}
+
+private ZooKeeper observe(@Nullable QuorumLogin login) throws Exception {
         Path home = directory.resolve("observer");
         Files.createDirectories(home.resolve("data"));
         Files.writeString(home.resolve("data").resolve("myid"), "9");
@@ -134,7 +159,7 @@ class QuorumStrangersTest {
     }
 
     private ZooKeeper client(String servers) throws Exception {
-        ZooKeeper client = new ZooKeeper(servers, 10_000, event -> {});
+        ZooKeeper client = new ZooKeeper(servers, 30_000, event -> {});
         client.addAuthInfo("digest", "cluster:secret".getBytes(StandardCharsets.US_ASCII));
         opened.add(client);
         return client;

@@ -1,5 +1,7 @@
 package org.hatask.coordination.jdbc;
 
+import org.junit.jupiter.api.parallel.ExecutionMode;
+import org.junit.jupiter.api.parallel.Execution;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -71,18 +73,20 @@ class IdleCostTest {
         }
     }
 
-    @ParameterizedTest
+    @Execution(ExecutionMode.CONCURRENT)
+@ParameterizedTest
     @CsvSource({"2, 12", "3, 18", "30, 90"})
     void aQuietClusterAsksLittle(int nodes, int mostPerSecond) throws Exception {
-        try (HikariDataSource pool = new HikariDataSource()) {
+        String table = "ha_idle_" + nodes;
+try (HikariDataSource pool = new HikariDataSource()) {
             pool.setDataSource(server.dataSource(""));
-            pool.setMaximumPoolSize(30);
+            pool.setMaximumPoolSize(nodes);
             try (Connection connection = pool.getConnection()) {
-                Database.POSTGRESQL.createTables(connection, JdbcTables.class, "ha_coordination", "ha_coordination");
+                Database.POSTGRESQL.createTables(connection, JdbcTables.class, "ha_coordination", table);
             }
             List<Member> members = new ArrayList<>();
             for (int i = 0; i < nodes; i++) {
-                members.add(start("n" + i, new Counting(pool)));
+                members.add(start("n" + i, new Counting(pool), table));
             }
             await().atMost(Duration.ofSeconds(90)).until(() -> members.stream().allMatch(member -> member.sees(nodes)));
             await().pollDelay(SESSION).until(() -> true);
@@ -93,7 +97,7 @@ class IdleCostTest {
             double perSecond = (statements.get() - before) * 1e9 / (System.nanoTime() - begin);
 
             String size = new JdbcTemplate(pool)
-                    .queryForObject("SELECT length(records) FROM ha_coordination WHERE cluster = 'idle'", String.class);
+                    .queryForObject("SELECT length(records) FROM " + table, String.class);
             System.out.printf(
                     Locale.ROOT,
                     "FIGURE %d idle nodes over a database: %.1f statements a second; the records have %s characters%n",
@@ -111,12 +115,12 @@ class IdleCostTest {
         }
     }
 
-    private Member start(String id, Counting dataSource) {
+    private Member start(String id, Counting dataSource, String table) {
         Node node = new Node(
                 id, "start-" + id, URI.create("http://" + id), NodeState.UP, true, true, 1, null, Instant.now());
         ClusterState state = new ClusterState(node, notifier);
         JdbcStore store = JdbcStore.over(
-                dataSource, new JdbcCoordinationSettings("idle", id, "test", "test", "ha_coordination", SESSION));
+                dataSource, new JdbcCoordinationSettings("idle", id, "test", "test", table, SESSION));
         StoreMembership membership = new StoreMembership(store, state);
         StoreElection election =
                 new StoreElection(StoreElection.Strategy.OLDEST, store, state, new MastershipListener() {
