@@ -31,7 +31,6 @@ public class ElectionNode implements AutoCloseable {
     static {
         ((Logger) LoggerFactory.getLogger("ROOT")).setLevel(Level.INFO);
         ((Logger) LoggerFactory.getLogger("org.apache")).setLevel(Level.WARN);
-        ((Logger) LoggerFactory.getLogger("org.hatask")).setLevel(Level.DEBUG);
     }
 
     /** Makes an election for a node. */

@@ -1,5 +1,6 @@
 package org.hatask.coordination;
 
+import java.util.concurrent.locks.LockSupport;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -680,7 +681,7 @@ assertThat(refusal(n1, Kind.PROMOTE, "n2", null)).contains("resume it first");
             }
             note(owners, overlap, a, "n1");
             note(owners, overlap, b, "n2");
-            Thread.yield();
+            LockSupport.parkNanos(100_000);
         }
     }
 

@@ -216,7 +216,7 @@ if (nextEpoch != 0) {
                 // Else this thread was held up since it asked the master: that has stopped, as the next round sees.
                 taken = stopped == 0 ? 0 : System.nanoTime();
             }
-            LockSupport.parkNanos(50_000);
+            LockSupport.parkNanos(500_000);
         }
 
         assertThat(taken).as("the next one took over").isNotZero();

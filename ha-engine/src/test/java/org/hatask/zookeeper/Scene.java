@@ -40,7 +40,7 @@ final class Scene implements AutoCloseable {
 
     private static final Duration BOUND = Duration.ofSeconds(120);
     private static final Duration PAUSE = Duration.ofMillis(25);
-    private static final long SAMPLE_NANOS = 500_000;
+    private static final long SAMPLE_NANOS = 5_000_000;
 
     /** The observer is not to be the one that loses its connection. */
     private static final int EYE_SESSION_MILLIS = 60_000;
@@ -112,7 +112,8 @@ final class Scene implements AutoCloseable {
                 operated);
         nodes.put(id, node);
         observed = List.copyOf(nodes.values());
-        node.start();
+        node.state.addObserver(this::lookForTwoMasters); // Also in the very moment in which it becomes master.
+node.start();
     }
 
     /** Starts them one after the other, so that the first is master. */
@@ -327,6 +328,12 @@ sessions.put(session.id(), id);
 
     private void observe() {
         while (!closed) {
+lookForTwoMasters();
+LockSupport.parkNanos(SAMPLE_NANOS);
+}
+}
+
+private void lookForTwoMasters() {
             List<TestNode> all = observed;
             for (int i = 0; i < all.size(); i++) {
                 TestNode one = all.get(i);
@@ -349,8 +356,7 @@ sessions.put(session.id(), id);
                     }
                 }
             }
-            LockSupport.parkNanos(SAMPLE_NANOS);
-        }
+            
     }
 
     @Override

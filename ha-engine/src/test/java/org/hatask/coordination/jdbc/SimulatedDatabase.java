@@ -37,6 +37,11 @@ public final class SimulatedDatabase implements SimulatedStore, Tables {
     private Instant signedAt = Instant.EPOCH;
     private boolean up = true;
 
+/** What was last made a text, and what came back: once for all who read it. */
+private @Nullable Contents written;
+
+private @Nullable Contents readBack;
+
     /** What each way takes at least. */
     private Duration least = Duration.ofNanos(50_000);
 
@@ -73,7 +78,11 @@ public final class SimulatedDatabase implements SimulatedStore, Tables {
 
     @Override
     public Optional<Contents> contents() {
-        return Optional.ofNullable(contents).map(now -> RecordsAsText.read(now.revision(), RecordsAsText.write(now)));
+        if (written != contents) {
+written = contents;
+readBack = contents == null ? null : RecordsAsText.read(contents.revision(), RecordsAsText.write(contents));
+}
+return Optional.ofNullable(readBack);
     }
 
     @Override
