@@ -1,5 +1,6 @@
 package org.hatask.execute;
 
+import org.springframework.util.ConcurrentLruCache;
 import java.time.LocalDateTime;
 import java.time.ZoneId;
 import java.time.ZonedDateTime;
@@ -19,6 +20,12 @@ public record CronTimes(String expression, @Nullable ZoneId zone) {
 
     private static final int HOURS = 2;
 
+    /** To count what was missed asks for thousands of times of one expression. */
+    private static final ConcurrentLruCache<String, Parsed> PARSED =
+            new ConcurrentLruCache<>(256, text -> new Parsed(CronExpression.parse(text), isByTheHour(text)));
+
+    private record Parsed(CronExpression cron, boolean byTheHour) {}
+
     /**
      * The next one.
      *
@@ -27,9 +34,10 @@ public record CronTimes(String expression, @Nullable ZoneId zone) {
      * @throws IllegalArgumentException when it is no cron expression
      */
     public @Nullable ZonedDateTime next(ZonedDateTime after) {
-        CronExpression cron = CronExpression.parse(expression);
+        Parsed parsed = PARSED.get(expression);
+        CronExpression cron = parsed.cron();
         ZonedDateTime here = zone == null ? after : after.withZoneSameInstant(zone);
-        if (isByTheHour()) {
+        if (parsed.byTheHour()) {
             return cron.next(here);
         }
         LocalDateTime next = here.toLocalDateTime();
@@ -49,7 +57,7 @@ public record CronTimes(String expression, @Nullable ZoneId zone) {
         return null;
     }
 
-    private boolean isByTheHour() {
+    private static boolean isByTheHour(String expression) {
         String[] fields = expression.strip().split("\\s+");
         return fields.length == 1 ? expression.strip().equals("@hourly") : fields[HOURS].startsWith("*");
     }

@@ -1,5 +1,8 @@
 package org.hatask.durable;
 
+import org.slf4j.LoggerFactory;
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.net.URI;
@@ -481,18 +484,19 @@ class SchedulesTest {
     @ParameterizedTest
     @EnumSource(Which.class)
     void whateverHappensEachPlannedTimeIsSeenToOnce(Which which) {
-        String task = which.name().toLowerCase(Locale.ROOT);
+        TaskDefinition task = Tasks.of(Often.class, which.name().toLowerCase(Locale.ROOT));
         Map<String, Integer> seen = new TreeMap<>();
-        for (int seed = 0; seed < 2000; seed++) {
+        Logger log = (Logger) LoggerFactory.getLogger(Schedules.class);
+log.setLevel(Level.ERROR); // Thousands of these runs are late.
+try { for (int seed = 0; seed < 2000; seed++) {
             history(task, new Random(seed), seed, seen);
-        }
+        } } finally { log.setLevel(null); }
         assertThat(seen).containsKeys("succeeded", "failed", "lost", "given back");
     }
 
-    private void history(String task, Random random, int seed, Map<String, Integer> seen) {
+    private void history(TaskDefinition definition, Random random, int seed, Map<String, Integer> seen) {
         Time clock = time;
         MemoryTaskStore fresh = new MemoryTaskStore(clock, 1000);
-        TaskDefinition definition = Tasks.of(Often.class, task);
         Schedules node = new Schedules(
                 fresh,
                 new TaskRegistry(List.of(definition)),
@@ -537,7 +541,7 @@ class SchedulesTest {
                 over = !record.recurrence().next().equals(expected);
                 began = clock.now;
             }
-            Instant covered = task.equals("each") || expected.isAfter(first) ? expected : first;
+            Instant covered = definition.name().equals("each") || expected.isAfter(first) ? expected : first;
             expected = covered.truncatedTo(ChronoUnit.SECONDS).plusSeconds(1);
             assertThat(record.state()).isEqualTo(TaskState.PENDING);
             fresh.replace(List.of(record));
