@@ -102,8 +102,7 @@ class DispatcherTest {
                 false,
                 new NodeLoads(() -> self, executor::inFlight, Duration.ofSeconds(1), System::nanoTime),
                 new RetryBudget(1, 1000, System::nanoTime),
-                Duration.ofSeconds(1),
-                callback -> {
+                PATIENCE, callback -> {
                     callbacks.incrementAndGet();
                     callback.run();
                 },

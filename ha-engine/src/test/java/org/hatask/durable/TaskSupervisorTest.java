@@ -64,8 +64,7 @@ class TaskSupervisorTest {
     void join() {
         cluster.addListener(supervisor);
         cluster.setMembers(List.of(SELF, OTHER), Orders.NONE);
-        lease.start();
-        await().until(lease::isHeld);
+        lease.renew();
     }
 
     @AfterEach
@@ -237,29 +236,30 @@ class TaskSupervisorTest {
 
     @Test
     void leasesAreNotOverSinceTheClockOfTheStoreWasSetAhead() {
-        Duration length = Duration.ofSeconds(1);
-        WorkerLease shorter =
-                new WorkerLease(store, new StoreWatch(Clock.systemUTC()), "c", length, System::nanoTime, () -> {});
-        shorter.start();
-        try {
-            TaskSupervisor watching = new TaskSupervisor(
-                    store, shorter, Duration.ofDays(1), System::nanoTime, events::add, changed::incrementAndGet);
-            await().until(shorter::isSteady);
-            store.register(workerOf(OTHER), Duration.ofMinutes(1));
-            watching.supervise();
+        WorkerLease shorter = new WorkerLease(store, new StoreWatch(clock), "c", Duration.ofSeconds(3), nanos::get, () -> {});
+TaskSupervisor watching = new TaskSupervisor(store, shorter, RETENTION, nanos::get, events::add, changed::incrementAndGet);
+shorter.renew();
+renewForOneLength(shorter);
+store.register(workerOf(OTHER), Duration.ofMinutes(1));
+watching.supervise();
 
-            clock.ahead = Duration.ofMinutes(2);
-            watching.supervise();
-            assertThat(store.workers()).contains(workerOf(OTHER), shorter.worker());
+clock.ahead = clock.ahead.plusMinutes(2);
+watching.supervise();
+assertThat(store.workers()).contains(workerOf(OTHER), shorter.worker());
 
-            // Whoever has not renewed his when there was time for it is gone.
-            await().untilAsserted(() -> {
-                watching.supervise();
-                assertThat(store.workers()).doesNotContain(workerOf(OTHER)).contains(shorter.worker());
-            });
-        } finally {
-            shorter.release();
-        }
+// Whoever has not renewed his when there was time for it is gone.
+renewForOneLength(shorter);
+watching.supervise();
+assertThat(store.workers()).doesNotContain(workerOf(OTHER)).contains(shorter.worker());
+}
+
+private void renewForOneLength(WorkerLease renewed) {
+for (int second = 0; second < renewed.length().toSeconds(); second++) {
+nanos.addAndGet(Duration.ofSeconds(1).toNanos());
+clock.ahead = clock.ahead.plusSeconds(1);
+renewed.renew();
+}
+assertThat(renewed.isSteady()).isTrue();
     }
 
     /** Tasks that are over for so long. */
@@ -310,14 +310,15 @@ class TaskSupervisorTest {
         assertThat(store.find(ids)).isEmpty();
     }
 
-    /** As the system's, but for what somebody has set it ahead. */
+    /** Stands still, but for what somebody has set it ahead. */
     private static final class SettableClock extends Clock {
 
-        private volatile Duration ahead = Duration.ZERO;
+        private final Instant start = Instant.now();
+private volatile Duration ahead = Duration.ZERO;
 
         @Override
         public Instant instant() {
-            return Instant.now().plus(ahead);
+            return start.plus(ahead);
         }
 
         @Override

@@ -1,5 +1,9 @@
 package org.hatask.durable;
 
+import static org.mockito.Mockito.doAnswer;
+import static org.mockito.Mockito.spy;
+import java.time.ZoneOffset;
+import java.time.InstantSource;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.mockito.Mockito.mock;
@@ -17,29 +21,36 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
+/** On a clock that only the test moves. */
 @Timeout(60)
 class WorkerLeaseTest {
 
-    /** Long enough for a busy machine that stands still for a second. */
-    private static final Duration LENGTH = Duration.ofSeconds(5);
+    private static final Duration LENGTH = Duration.ofSeconds(1);
 
-    private final MemoryTaskStore store = new MemoryTaskStore(Clock.systemUTC(), 1000);
+    private final AtomicLong nanos = new AtomicLong();
+    private final InstantSource time = () -> Instant.EPOCH.plusNanos(nanos.get());
+    private final MemoryTaskStore store = spy(new MemoryTaskStore(time.withZone(ZoneOffset.UTC), 1000));
     private final FlakyStore flaky = new FlakyStore(store);
-    private final AtomicLong skipped = new AtomicLong();
     private final AtomicInteger told = new AtomicInteger();
-    private final StoreWatch watch = new StoreWatch(Clock.systemUTC());
-    private final WorkerLease lease = new WorkerLease(
-            flaky.store(), watch, "abc", LENGTH, () -> System.nanoTime() + skipped.get(), told::incrementAndGet);
+    private final StoreWatch watch = new StoreWatch(time.withZone(ZoneOffset.UTC));
+    private final WorkerLease lease =
+            new WorkerLease(flaky.store(), watch, "abc", LENGTH, nanos::get, told::incrementAndGet);
 
     @BeforeEach
-    void start() {
-        lease.start();
-        await().until(lease::isHeld);
+    void register() {
+        lease.renew();
     }
 
     @AfterEach
     void end() {
         lease.release();
+    }
+
+    private void renewForOneLength() {
+        for (int i = 0; i < 5; i++) {
+            nanos.addAndGet(LENGTH.toNanos() / 5);
+            lease.renew();
+        }
     }
 
     @Test
@@ -48,70 +59,70 @@ class WorkerLeaseTest {
         assertThat(store.workers()).containsExactly("abc.1");
         assertThat(lease.isSteady()).isFalse();
 
-        await().until(lease::isSteady);
+        renewForOneLength();
 
+        assertThat(lease.isSteady()).isTrue();
         assertThat(lease.worker()).isEqualTo("abc.1");
         assertThat(told).hasPositiveValue();
+    }
+
+    @Test
+    void itsThreadGoesOnRenewingAfterAFailure() {
+        nanos.set(LENGTH.toNanos());
+        flaky.set(Line.CUT);
+        lease.start();
+        await().until(() -> watch.silence() != null);
+
+        flaky.set(Line.WHOLE);
+
+        await().until(lease::isHeld);
     }
 
     /** A third before, so that what it tells to stop has the time to. */
     @Test
     void nodeKnowsItsLeaseIsOverBeforeTheStoreEndsIt() {
-        AtomicLong nanos = new AtomicLong();
-        Clock clock = mock(Clock.class);
-        when(clock.instant()).thenAnswer(call -> Instant.EPOCH.plusNanos(nanos.get()));
-        MemoryTaskStore exact = new MemoryTaskStore(clock, 1000);
-        FlakyStore line = new FlakyStore(exact);
-        WorkerLease counted = new WorkerLease(line.store(), watch, "def", LENGTH, nanos::get, () -> {});
-        counted.start();
-        try {
-            await().until(counted::isHeld);
-            line.set(Line.CUT);
+        nanos.set(LENGTH.toNanos() * 66 / 100);
+        assertThat(lease.isHeld()).isTrue();
+        nanos.set(LENGTH.toNanos() * 67 / 100);
+        assertThat(lease.isHeld()).isFalse();
 
-            nanos.set(LENGTH.toNanos() * 66 / 100);
-            assertThat(counted.isHeld()).isTrue();
-            nanos.set(LENGTH.toNanos() * 67 / 100);
-            assertThat(counted.isHeld()).isFalse();
-
-            nanos.set(LENGTH.toNanos() - 1_000_000);
-            exact.expire(Instant.MAX);
-            assertThat(exact.workers()).containsExactly("def.1");
-            nanos.set(LENGTH.toNanos());
-            exact.expire(Instant.MAX);
-            assertThat(exact.workers()).isEmpty();
-        } finally {
-            counted.release();
-        }
+        nanos.set(LENGTH.toNanos() - 1_000_000);
+        store.expire(Instant.MAX);
+        assertThat(store.workers()).containsExactly("abc.1");
+        nanos.set(LENGTH.toNanos());
+        store.expire(Instant.MAX);
+        assertThat(store.workers()).isEmpty();
     }
 
     @Test
     void leaseThatNobodyEndedGoesOnButIsNotSteadyForAWhile() {
-        await().until(lease::isSteady);
+        renewForOneLength();
         flaky.set(Line.CUT);
-        await().until(() -> !lease.isHeld());
-        assertThat(watch.silence())
-                .isNotNull()
-                .extracting(StoreSilence::problem)
-                .isEqualTo("cut off");
+        renewForOneLength();
+        assertThat(lease.isHeld()).isFalse();
+        assertThat(watch.silence()).isNotNull().extracting(StoreSilence::problem).isEqualTo("cut off");
 
         flaky.set(Line.WHOLE);
+        lease.renew();
 
-        await().until(lease::isHeld);
         assertThat(lease.worker()).isEqualTo("abc.1");
         assertThat(lease.isSteady()).isFalse();
-        await().until(() -> watch.silence() == null);
+        assertThat(watch.silence()).isNull();
     }
 
     /** Others may have waited for their renewals as long. */
     @Test
     void leaseWhoseRenewalTookLongIsNotSteadyForAWhile() {
-        await().until(lease::isSteady);
-        CompletableFuture<Void> goOn = flaky.hold("renew");
+        renewForOneLength();
+        nanos.addAndGet(LENGTH.toNanos() / 5);
+        doAnswer(call -> {
+            nanos.addAndGet(LENGTH.toNanos() / 2);
+            return call.callRealMethod();
+        }).when(store).renew("abc.1", LENGTH);
 
-        skipped.addAndGet(LENGTH.toNanos() * 9 / 10);
-        goOn.complete(null);
+        lease.renew();
 
-        await().until(lease::isHeld);
+        assertThat(lease.isHeld()).isTrue();
         assertThat(lease.isSteady()).isFalse();
     }
 
@@ -120,17 +131,17 @@ class WorkerLeaseTest {
         int before = told.get();
         store.release("abc.1");
 
-        await().until(() -> "abc.2".equals(lease.worker()));
+        lease.renew();
 
+        assertThat(lease.worker()).isEqualTo("abc.2");
         assertThat(lease.isHeldBy("abc.1")).isFalse();
         assertThat(store.workers()).containsExactly("abc.2");
-        await().untilAsserted(() -> assertThat(told).hasValueGreaterThan(before));
+        assertThat(told).hasValueGreaterThan(before);
     }
 
     @Test
     void processThatWasPausedFindsItsLeaseOverAtItsFirstQuestion() {
-        flaky.set(Line.CUT);
-        skipped.set(LENGTH.toNanos());
+        nanos.set(LENGTH.toNanos());
 
         assertThat(lease.isHeld()).isFalse();
         assertThat(lease.worker()).isNull();
@@ -140,11 +151,14 @@ class WorkerLeaseTest {
     void registrationWhoseAnswerGotLostHoldsNothingUp() {
         store.release("abc.1");
         flaky.set(Line.ANSWERS_LOST, "register"::equals);
-        await().until(() -> !lease.isHeld() && store.workers().size() > 1);
+        renewForOneLength();
+        assertThat(lease.isHeld()).isFalse();
+        assertThat(store.workers()).hasSizeGreaterThan(1);
 
         flaky.set(Line.WHOLE);
+        lease.renew();
 
-        await().until(lease::isHeld);
+        assertThat(lease.isHeld()).isTrue();
         assertThat(store.workers()).contains(lease.worker());
     }
 

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 
 class FairPoolTest {
 
-    private static final Duration LONG = Duration.ofSeconds(10);
+    private static final Duration LONG = Duration.ofMinutes(1);
 
     private final CountDownLatch leave = new CountDownLatch(1);
     private final List<String> done = new CopyOnWriteArrayList<>();
@@ -47,8 +47,8 @@ class FairPoolTest {
         pool.execute("a", () -> hold(leaveFirst));
         // With these all four places are taken.
         for (String task : List.of("a", "b", "c")) {
-            await().atMost(LONG).until(() -> pool.waiting() == 0);
             pool.execute(task, this::hold);
+await().atMost(LONG).until(() -> pool.waiting() == 0);
         }
         for (String number : List.of("1", "2")) {
             List.of("b", "c", "d").forEach(task -> pool.execute(task, () -> done.add(task + number)));

@@ -85,6 +85,7 @@ class TaskExecutorTest {
 
     private final Desk desk = new Desk();
     private final AtomicLong heldEpoch = new AtomicLong();
+    private final AtomicLong skippedNanos = new AtomicLong();
     private Node self =
             new Node("n1", "i1", URI.create("http://localhost:1"), NodeState.UP, true, true, 1, null, Instant.EPOCH);
     private final StaticListableBeanFactory beans = new StaticListableBeanFactory();
@@ -98,8 +99,7 @@ class TaskExecutorTest {
                 heldEpoch::get,
                 () -> self,
                 new TaskInvoker(beans),
-                System::nanoTime,
-                recorder,
+                this::nanoTime, recorder,
                 CallerContext.NONE);
     }
 
@@ -109,12 +109,16 @@ class TaskExecutorTest {
         executor.close();
     }
 
-    private static Attempt attempt(String method) {
+    private long nanoTime() { return System.nanoTime() + skippedNanos.get(); }
+
+private void pass(Duration time) { skippedNanos.addAndGet(time.toNanos()); }
+
+private Attempt attempt(String method) {
         return attempt(method, LONG, 0);
     }
 
-    private static Attempt attempt(String method, Duration time, long epoch) {
-        return new Attempt(Tasks.of(Desk.class, method), "t1", 1, epoch, System.nanoTime() + time.toNanos(), "n7");
+    private Attempt attempt(String method, Duration time, long epoch) {
+        return new Attempt(Tasks.of(Desk.class, method), "t1", 1, epoch, nanoTime() + time.toNanos(), "n7");
     }
 
     private static Map<String, String> logContext() {
@@ -244,9 +248,11 @@ class TaskExecutorTest {
     }
 
     @Test
-    void anOverdueTaskIsInterruptedAndItsOutcomeUnknown() {
-        CompletableFuture<Outcome> outcome =
-                executor.submit(attempt("hold", Duration.ofSeconds(1), 0), () -> new Object[] {"a"});
+    void anOverdueTaskIsInterruptedAndItsOutcomeUnknown() throws InterruptedException {
+CompletableFuture<Outcome> outcome = executor.submit(attempt("hold"), () -> new Object[] {"a"});
+desk.entered.await();
+
+pass(LONG);
 
         assertThat(outcome).succeedsWithin(LONG).isInstanceOfSatisfying(Outcome.Unknown.class, unknown -> assertThat(
                         unknown.timedOut())
@@ -256,7 +262,8 @@ class TaskExecutorTest {
 
     @Test
     void anInterruptOfATaskNeverReachesItsCallersThread() {
-        executor.runInPlace(attempt("hold", Duration.ofMillis(60), 0), () -> {
+        executor.runInPlace(attempt("hold"), () -> {
+pass(LONG);
                     while (!TaskContext.current().isCancelled()) {
                         Thread.onSpinWait();
                     }
@@ -307,7 +314,8 @@ class TaskExecutorTest {
 
         assertThat(slow).succeedsWithin(LONG).isInstanceOf(Outcome.Cancelled.class);
         assertThat(desk.entered.getCount()).isOne();
-        assertThat(executor.submit(attempt("hold", Duration.ofMillis(100), 0), () -> {
+        assertThat(executor.submit(attempt("hold"), () -> {
+pass(LONG);
                     LockSupport.parkNanos(LONG.toNanos());
                     throw new IllegalStateException("interrupted");
                 }))
@@ -349,8 +357,9 @@ class TaskExecutorTest {
     void whatWaitedTooLongInTheQueueIsNotStarted() throws InterruptedException {
         executor.submit(attempt("hold"), () -> new Object[] {"a"});
         desk.entered.await();
-        Attempt late = attempt("hold", Duration.ofMillis(200), 0);
+        Attempt late = attempt("hold", LONG.dividedBy(2), 0);
         CompletableFuture<Outcome> waiting = executor.submit(late, () -> new Object[] {"b"});
+pass(LONG.dividedBy(2));
 
         // And whoever asked for it is told before there is a thread for it.
         assertRefused(waiting, Refusal.TOO_LATE);
@@ -459,17 +468,21 @@ class TaskExecutorTest {
 
     @Test
     void aFutureThatCannotBeCancelledHoldsUpNobodyElsesTimeout() {
-        CompletableFuture<Object> stubborn = new CompletableFuture<>() {
+        AtomicBoolean tried = new AtomicBoolean();
+CompletableFuture<Object> stubborn = new CompletableFuture<>() {
             @Override
             public boolean cancel(boolean mayInterrupt) {
-                throw new UnsupportedOperationException("not this one");
+                tried.set(true);
+throw new UnsupportedOperationException("not this one");
             }
         };
-        executor.runInPlace(attempt("later", Duration.ofMillis(500), 0), () -> stubborn);
-        await().atMost(LONG).until(() -> executor.running().get(0).age().toMillis() > 1000);
+        executor.runInPlace(attempt("later"), () -> stubborn);
+pass(LONG);
+await().untilTrue(tried);
         CompletableFuture<Object> future = new CompletableFuture<>();
 
-        executor.runInPlace(attempt("later", Duration.ofMillis(500), 0), () -> future);
+        executor.runInPlace(attempt("later"), () -> future);
+pass(LONG);
 
         await().atMost(LONG).until(future::isCancelled);
     }
@@ -553,8 +566,9 @@ class TaskExecutorTest {
                 .isFalse();
 
         executor.cancel("t1", 1, "test");
+pass(Duration.ofSeconds(2));
 
-        assertThat(executor.masterTasksEnded(Partition.CLUSTER, LONG))
+assertThat(executor.masterTasksEnded(Partition.CLUSTER, LONG))
                 .succeedsWithin(LONG)
                 .isEqualTo(true);
         assertThat(deaf).isNotDone();

@@ -28,7 +28,13 @@ class DurableFiguresTest {
     private final AtomicInteger asked = new AtomicInteger();
     private volatile CountDownLatch hanging = new CountDownLatch(0);
     private volatile boolean down;
-    private final DurableFigures figures = new DurableFigures(this::ask, KEEP, asking, nanos::get);
+    private final DurableFigures figures = new DurableFigures(this::ask, KEEP, this::execute, nanos::get);
+
+/** A store that does not hang answers within a scrape's patience, however busy the machine is. */
+private void execute(Runnable question) {
+asking.execute(question);
+if (hanging.getCount() == 0) { awaitAnswer(); }
+}
 
     private TaskCounts ask() {
         int number = asked.incrementAndGet();
@@ -89,8 +95,8 @@ class DurableFiguresTest {
         }
 
         // A single patience, and no other question while the first is not answered.
-        assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(Duration.ofSeconds(10));
-        assertThat(asked).hasValue(2);
+        assertThat(Duration.ofNanos(System.nanoTime() - start)).isBetween(DurableFigures.PATIENCE, Duration.ofSeconds(10));
+await().untilAsserted(() -> assertThat(asked).hasValue(2));
         assertThat(figures.age()).isEqualTo(KEEP.multipliedBy(2));
         hanging.countDown();
         await().until(() -> pending() == 3);
