@@ -55,7 +55,7 @@ class AskAfterBreakTest {
 
     @BeforeEach
     void start() {
-        a = keep(TestNode.start("a"));
+        a = keep(TestNode.start("a", TestNode.patient(Duration.ofSeconds(3))));
         b = keep(TestNode.start("b"));
         proxy = keep(new FreezableProxy(b.port()));
         behindProxy = b.behind(proxy.port());
@@ -131,7 +131,7 @@ class AskAfterBreakTest {
                 b.transport.links().stream().anyMatch(link -> link.serving() == 1 && !before.contains(link.since())));
     }
 
-    /** Lets the task end and breaks the connection while its answer is under way. */
+    /** Lets the task end and breaks the connection while its answer, larger than any heartbeats, is under way. */
     private void endAndLoseTheAnswer(Outcome outcome) {
         proxy.hold();
         ending.complete(outcome);
@@ -176,13 +176,10 @@ class AskAfterBreakTest {
         CompletableFuture<Object> result = call("x");
         awaitExecuted(1);
 
-        proxy.hold();
-        ending.complete(new Outcome.Succeeded("done"));
-        await().until(() -> b.transport.links().stream().allMatch(link -> link.serving() == 0));
-        proxy.pass();
-        proxy.cut();
+        String done = "done".repeat(1500);
+endAndLoseTheAnswer(new Outcome.Succeeded(done));
 
-        assertThat(result).succeedsWithin(SOON).isEqualTo("done");
+assertThat(result).succeedsWithin(SOON).isEqualTo(done);
         assertThat(b.tasks.executed).hasSize(1);
     }
 
@@ -191,11 +188,7 @@ class AskAfterBreakTest {
         CompletableFuture<Object> result = call("x");
         awaitExecuted(1);
 
-        proxy.hold();
-        ending.complete(Outcome.Failed.of(new IllegalArgumentException("no such thing".repeat(500))));
-        await().until(() -> b.transport.links().stream().allMatch(link -> link.serving() == 0));
-        proxy.pass();
-        proxy.cut();
+        endAndLoseTheAnswer(Outcome.Failed.of(new IllegalArgumentException("no such thing".repeat(500))));
 
         assertThat(result).failsWithin(SOON).withThrowableThat().withMessageContaining("b: no such thing");
         assertThat(b.tasks.executed).hasSize(1);
@@ -246,11 +239,7 @@ class AskAfterBreakTest {
         CompletableFuture<Object> result = call("x");
         awaitExecuted(1);
 
-        proxy.hold();
-        ending.complete(new Outcome.Succeeded("x".repeat(ServedCalls.MAX_ANSWER)));
-        await().until(() -> b.transport.links().stream().allMatch(link -> link.serving() == 0));
-        proxy.pass();
-        proxy.cut();
+        endAndLoseTheAnswer(new Outcome.Succeeded("x".repeat(ServedCalls.MAX_ANSWER)));
 
         assertThat(result)
                 .failsWithin(SOON)

@@ -38,8 +38,6 @@ import org.springframework.context.support.StaticApplicationContext;
 @Timeout(120)
 class EveryWireTest {
 
-    private static final LinkSettings SETTINGS = TestNode.settings(Duration.ofSeconds(1), 32);
-
     private final List<AutoCloseable> opened = new ArrayList<>();
 
     enum Door {
@@ -56,7 +54,7 @@ class EveryWireTest {
     }
 
     private TestNode server(Door door) {
-        return door == Door.NETTY ? netty(TestNode.KEY) : keep(TestNode.start("b", SETTINGS));
+        return door == Door.NETTY ? netty(TestNode.KEY) : keep(TestNode.start("b"));
     }
 
     private TestNode netty(byte[] key) {
@@ -68,8 +66,7 @@ class EveryWireTest {
                 "b",
                 "test",
                 ClusterKeys.of(key),
-                SETTINGS,
-                new TestTasks(),
+                TestNode.PATIENT, new TestTasks(),
                 transport -> new TestNetty(transport, home)));
     }
 
@@ -79,7 +76,9 @@ class EveryWireTest {
     }
 
     /** A process that only calls: nobody listens at its address. */
-    private LinkTransport caller(TestTasks tasks) {
+    private LinkTransport caller(TestTasks tasks) { return caller(tasks, TestNode.PATIENT); }
+
+private LinkTransport caller(TestTasks tasks, LinkSettings settings) {
         Node self = TestNode.node("a", 1);
         LinkTransport transport = new LinkTransport(
                 "test",
@@ -88,7 +87,7 @@ class EveryWireTest {
                 new TestTasks.Codec(),
                 tasks.receiver,
                 () -> NodeReport.ofThisProcess(0, List.of(), null, List.of()),
-                SETTINGS,
+                settings,
                 ClientTls::ofPlatform);
         opened.add(transport);
         return transport;
@@ -147,9 +146,8 @@ class EveryWireTest {
                 b.node().startedAt());
     }
 
-    /** To load what a first connection needs may take a busy machine longer than a connection is waited for. */
     private static void connect(LinkTransport from, TestNode to) {
-        await().atMost(Duration.ofSeconds(60)).until(() -> call(from, to.node(), "hello") instanceof Outcome.Succeeded);
+assertThat(call(from, to.node(), "hello")).isInstanceOf(Outcome.Succeeded.class);
     }
 
     @ParameterizedTest
@@ -274,7 +272,8 @@ class EveryWireTest {
     @Test
     void whatDoesNotAnswerIsGivenUp() throws IOException {
         try (ServerSocket silent = new ServerSocket(0)) {
-            assertThat(call(caller(new TestTasks()), TestNode.node("c", silent.getLocalPort()), "x"))
+            LinkTransport hasty = caller(new TestTasks(), TestNode.patient(Duration.ofMillis(500)));
+assertThat(call(hasty, TestNode.node("c", silent.getLocalPort()), "x"))
                     .isInstanceOfSatisfying(Outcome.NotSent.class, outcome -> assertThat(outcome.reason())
                             .containsAnyOf("no answer", "does not answer"));
         }

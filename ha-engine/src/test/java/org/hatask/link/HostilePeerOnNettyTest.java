@@ -10,7 +10,7 @@ class HostilePeerOnNettyTest extends HostilePeerTest {
 
     @Override
     TestNode startWithKey(byte[] key) {
-        return start(LinkSettings.defaults(), key);
+        return start(TestNode.PATIENT, key);
     }
 
     private static TestNode start(LinkSettings settings, byte[] key) {

@@ -52,7 +52,7 @@ class HostilePeerTest {
 
     @BeforeEach
     void start() {
-        server = start(LinkSettings.defaults());
+        server = start(TestNode.PATIENT);
     }
 
     /** Who is attacked; here on a Tomcat. */
@@ -109,7 +109,7 @@ class HostilePeerTest {
 
     /** The same server with another key. */
     TestNode startWithKey(byte[] key) {
-        return TestNode.start("a", "test", ClusterKeys.of(key), LinkSettings.defaults(), new TestTasks());
+        return TestNode.start("a", "test", ClusterKeys.of(key), TestNode.PATIENT, new TestTasks());
     }
 
     @Test
@@ -330,6 +330,8 @@ class HostilePeerTest {
 
     @Test
     void pingsDoNotProlongAHandshake() throws Exception {
+server.close();
+server = start(TestNode.patient(Duration.ofSeconds(3)));
         client = dial(greeting(TestNode.KEY, "test", self, server.node()));
         long begin = System.nanoTime();
         while (!client.closed.isDone()) {

@@ -1,5 +1,6 @@
 package org.hatask.link;
 
+import java.time.Duration;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -40,7 +41,7 @@ class HostileServerTest {
 
     @BeforeEach
     void start() {
-        node = keep(TestNode.start("a"));
+        node = keep(TestNode.start("a", TestNode.patient(Duration.ofSeconds(4))));
         honest = keep(TestNode.start("b"));
     }
 

@@ -1,5 +1,6 @@
 package org.hatask.link;
 
+import java.util.Collections;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -39,6 +40,7 @@ class LinkTransportTest {
 
     @AfterEach
     void closeAll() throws Exception {
+Collections.reverse(opened); // Proxies first: a node that closes would wait for a frozen one.
         for (AutoCloseable closeable : opened) {
             closeable.close();
         }
@@ -322,16 +324,19 @@ class LinkTransportTest {
         CompletableFuture<Outcome> sent = a.call(behindProxy, "x");
         await().until(() -> b.tasks.executed.size() == 1);
 
-        proxy.freeze();
-        String large = "x".repeat(12 * 1024 * 1024);
+        // Asked at once: it is avoided for a second only.
+CompletableFuture<Boolean> reachable = sent.thenApply(outcome -> a.transport.isReachable(behindProxy));
+String large = "x".repeat(12 * 1024 * 1024);
+
+proxy.freeze();
         CompletableFuture<Outcome> halfSent = a.call(behindProxy, large);
         CompletableFuture<Outcome> queued = a.call(behindProxy, large);
 
         assertThat(TestTasks.get(sent)).isEqualTo(new Outcome.Unknown("no sign of life from b for 3 s", false, 1));
         assertThat(TestTasks.get(halfSent)).isInstanceOf(Outcome.Unknown.class);
         assertThat(TestTasks.get(queued)).isEqualTo(new Outcome.NotSent("no sign of life from b for 3 s"));
-        assertThat(a.transport.isReachable(behindProxy)).isFalse();
-        assertThat(b.tasks.executed).hasSize(1);
+        assertThat(reachable.join()).isFalse();
+assertThat(b.tasks.executed).hasSize(1);
     }
 
     @Test
@@ -349,7 +354,9 @@ class LinkTransportTest {
             return a.transport.links().size() == 2;
         });
 
-        toA.freeze();
+        // A member is tried again and again, and so avoided for longer than one pause.
+a.transport.retainOnly(List.of(behindProxy));
+toA.freeze();
         toB.freeze();
 
         // Well before the patience with an accepted link ends, which is four times as long.
@@ -383,8 +390,8 @@ class LinkTransportTest {
         Node behindProxy = b.behind(proxy.port());
         TestTasks.get(a.call(behindProxy, "x"));
         proxy.freeze();
-        await().until(() -> !a.transport.isReachable(behindProxy));
-        await().until(() -> a.transport.isReachable(behindProxy));
+        await().until(() -> a.transport.links().isEmpty());
+await().until(() -> a.transport.isReachable(behindProxy));
 
         CompletableFuture<Outcome> again = a.call(behindProxy, "y");
 
@@ -456,13 +463,9 @@ class LinkTransportTest {
     }
 
     @Test
-    void whereNobodyListensNothingIsSentAndForAWhileNobodyTries() throws IOException {
+    void whereNobodyListensNothingIsSentAndForAWhileNobodyTries() {
         TestNode a = start("a");
-        int free;
-        try (ServerSocket socket = new ServerSocket(0)) {
-            free = socket.getLocalPort();
-        }
-        Node nobody = TestNode.node("b", free);
+        Node nobody = TestNode.node("b", 1);
         assertThat(a.transport.isReachable(nobody)).isTrue();
 
         assertThat(TestTasks.get(a.call(nobody, "x"))).isInstanceOf(Outcome.NotSent.class);
@@ -489,10 +492,11 @@ class LinkTransportTest {
 
         CompletableFuture<Outcome> first = a.call(silent, "x");
         CompletableFuture<Outcome> second = a.call(silent, "x");
+CompletableFuture<Boolean> reachable = second.thenApply(outcome -> a.transport.isReachable(silent));
 
         assertThat(first).succeedsWithin(Duration.ofSeconds(20)).isInstanceOf(Outcome.NotSent.class);
         assertThat(second).succeedsWithin(Duration.ofSeconds(20)).isInstanceOf(Outcome.NotSent.class);
-        assertThat(a.transport.isReachable(silent)).isFalse();
+        assertThat(reachable.join()).isFalse();
         assertThat(a.transport.isGone(silent)).isFalse();
     }
 
@@ -545,7 +549,7 @@ class LinkTransportTest {
     }
 
     private TestNode startWith(String id, List<byte[]> keys) {
-        return keep(TestNode.start(id, "test", new ClusterKeys(keys), LinkSettings.defaults(), new TestTasks()));
+        return keep(TestNode.start(id, "test", new ClusterKeys(keys), TestNode.PATIENT, new TestTasks()));
     }
 
     @Test
@@ -553,9 +557,9 @@ class LinkTransportTest {
         TestNode a = start("a");
         byte[] otherKey = "another key of at least thirty-two bytes".getBytes(StandardCharsets.US_ASCII);
         TestNode wrongKey =
-                keep(TestNode.start("b", "test", ClusterKeys.of(otherKey), LinkSettings.defaults(), new TestTasks()));
+                keep(TestNode.start("b", "test", ClusterKeys.of(otherKey), TestNode.PATIENT, new TestTasks()));
         TestNode wrongCluster = keep(
-                TestNode.start("c", "else", ClusterKeys.of(TestNode.KEY), LinkSettings.defaults(), new TestTasks()));
+                TestNode.start("c", "else", ClusterKeys.of(TestNode.KEY), TestNode.PATIENT, new TestTasks()));
         Node formerSelf = TestNode.node("a", start("e").port());
 
         for (Node target : List.of(wrongKey.node(), wrongCluster.node(), formerSelf)) {
@@ -595,15 +599,11 @@ class LinkTransportTest {
     }
 
     @Test
-    void nodeThatCannotBeReachedIsCalledOverTheLinkThatItOpened() throws IOException {
+    void nodeThatCannotBeReachedIsCalledOverTheLinkThatItOpened() {
         TestNode a = start("a");
         TestNode b = start("b");
         TestTasks.get(b.call(a, "x"));
-        int free;
-        try (ServerSocket socket = new ServerSocket(0)) {
-            free = socket.getLocalPort();
-        }
-        Node unreachable = TestNode.node(b.node(), free);
+        Node unreachable = TestNode.node(b.node(), 1);
 
         assertThat(TestTasks.get(a.call(unreachable, "y"))).isEqualTo(new Outcome.Succeeded("y"));
         assertThat(TestTasks.get(a.call(unreachable, "z"))).isEqualTo(new Outcome.Succeeded("z"));
@@ -693,7 +693,7 @@ class LinkTransportTest {
 
     @Test
     void onlySoManyHandshakesMayBeUnderWay() throws IOException {
-        TestNode a = start("a", TestNode.settings(Duration.ofMillis(400), 2));
+        TestNode a = start("a", TestNode.patient(TestNode.LONG, Duration.ofSeconds(1), 2, Duration.ofSeconds(1)));
         String upgrade = "Upgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Version: 13\r\n"
                 + "Sec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\n";
         for (int i = 0; i < 2; i++) {
@@ -704,9 +704,8 @@ class LinkTransportTest {
         assertThat(request(a, "GET", upgrade + greeted(a)))
                 .startsWith("HTTP/1.1 429")
                 .contains("Connection: close");
-        // Their time is over soon.
-        await().atMost(Duration.ofSeconds(30)).untilAsserted(() -> assertThat(request(a, "GET", upgrade + greeted(a)))
-                .startsWith("HTTP/1.1 101"));
+        a.transport.tick(System.nanoTime() + TestNode.LONG.toNanos()); // Their time is over.
+assertThat(request(a, "GET", upgrade + greeted(a))).startsWith("HTTP/1.1 101");
     }
 
     private static String request(TestNode node, String method, String headers) throws IOException {

@@ -37,7 +37,7 @@ class MemoryNetworkTest {
                 new TestTasks.Codec(),
                 executed.receiver,
                 () -> NodeReport.ofThisProcess(0, List.of(), null, List.of()),
-                LinkSettings.defaults(),
+                TestNode.patient(TestNode.LONG, Duration.ofSeconds(1), 32, Duration.ofSeconds(10)),
                 joined);
         opened.add(transport);
         return transport;

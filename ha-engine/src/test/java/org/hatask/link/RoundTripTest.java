@@ -124,8 +124,9 @@ class RoundTripTest {
 
     @Test
     void bothEndsOfARealLinkMeasureIt() {
-        try (TestNode a = TestNode.start("a", TestNode.settings(Duration.ofMillis(50), 10));
-                TestNode b = TestNode.start("b", TestNode.settings(Duration.ofMillis(50), 10))) {
+LinkSettings settings = TestNode.patient(TestNode.LONG, Duration.ofMillis(50), 10, Duration.ofSeconds(1));
+        try (TestNode a = TestNode.start("a", settings);
+                TestNode b = TestNode.start("b", settings)) {
             List<String> heard = new CopyOnWriteArrayList<>();
             for (TestNode node : List.of(a, b)) {
                 node.transport.addReportListener(new ReportListener() {

@@ -18,7 +18,13 @@ final class TestNode implements AutoCloseable {
 
     static final byte[] KEY = "a key of at least thirty-two bytes!".getBytes(StandardCharsets.US_ASCII);
 
-    final TestTasks tasks;
+    /** Longer than any machine stands still. */
+static final Duration LONG = Duration.ofSeconds(30);
+
+/** For tests that are not about a link's timeouts. */
+static final LinkSettings PATIENT = patient(LONG);
+
+final TestTasks tasks;
     final LinkTransport transport;
     private final TestServer server;
     private volatile Node node;
@@ -45,7 +51,7 @@ final class TestNode implements AutoCloseable {
     }
 
     static TestNode start(String id) {
-        return start(id, LinkSettings.defaults());
+        return start(id, PATIENT);
     }
 
     static TestNode start(String id, LinkSettings settings) {
@@ -68,7 +74,18 @@ final class TestNode implements AutoCloseable {
         return created;
     }
 
-    static LinkSettings settings(Duration heartbeat, int maxHandshakes) {
+    static LinkSettings patient(Duration connectTimeout) {
+LinkSettings usual = LinkSettings.defaults();
+return patient(connectTimeout, usual.heartbeatInterval(), usual.maxHandshakes(), usual.flushTimeout());
+}
+
+/** Otherwise the defaults, but a peer may be silent for {@link #LONG}. */
+static LinkSettings patient(Duration connectTimeout, Duration heartbeat, int maxHandshakes, Duration flushTimeout) {
+LinkSettings usual = LinkSettings.defaults();
+return new LinkSettings(connectTimeout, heartbeat, (int) LONG.dividedBy(heartbeat), usual.maxMessageSize(), usual.sendQueueSize(), usual.maxWaiting(), usual.departedIdle(), maxHandshakes, usual.maxServed(), flushTimeout);
+}
+
+static LinkSettings settings(Duration heartbeat, int maxHandshakes) {
         return new LinkSettings(
                 Duration.ofSeconds(3),
                 heartbeat,
