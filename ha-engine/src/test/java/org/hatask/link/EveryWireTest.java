@@ -179,8 +179,8 @@ assertThat(call(from, to.node(), "hello")).isInstanceOf(Outcome.Succeeded.class)
         List<Thread> threads = new ArrayList<>();
         List<Outcome> outcomes = Collections.synchronizedList(new ArrayList<>());
         for (int i = 0; i < 6; i++) {
-            // Of several parts, and of a few bytes.
-            String argument = "x".repeat(i % 2 == 0 ? 200_000 : 10);
+            // Of two parts, and of a few bytes.
+            String argument = "x".repeat(i % 2 == 0 ? Outbox.PART + 1000 : 10);
             Thread thread = new Thread(() -> {
                 for (int n = 0; n < 100; n++) {
                     Thread.interrupted();

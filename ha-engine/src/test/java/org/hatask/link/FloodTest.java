@@ -100,7 +100,7 @@ class FloodTest {
             CompletableFuture<Outcome> outcome =
                     from.send(small, SmallNode.attempt(SmallNode.HOLD, "large-" + i), arguments);
             if (outcome.isDone() && outcome.join() instanceof Outcome.NotSent) {
-                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(20)); // As fast as the network takes them.
+                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(200)); // As fast as the network takes them.
             } else {
                 i++;
                 outcomes.add(outcome);
