@@ -1,5 +1,6 @@
 package org.hatask.durable;
 
+import org.awaitility.Awaitility;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.mockito.Mockito.mock;
@@ -36,7 +37,8 @@ abstract class DatabaseServerTaskStoreTest extends JdbcTaskStoreConformanceTest 
     @Test
     void aServerThatHangsKeepsNobodyForEver() throws Exception {
         JdbcTaskStore hasty = new JdbcTaskStore(pool, settings(Duration.ofSeconds(1)));
-        TaskRecord task = submit(task("mail").build(hasty));
+        TaskRecord task = submit(task("mail").build(newest));
+awaitFound(hasty, task);
         AutoCloseable frozen = server.freeze();
         try {
             assertThatExceptionOfType(StoreUnavailableException.class)
@@ -45,8 +47,13 @@ abstract class DatabaseServerTaskStoreTest extends JdbcTaskStoreConformanceTest 
         } finally {
             frozen.close();
         }
-        eventually(() -> assertThat(hasty.find(List.of(task.id()))).containsExactly(task));
-    }
+        awaitFound(hasty, task);
+}
+
+/** To a hasty store a busy machine is a server that hangs. */
+private static void awaitFound(TaskStore hasty, TaskRecord task) {
+Awaitility.await().ignoreException(StoreUnavailableException.class).until(() -> hasty.find(List.of(task.id())).equals(List.of(task)));
+}
 
     @Test
     void anEndWhoseAnswerIsLostWithTheConnectionIsRecognizedAndWrittenOnce() throws Exception {

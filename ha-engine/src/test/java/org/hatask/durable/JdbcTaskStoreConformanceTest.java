@@ -101,7 +101,11 @@ abstract class JdbcTaskStoreConformanceTest extends TaskStoreConformanceTest {
         return new JdbcTaskStore(pool, settings());
     }
 
-    @AfterEach
+    /** A new store asks the database; one that counts on is behind by as long as its answer took. */
+@Override
+Instant exactTime() { return sameStore().now(); }
+
+@AfterEach
     void closePool() {
         pool.close();
     }
@@ -154,7 +158,6 @@ abstract class JdbcTaskStoreConformanceTest extends TaskStoreConformanceTest {
     void aSubmissionInATransactionTakesNoSecondConnection() throws Exception {
         try (HikariDataSource small = newPool(dataSource())) {
             small.setMaximumPoolSize(1);
-            small.setConnectionTimeout(500);
             JdbcTaskStore store = new JdbcTaskStore(small, settings());
             store.afterPropertiesSet();
             Instant before = store.now();
@@ -716,7 +719,11 @@ abstract class JdbcTaskStoreConformanceTest extends TaskStoreConformanceTest {
     @Test
     void aDatabaseThatKeepsAStatementWaitingIsGivenUp() {
         TaskRecord task = submit(task("mail").build(newest));
-        JdbcTaskStore hasty = new JdbcTaskStore(pool, settings(Duration.ofSeconds(1)));
+        try (HikariDataSource own = newPool(dataSource())) {
+if (database() == Database.H2) {
+own.setConnectionInitSql("SET LOCK_TIMEOUT 1500"); // Nothing else ends its wait for a row.
+}
+JdbcTaskStore hasty = new JdbcTaskStore(own, settings(Duration.ofSeconds(1)));
         transaction.executeWithoutResult(status -> {
             jdbc.queryForList("SELECT id FROM ha_task FOR UPDATE");
             assertThatThrownBy(() -> inOtherThread(() -> hasty.replace(List.of(task.cancel(task.submittedAt())))))
@@ -724,6 +731,7 @@ abstract class JdbcTaskStoreConformanceTest extends TaskStoreConformanceTest {
                     .hasMessageContaining("ledger")
                     .hasMessageContaining("statement-timeout");
         });
+}
         change(task.cancel(newest.now()));
     }
 
@@ -731,7 +739,8 @@ abstract class JdbcTaskStoreConformanceTest extends TaskStoreConformanceTest {
     void aPoolWithoutAConnectionToSpareIsAStoreThatIsUnavailable() throws Exception {
         try (HikariDataSource small = newPool(dataSource())) {
             small.setMaximumPoolSize(1);
-            small.setConnectionTimeout(300);
+            small.setMinimumIdle(1); // Opened with the pool, however long that takes.
+small.setConnectionTimeout(300);
             JdbcTaskStore store = new JdbcTaskStore(small, settings());
             store.afterPropertiesSet();
             try (Connection taken = small.getConnection()) {

@@ -48,6 +48,9 @@ abstract class TaskStoreConformanceTest {
     /** Another view of what {@link #newStore} gave last, as another node has it; the same where there can be no other. */
     abstract TaskStore sameStore();
 
+/** Not behind the time by which the store has decided what is due. */
+Instant exactTime() { return store.now(); }
+
     @BeforeEach
     void open() {
         store = newStore();
@@ -422,7 +425,7 @@ abstract class TaskStoreConformanceTest {
         eventually(() -> assertThat(store.claim(request("w.1", ALL, 10)))
                 .extracting(TaskRecord::id)
                 .containsExactly(soon.id()));
-        assertThat(store.now()).isAfterOrEqualTo(soon.dueAt());
+        assertThat(exactTime()).isAfterOrEqualTo(soon.dueAt());
         assertThat(find(later.id()).state()).isEqualTo(TaskState.PENDING);
     }
 
@@ -437,7 +440,7 @@ abstract class TaskStoreConformanceTest {
         eventually(() -> assertThat(store.claim(request("w.1", ALL, 10)))
                 .extracting(TaskRecord::id)
                 .containsExactly(waiting.id()));
-        assertThat(store.now()).isAfterOrEqualTo(waiting.dueAt());
+        assertThat(exactTime()).isAfterOrEqualTo(waiting.dueAt());
     }
 
     @Test

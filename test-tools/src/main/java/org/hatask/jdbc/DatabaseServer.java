@@ -1,5 +1,6 @@
 package org.hatask.jdbc;
 
+import org.hatask.TestZooKeeper;
 import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
@@ -239,8 +240,8 @@ public final class DatabaseServer implements AutoCloseable {
             String stat = Files.readString(thread.resolve("stat"));
             int name = stat.lastIndexOf(')');
             return stat.substring(name + 2, name + 3);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
+} catch (IOException e) {
+return "Z"; // It has ended since it was listed.
         }
     }
 
@@ -325,8 +326,6 @@ public final class DatabaseServer implements AutoCloseable {
     }
 
     private static int freePort() throws IOException {
-        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            return socket.getLocalPort();
-        }
+        return TestZooKeeper.freePorts(1).get(0);
     }
 }

@@ -1,5 +1,6 @@
 package org.hatask.durable.zookeeper;
 
+import java.util.concurrent.CopyOnWriteArrayList;
 import static org.awaitility.Awaitility.await;
 
 import java.nio.charset.StandardCharsets;
@@ -25,7 +26,7 @@ public final class StoreScene implements AutoCloseable {
     static final StoreLimits PATIENT = new StoreLimits(8 * 1024, 10_000, 10_000, 100, 1_000, BOUND);
 
     private final TestingServer server;
-    private final List<AutoCloseable> open = new ArrayList<>();
+    private final List<AutoCloseable> open = new CopyOnWriteArrayList<>();
     private final CuratorFramework eye;
 
     public StoreScene() throws Exception {
@@ -58,7 +59,7 @@ public final class StoreScene implements AutoCloseable {
     ZooKeeperTaskStore store(int port, StoreLimits limits) {
         // Twice the same: a client that has tried all its servers waits for a second.
         String address = "127.0.0.1:" + port;
-        CuratorFramework client = client(address + "," + address, Duration.ofMillis(3000));
+        CuratorFramework client = client(address + "," + address, BOUND);
         return store(client, limits);
     }
 

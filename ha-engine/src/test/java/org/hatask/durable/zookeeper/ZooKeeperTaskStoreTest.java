@@ -74,17 +74,11 @@ class ZooKeeperTaskStoreTest {
         scene.close();
     }
 
-    @BeforeEach
-    void empty() throws Exception {
-        scene.empty();
-    }
-
-    @AfterEach
-    void closeWay() {
-        if (way != null) {
-            way.close();
-        }
-    }
+    /** The nodes before their way: without it each would take a second to close, and leave its session behind. */
+@AfterEach
+void empty() throws Exception {
+try (LossyZooKeeper closedLast = way) { scene.empty(); }
+}
 
     // Workers
 
@@ -104,10 +98,10 @@ class ZooKeeperTaskStoreTest {
         submit(store, "bill", null);
         standsStill.await();
         store.pause("mail");
-        AtomicLong written = new AtomicLong(write());
+        AtomicLong written = new AtomicLong(write(scene));
 
         CompletableFuture<List<TaskRecord>> taken = CompletableFuture.supplyAsync(() -> late.claim(request(W1)));
-        await().atMost(StoreScene.BOUND).until(() -> write() > written.incrementAndGet());
+        await().atMost(StoreScene.BOUND).until(() -> write(scene) > written.incrementAndGet());
         goesOn.countDown();
 
         assertThat(taken.get(30, TimeUnit.SECONDS)).extracting(TaskRecord::task).containsExactly("bill");
@@ -161,7 +155,6 @@ class ZooKeeperTaskStoreTest {
                 () -> TimeUnit.MILLISECONDS.toNanos(passed.get()));
         try (judge) {
             TaskStore other = node();
-            AtomicInteger told = new AtomicInteger();
             other.register("b.1", Duration.ofSeconds(10));
             other.register("b.2", Duration.ofSeconds(10));
             await().atMost(StoreScene.BOUND).until(() -> judge.workers().size() == 2);
@@ -170,9 +163,8 @@ class ZooKeeperTaskStoreTest {
             assertThat(judge.workers()).hasSize(2);
             other.renew("b.1", Duration.ofSeconds(10));
             // What it sees of this comes behind the renewal.
-            judge.addListener(told::incrementAndGet);
             submit(other, "mail", null);
-            await().atMost(StoreScene.BOUND).until(() -> told.get() > 0);
+            await().atMost(StoreScene.BOUND).until(() -> pending(judge).size() == 1);
             passed.set(10_000);
             judge.expire(judge.now().plusSeconds(60));
             assertThat(judge.workers()).containsExactly("b.1");
@@ -297,7 +289,8 @@ class ZooKeeperTaskStoreTest {
         TaskRecord changes = submit(store, "mail", null);
         TaskRecord goes = changed(store, submit(store, "mail", null).cancel(store.now()));
         store.register(W1.worker(), LEASE);
-        way().stayAway();
+        await().until(() -> other.find(List.of(goes.id())).contains(goes));
+way().stayAway();
         TaskRecord cancelled = changed(other, changes.cancel(other.now()));
         other.prune(other.now().plusSeconds(60), 10);
         TaskRecord comes = submit(other, "mail", null);
@@ -331,8 +324,8 @@ class ZooKeeperTaskStoreTest {
     @Test
     void aStoreWithoutZooKeeperSaysSoWithinItsPatience() throws Exception {
         CuratorFramework client = lossyClient();
-        TaskStore store = scene.store(client, impatient());
-        TaskRecord known = submit(store, "mail", null);
+        TaskStore store = awaitOpen(scene.store(client, impatient()));
+TaskRecord known = submit(store, "mail", null);
         way().stayAway();
         await().atMost(StoreScene.BOUND).untilAsserted(() -> assertThatExceptionOfType(StoreUnavailableException.class)
                 .isThrownBy(() -> store.claim(request(W1)))
@@ -352,8 +345,8 @@ class ZooKeeperTaskStoreTest {
     @Test
     void aSubmissionOfWhichNobodyKnowsSaysSoAndCanBeLookedUp() throws Exception {
         CuratorFramework client = lossyClient();
-        TaskStore store = scene.store(client, impatient());
-        submit(store, "mail", null);
+        TaskStore store = awaitOpen(scene.store(client, impatient()));
+submit(store, "mail", null);
         TaskRecord task = task(store, "mail", null);
         way().lose(Lost.ANSWER, does -> does.contains("create " + LAYOUT.task(task.id())), true);
         assertThatExceptionOfType(StoreUnavailableException.class)
@@ -373,7 +366,7 @@ class ZooKeeperTaskStoreTest {
         TaskStore store = scene.store(client, impatient());
         assertThatExceptionOfType(StoreUnavailableException.class).isThrownBy(store::now);
         way().comeBack();
-        await().atMost(StoreScene.BOUND).ignoreExceptions().until(() -> store.now() != null);
+        awaitOpen(store);
         assertThat(submit(store, "mail", null).version()).isEqualTo(1);
     }
 
@@ -396,23 +389,22 @@ class ZooKeeperTaskStoreTest {
 
     @Test
     void nothingIsWrittenWhileNothingHappens() throws Exception {
-        TaskStore store = node();
-        TaskStore other = node();
-        submit(store, "mail", null);
-        await().atMost(StoreScene.BOUND).until(() -> pending(other).size() == 1);
-        // Connections that former tests have closed end first.
-        await().atMost(StoreScene.BOUND)
-                .untilAsserted(() -> assertThat(write() - write()).isEqualTo(-1));
-        long before = write();
-        await().pollDelay(Duration.ofSeconds(2))
-                .until(() -> pending(store).size() == 1 && pending(other).size() == 1);
-        store.expire(store.now().plusSeconds(60));
-        assertThat(write()).isEqualTo(before + 1);
+// The end of a session that another test has left behind would be a write, too.
+try (StoreScene own = new StoreScene()) {
+TaskStore store = own.patientStore();
+TaskStore other = own.patientStore();
+submit(store, "mail", null);
+await().until(() -> pending(other).size() == 1);
+await().untilAsserted(() -> assertThat(write(own) - write(own)).isEqualTo(-1));
+long before = write(own);
+await().pollDelay(Duration.ofSeconds(2)).until(() -> pending(store).size() == 1 && pending(other).size() == 1);
+store.expire(store.now().plusSeconds(60));
+assertThat(write(own)).isEqualTo(before + 1);
+}
     }
 
     /** The number of this transaction. */
-    private static long write() throws Exception {
-        return scene.eye().setData().forPath(StoreScene.ROOT, new byte[0]).getMzxid();
+    private static long write(StoreScene where) throws Exception { return where.eye().setData().forPath(StoreScene.ROOT, new byte[0]).getMzxid();
     }
 
     // What is not as it should be
@@ -719,11 +711,17 @@ class ZooKeeperTaskStoreTest {
         return new StoreLimits(8 * 1024, 10_000, 10_000, 100, 1_000, Duration.ofSeconds(2));
     }
 
-    /** A client whose way can be cut. */
+    /** To connect and read everything may take longer than an impatient store waits. */
+private static TaskStore awaitOpen(TaskStore store) {
+await().ignoreException(StoreUnavailableException.class).until(() -> store.counts() != null);
+return store;
+}
+
+/** A client whose way can be cut. */
     private CuratorFramework lossyClient() {
         way = new LossyZooKeeper(scene.server().getPort(), "");
         String address = "127.0.0.1:" + way.port();
-        return scene.client(address + "," + address, Duration.ofSeconds(3));
+        return scene.client(address + "," + address, StoreScene.BOUND);
     }
 
     private LossyZooKeeper way() {
