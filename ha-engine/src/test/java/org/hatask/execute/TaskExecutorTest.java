@@ -316,7 +316,7 @@ pass(LONG);
         assertThat(desk.entered.getCount()).isOne();
         assertThat(executor.submit(attempt("hold"), () -> {
 pass(LONG);
-                    LockSupport.parkNanos(LONG.toNanos());
+                    while (!Thread.currentThread().isInterrupted()) { LockSupport.park(); }
                     throw new IllegalStateException("interrupted");
                 }))
                 .succeedsWithin(LONG)
