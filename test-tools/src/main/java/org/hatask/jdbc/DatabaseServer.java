@@ -151,6 +151,8 @@ public final class DatabaseServer implements AutoCloseable {
                 "--innodb-redo-log-capacity=8M",
                 "--innodb-flush-log-at-trx-commit=0",
                 "--disable-log-bin",
+// Tests make their tables anew: with these that takes a quarter of the time.
+"--innodb-flush-method=nosync", "--innodb-doublewrite=OFF", "--innodb-file-per-table=OFF", "--performance-schema=OFF",
                 // Without certificates it talks in clear, so that a relay can read what passes.
                 "--auto-generate-certs=OFF");
         Path first = Files.writeString(directory.resolve("first.sql"), "CREATE DATABASE test;");
