@@ -2,6 +2,7 @@ package org.hatask;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+import static org.hatask.cluster.NodeBuilder.aNode;
 
 import java.net.URI;
 import java.time.Instant;
@@ -90,16 +91,7 @@ class BrokenConnectionTest {
         URI behindProxy = URI.create("http://127.0.0.1:" + proxy.port());
         ClusterState state = nodes.bean("n1", ClusterState.class);
         Node n1 = state.view().self();
-        state.setSelf(new Node(
-                        n1.id(),
-                        n1.incarnation(),
-                        behindProxy,
-                        n1.state(),
-                        n1.masterEligible(),
-                        n1.acceptsTasks(),
-                        n1.weight(),
-                        n1.zone(),
-                        n1.startedAt())
+        state.setSelf(aNode(n1.id(), n1.incarnation()).at(behindProxy).masterEligible(n1.masterEligible()).acceptsTasks(n1.acceptsTasks()).weight(n1.weight()).zone(n1.zone()).startedAt(n1.startedAt()).build().withState(n1.state())
                 .withTasks(n1.tasks()));
         nodes.bean("n1", Membership.class).selfChanged();
         await().until(() -> nodes.bean("caller", HaCluster.class).members().stream()

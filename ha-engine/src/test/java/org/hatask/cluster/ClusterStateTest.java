@@ -1,6 +1,7 @@
 package org.hatask.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.hatask.cluster.NodeBuilder.aNode;
 
 import java.net.URI;
 import java.time.Duration;
@@ -17,7 +18,7 @@ class ClusterStateTest {
 
     private static Node node(String id) {
         URI uri = URI.create("http://" + id);
-        return new Node(id, "i-" + id, uri, NodeState.UP, true, true, 1, null, Instant.EPOCH);
+        return aNode(id, "i-" + id).at(uri).build();
     }
 
     @Test

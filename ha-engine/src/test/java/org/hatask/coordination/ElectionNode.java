@@ -1,5 +1,6 @@
 package org.hatask.coordination;
 
+import static org.hatask.cluster.NodeBuilder.aNode;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import java.net.URI;
@@ -104,16 +105,7 @@ public class ElectionNode implements AutoCloseable {
     }
 
     public static Node node(String id, int port, boolean eligible) {
-        return new Node(
-                id,
-                UUID.randomUUID().toString().substring(0, 8),
-                URI.create("http://127.0.0.1:" + port),
-                NodeState.UP,
-                eligible,
-                true,
-                1,
-                null,
-                Instant.now());
+        return aNode(id, UUID.randomUUID().toString().substring(0, 8)).at("http://127.0.0.1:" + port).masterEligible(eligible).startedAt(Instant.now()).build();
     }
 
     public ElectionNode start() {

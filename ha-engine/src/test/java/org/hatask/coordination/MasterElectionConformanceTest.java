@@ -3,6 +3,7 @@ package org.hatask.coordination;
 import java.util.concurrent.locks.LockSupport;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+import static org.hatask.cluster.NodeBuilder.aNode;
 
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -334,7 +335,7 @@ letBack();
     void aMasterWhosePlaceAmongTheMembersIsTakenByAnotherLeavesItTheMastership() {
         N n1 = startAsMaster("n1");
         Node same = n1.node;
-        Node twin = new Node(same.id(), "twin", same.uri(), same.state(), true, true, 1, null, same.startedAt());
+        Node twin = aNode(same.id(), "twin").at(same.uri()).startedAt(same.startedAt()).build().withState(same.state());
 
         N n2 = start(twin);
 

@@ -1,6 +1,7 @@
 package org.hatask.coordination;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.hatask.cluster.NodeBuilder.aNode;
 
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
@@ -30,7 +31,7 @@ class RecordsTest {
 
     @Test
     void recordsSurviveTheRoundTripAndInstantsAreReadable() {
-        Node node = new Node("n1", "a", URI.create("http://h:1"), NodeState.UP, true, true, 3, null, NOON);
+        Node node = aNode("n1", "a").at("http://h:1").weight(3).startedAt(NOON).build();
         assertThat(text(Records.write(node)))
                 .contains("\"2026-01-01T12:00:00Z\"")
                 .doesNotContain("zone");
@@ -111,7 +112,7 @@ class RecordsTest {
     }
 
     private static Node node() {
-        return new Node("n1", "a", URI.create("http://h:1"), NodeState.UP, true, true, 3, null, NOON);
+        return aNode("n1", "a").at("http://h:1").weight(3).startedAt(NOON).build();
     }
 
     @Test

@@ -1,5 +1,6 @@
 package org.hatask.coordination;
 
+import static org.hatask.cluster.NodeBuilder.aNode;
 import java.net.URI;
 import java.time.Duration;
 import java.util.HashMap;
@@ -99,16 +100,7 @@ final class SimulatedNode implements MastershipListener {
         this.process = new SimulatedProcess(simulation);
         this.way = server.way(process);
         Store store = way.store();
-        this.node = new Node(
-                id,
-                "start-" + start,
-                URI.create("http://" + id + ":8080"),
-                NodeState.UP,
-                true,
-                true,
-                1,
-                null,
-                process.now());
+        this.node = aNode(id, "start-" + start).at("http://" + id + ":8080").startedAt(process.now()).build();
         this.state = new ClusterState(node, process, process.clock());
         this.membership = new StoreMembership(store, state);
         this.election = new StoreElection(strategy, store, state, this);

@@ -1,6 +1,7 @@
 package org.hatask.coordination;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.hatask.cluster.NodeBuilder.aNode;
 
 import java.net.URI;
 import java.time.Instant;
@@ -22,7 +23,7 @@ class StandingTest {
     private static final Node N2 = node("n2", NodeState.UP, true);
 
     private static Node node(String id, NodeState state, boolean eligible) {
-        return new Node(id, "i-" + id, URI.create("http://" + id + ":80"), state, eligible, true, 1, null, NOON);
+        return aNode(id, "i-" + id).at("http://" + id + ":80").masterEligible(eligible).startedAt(NOON).build().withState(state);
     }
 
     private static Standing standing(Node self, List<Node> members, Orders orders, boolean inVain) {
@@ -58,7 +59,7 @@ class StandingTest {
 
     @Test
     void whosePlaceIsTakenByAnotherProcessDoesNotLead() {
-        Node twin = new Node("n1", "another", URI.create("http://n1:80"), NodeState.UP, true, true, 1, null, NOON);
+        Node twin = aNode("n1", "another").at("http://n1:80").startedAt(NOON).build();
 
         assertThat(standing(N1, List.of(twin, N2), Orders.NONE, false))
                 .isEqualTo(new Standing(
@@ -72,7 +73,7 @@ class StandingTest {
                 .isEqualTo(new Standing(Meaning.DEFERS, "promotion of n2 by alice"));
         assertThat(meaning(N2, List.of(N1, N2), promoted(N2))).isEqualTo(Meaning.APPOINTED);
         assertThat(meaning(N1, List.of(N1), promoted(N2))).isEqualTo(Meaning.ELECTABLE);
-        Node restarted = new Node("n2", "another", URI.create("http://n2:80"), NodeState.UP, true, true, 1, null, NOON);
+        Node restarted = aNode("n2", "another").at("http://n2:80").startedAt(NOON).build();
         assertThat(meaning(N1, List.of(N1, restarted), promoted(N2))).isEqualTo(Meaning.ELECTABLE);
         Node leaving = N2.withState(NodeState.DRAINING);
         assertThat(meaning(N1, List.of(N1, leaving), promoted(N2))).isEqualTo(Meaning.ELECTABLE);

@@ -3,6 +3,7 @@ package org.hatask.coordination;
 import java.time.Duration;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+import static org.hatask.cluster.NodeBuilder.aNode;
 
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
@@ -265,7 +266,7 @@ return session.holds();
     private static ClusterState state() {
         String id = "n" + System.nanoTime();
         Node node =
-                new Node(id, "x" + id, URI.create("http://" + id), NodeState.UP, true, true, 1, null, Instant.now());
+                aNode(id, "x" + id).startedAt(Instant.now()).build();
         return new ClusterState(node, Runnable::run);
     }
 }

@@ -3,6 +3,7 @@ package org.hatask.dispatch;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.awaitility.Awaitility.await;
+import static org.hatask.cluster.NodeBuilder.aNode;
 
 import java.net.URI;
 import java.time.Duration;
@@ -116,7 +117,7 @@ class DispatcherTest {
     }
 
     private static Node node(String id) {
-        return new Node(id, id + "-a", URI.create("http://" + id), NodeState.UP, true, true, 1, null, Instant.EPOCH);
+        return aNode(id, id + "-a").build();
     }
 
     private Object call() throws Throwable {

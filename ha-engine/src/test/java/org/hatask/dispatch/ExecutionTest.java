@@ -1,6 +1,7 @@
 package org.hatask.dispatch;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.hatask.cluster.NodeBuilder.aNode;
 
 import java.io.IOException;
 import java.net.URI;
@@ -87,7 +88,7 @@ class ExecutionTest {
     private boolean strategyWantsNone;
 
     private static Node node(String id) {
-        return new Node(id, id + "-a", URI.create("http://" + id), NodeState.UP, true, true, 1, null, Instant.EPOCH);
+        return aNode(id, id + "-a").build();
     }
 
     private ClusterView view(@Nullable Master master, Node... members) {
@@ -310,7 +311,7 @@ class ExecutionTest {
 
     @Test
     void nodesThatDrainOrTakeNoTasksAreNoCandidates() {
-        Node dispatcher = new Node("n2", "n2-a", n2.uri(), NodeState.UP, true, false, 1, null, Instant.EPOCH);
+        Node dispatcher = aNode("n2", "n2-a").at(n2.uri()).acceptsTasks(false).build();
         view = view(null, n1.withState(NodeState.DRAINING), dispatcher, n3);
 
         assertThat(tried(execution("any").next()).node()).isEqualTo(n3);
@@ -653,7 +654,7 @@ class ExecutionTest {
 
         view = view(null, n1, n2);
         Execution restarted = broken("any");
-        view = view(null, new Node("n1", "n1-b", n1.uri(), NodeState.UP, true, true, 1, null, Instant.EPOCH), n2);
+        view = view(null, aNode("n1", "n1-b").at(n1.uri()).build(), n2);
         assertThat(thrown(restarted.next())).isInstanceOf(TaskOutcomeUnknownException.class);
     }
 

@@ -1,6 +1,7 @@
 package org.hatask.dispatch;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.hatask.cluster.NodeBuilder.aNode;
 
 import java.net.URI;
 import java.time.Instant;
@@ -27,7 +28,7 @@ class MasterOutlookTest {
     private final MasterOutlook outlook = MasterOutlook.operated(node -> gone.contains(node.id()));
 
     private static Node node(String id) {
-        return new Node(id, id, URI.create("http://" + id + ":80"), NodeState.UP, true, true, 1, null, NOON);
+        return aNode(id, id).at("http://" + id + ":80").startedAt(NOON).build();
     }
 
     private static ClusterView view(
@@ -84,7 +85,7 @@ class MasterOutlookTest {
         assertThat(outlook.hopeless(view(List.of(N1, N2), null, failed))).hasValueSatisfying(text -> assertThat(text)
                 .startsWith("The appointed master n1 could not take it up: disk is full.")
                 .contains("promote"));
-        Node restarted = new Node("n1", "another", N1.uri(), NodeState.UP, true, true, 1, null, NOON);
+        Node restarted = aNode("n1", "another").at(N1.uri()).startedAt(NOON).build();
         assertThat(outlook.hopeless(view(List.of(restarted, N2), null, failed))).isEmpty();
     }
 

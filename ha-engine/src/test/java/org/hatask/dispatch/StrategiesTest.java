@@ -2,6 +2,7 @@ package org.hatask.dispatch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
+import static org.hatask.cluster.NodeBuilder.aNode;
 
 import java.net.URI;
 import java.time.Duration;
@@ -44,8 +45,7 @@ class StrategiesTest {
     }
 
     private static Node node(String id, String incarnation, int weight, @Nullable String zone) {
-        return new Node(
-                id, incarnation, URI.create("http://" + id), NodeState.UP, true, true, weight, zone, Instant.EPOCH);
+        return aNode(id, incarnation).weight(weight).zone(zone).build();
     }
 
     private static List<Node> nodes(int count) {

@@ -4,6 +4,7 @@ import org.slf4j.LoggerFactory;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.hatask.cluster.NodeBuilder.aNode;
 
 import java.net.URI;
 import java.time.Clock;
@@ -109,7 +110,7 @@ class SchedulesTest {
     }
 
     private static final ClusterState CLUSTER = new ClusterState(
-            new Node("n1", "i1", URI.create("http://h:1"), NodeState.UP, true, true, 1, null, Instant.EPOCH),
+            aNode("n1", "i1").at("http://h:1").build(),
             Runnable::run);
 
     private static final Duration LEASE = Duration.ofSeconds(15);

@@ -2,6 +2,7 @@ package org.hatask.durable;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+import static org.hatask.cluster.NodeBuilder.aNode;
 import static org.mockito.Mockito.never;
 import static org.mockito.Mockito.spy;
 import static org.mockito.Mockito.times;
@@ -57,7 +58,7 @@ class TaskSupervisorTest {
             new TaskSupervisor(store, lease, RETENTION, nanos::get, events::add, changed::incrementAndGet);
 
     private static Node node(String id, NodeState state) {
-        return new Node(id, "incarnation-" + id, URI.create("http://" + id), state, true, true, 1, null, Instant.EPOCH);
+        return aNode(id, "incarnation-" + id).build().withState(state);
     }
 
     @BeforeEach

@@ -1,6 +1,7 @@
 package org.hatask.durable;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.hatask.cluster.NodeBuilder.aNode;
 
 import java.net.URI;
 import java.time.Instant;
@@ -18,7 +19,7 @@ class UnrunnableTasksTest {
             List.of(new WaitingTasks("mail", "(int)void", 3), new WaitingTasks("bill", "()void", 1));
 
     private static Node node(String id, @Nullable Map<String, String> signatures) {
-        return new Node(id, id + "i", URI.create("http://h:1"), NodeState.UP, true, true, 1, null, Instant.EPOCH)
+        return aNode(id, id + "i").at("http://h:1").build()
                 .withTasks(signatures == null ? null : NodeTasks.of(signatures));
     }
 

@@ -2,6 +2,7 @@ package org.hatask.execute;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+import static org.hatask.cluster.NodeBuilder.aNode;
 
 import java.io.IOException;
 import java.net.URI;
@@ -87,7 +88,7 @@ class TaskExecutorTest {
     private final AtomicLong heldEpoch = new AtomicLong();
     private final AtomicLong skippedNanos = new AtomicLong();
     private Node self =
-            new Node("n1", "i1", URI.create("http://localhost:1"), NodeState.UP, true, true, 1, null, Instant.EPOCH);
+            aNode("n1", "i1").at("http://localhost:1").build();
     private final StaticListableBeanFactory beans = new StaticListableBeanFactory();
     private final Recorder recorder = new Recorder();
     private final TaskExecutor executor;
@@ -676,7 +677,7 @@ assertThat(executor.masterTasksEnded(Partition.CLUSTER, LONG))
 
     @Test
     void aNodeThatTakesNoTasksRefusesThem() {
-        self = new Node("n1", "i1", self.uri(), NodeState.UP, true, false, 1, null, Instant.EPOCH);
+        self = aNode("n1", "i1").at(self.uri()).acceptsTasks(false).build();
 
         assertRefused(executor.submit(attempt("context"), () -> new Object[0]), Refusal.NOT_ACCEPTING);
     }

@@ -1,5 +1,6 @@
 package org.hatask.failure;
 
+import static org.hatask.cluster.NodeBuilder.aNode;
 import io.github.resilience4j.circuitbreaker.CircuitBreakerRegistry;
 import java.net.URI;
 import java.time.Clock;
@@ -97,16 +98,7 @@ final class Judge implements HealthListener {
     }
 
     static Node node(String id, String incarnation) {
-        return new Node(
-                id,
-                id + "-" + incarnation,
-                URI.create("http://" + id),
-                NodeState.UP,
-                true,
-                true,
-                1,
-                null,
-                Instant.EPOCH);
+        return aNode(id, id + "-" + incarnation).build();
     }
 
     Node node(String id) {

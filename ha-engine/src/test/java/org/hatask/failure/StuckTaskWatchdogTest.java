@@ -2,6 +2,7 @@ package org.hatask.failure;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+import static org.hatask.cluster.NodeBuilder.aNode;
 
 import java.net.URI;
 import java.time.Duration;
@@ -76,7 +77,7 @@ class StuckTaskWatchdogTest {
 
     StuckTaskWatchdogTest() {
         beans.addBean("bean", desk);
-        Node self = new Node("n1", "i1", URI.create("http://n1"), NodeState.UP, true, true, 1, null, Instant.EPOCH);
+        Node self = aNode("n1", "i1").build();
         executor = new TaskExecutor(
                 new ExecutorSettings(2, 4),
                 () -> 0,

@@ -1,6 +1,7 @@
 package org.hatask.lifecycle;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.hatask.cluster.NodeBuilder.aNode;
 
 import java.net.URI;
 import java.time.Duration;
@@ -67,7 +68,7 @@ class MasterRoleTest {
     private final Queue<Runnable> dutiesThread = new ConcurrentLinkedQueue<>();
     private final AtomicLong held = new AtomicLong();
     private final Node self =
-            new Node("n1", "i1", URI.create("http://localhost:1"), NodeState.UP, true, true, 1, null, Instant.EPOCH);
+            aNode("n1", "i1").at("http://localhost:1").build();
     private final TaskExecutor executor = new TaskExecutor(
             new ExecutorSettings(2, 2),
             held::get,

@@ -3,6 +3,7 @@ package org.hatask.link;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
+import static org.hatask.cluster.NodeBuilder.aNode;
 
 import java.io.IOException;
 import java.net.ServerSocket;
@@ -134,16 +135,7 @@ private LinkTransport caller(TestTasks tasks, LinkSettings settings) {
     /** The other end of the only link, where nobody listens. */
     private static Node callerOf(TestNode b) {
         LinkInfo link = b.transport.links().get(0);
-        return new Node(
-                link.nodeId(),
-                link.incarnation(),
-                URI.create("http://localhost:1"),
-                b.node().state(),
-                true,
-                true,
-                1,
-                null,
-                b.node().startedAt());
+        return aNode(link.nodeId(), link.incarnation()).at("http://localhost:1").build();
     }
 
     private static void connect(LinkTransport from, TestNode to) {
@@ -253,16 +245,7 @@ assertThat(call(from, to.node(), "hello")).isInstanceOf(Outcome.Succeeded.class)
     void whatAnswersButIsNoNodeIsNamedByItsStatus() {
         TestNode b = netty(TestNode.KEY);
         URI elsewhere = URI.create("http://localhost:" + b.node().uri().getPort() + "/nowhere");
-        Node wrong = new Node(
-                "c",
-                "c-1",
-                elsewhere,
-                b.node().state(),
-                true,
-                true,
-                1,
-                null,
-                b.node().startedAt());
+        Node wrong = aNode("c", "c-1").at(elsewhere).build();
 
         assertThat(call(caller(new TestTasks()), wrong, "hello"))
                 .isInstanceOfSatisfying(Outcome.NotSent.class, outcome -> assertThat(outcome.reason())

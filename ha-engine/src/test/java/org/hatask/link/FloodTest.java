@@ -2,6 +2,7 @@ package org.hatask.link;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+import static org.hatask.cluster.NodeBuilder.aNode;
 
 import java.net.URI;
 import java.nio.file.Path;
@@ -57,16 +58,7 @@ class FloodTest {
                 .redirectError(ProcessBuilder.Redirect.INHERIT)
                 .start();
         String[] said = process.inputReader().readLine().split(" ");
-        small = new Node(
-                "small",
-                said[1],
-                URI.create("http://localhost:" + said[0] + "/app"),
-                NodeState.UP,
-                true,
-                true,
-                1,
-                null,
-                Instant.EPOCH);
+        small = aNode("small", said[1]).at("http://localhost:" + said[0] + "/app").build();
     }
 
     @AfterEach

@@ -2,6 +2,7 @@ package org.hatask.link;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.hatask.cluster.NodeBuilder.aNode;
 
 import java.net.URI;
 import java.nio.ByteBuffer;
@@ -197,16 +198,7 @@ class HandshakeTest {
     // --- under TLS
 
     private static Node secured(Node node) {
-        return new Node(
-                node.id(),
-                node.incarnation(),
-                URI.create("https://localhost:2/app"),
-                node.state(),
-                true,
-                true,
-                1,
-                null,
-                node.startedAt());
+        return aNode(node.id(), node.incarnation()).at("https://localhost:2/app").build();
     }
 
     @Test

@@ -1,5 +1,6 @@
 package org.hatask.link;
 
+import static org.hatask.cluster.NodeBuilder.aNode;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -100,30 +101,12 @@ static LinkSettings settings(Duration heartbeat, int maxHandshakes) {
     }
 
     static Node node(String id, int port) {
-        return new Node(
-                id,
-                UUID.randomUUID().toString(),
-                URI.create("http://localhost:" + port + "/app"),
-                NodeState.UP,
-                true,
-                true,
-                1,
-                null,
-                Instant.EPOCH);
+        return aNode(id, UUID.randomUUID().toString()).at("http://localhost:" + port + "/app").build();
     }
 
     /** The same process at another port. */
     static Node node(Node process, int port) {
-        return new Node(
-                process.id(),
-                process.incarnation(),
-                URI.create("http://localhost:" + port + "/app"),
-                process.state(),
-                true,
-                true,
-                1,
-                null,
-                Instant.EPOCH);
+        return aNode(process.id(), process.incarnation()).at("http://localhost:" + port + "/app").build();
     }
 
     /** Others reach it through something at this port from now on: the node as they know it then. */

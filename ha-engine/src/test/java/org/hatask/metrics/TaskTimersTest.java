@@ -1,6 +1,7 @@
 package org.hatask.metrics;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.hatask.cluster.NodeBuilder.aNode;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -27,7 +28,7 @@ class TaskTimersTest {
     }
 
     private static final Node NODE =
-            new Node("n1", "i1", URI.create("http://n1"), NodeState.UP, true, true, 1, null, Instant.EPOCH);
+            aNode("n1", "i1").build();
 
     private final MeterRegistry registry = new SimpleMeterRegistry();
     private final AtomicInteger lookups = new AtomicInteger();

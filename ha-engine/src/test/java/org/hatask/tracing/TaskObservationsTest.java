@@ -1,6 +1,7 @@
 package org.hatask.tracing;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.hatask.cluster.NodeBuilder.aNode;
 
 import io.micrometer.observation.Observation;
 import io.micrometer.observation.ObservationHandler;
@@ -36,7 +37,7 @@ class TaskObservationsTest {
     private static final TaskDefinition TASK = Tasks.of(Desk.class, "price");
     private static final Outcome DONE = new Outcome.Succeeded(null);
     private static final Node NODE =
-            new Node("n1", "i1", URI.create("http://localhost:1"), NodeState.UP, true, true, 1, null, Instant.EPOCH);
+            aNode("n1", "i1").at("http://localhost:1").build();
 
     private final ObservationRegistry registry = ObservationRegistry.create();
     private final TaskObservations observations = new TaskObservations(() -> registry, () -> "n1");

@@ -1,6 +1,7 @@
 package org.hatask.actuate;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.hatask.cluster.NodeBuilder.aNode;
 
 import java.net.URI;
 import java.time.Instant;
@@ -30,7 +31,7 @@ class GroupReporterTest {
     private final ClusterState cluster = new ClusterState(node("n1", "a"), Runnable::run);
 
     private static Node node(String id, String incarnation) {
-        return new Node(id, incarnation, URI.create("http://" + id), NodeState.UP, true, true, 1, null, NOON);
+        return aNode(id, incarnation).startedAt(NOON).build();
     }
 
     private GroupReporter reporter(State... accounts) {

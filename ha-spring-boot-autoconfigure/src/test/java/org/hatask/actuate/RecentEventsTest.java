@@ -1,6 +1,7 @@
 package org.hatask.actuate;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.hatask.cluster.NodeBuilder.aNode;
 
 import java.net.URI;
 import java.time.Clock;
@@ -44,7 +45,7 @@ class RecentEventsTest {
     private final RecentEvents events = new RecentEvents(node -> leaving.contains(node.incarnation()), clock);
 
     private static Node node(String id, String incarnation) {
-        return new Node(id, incarnation, URI.create("http://" + id), NodeState.UP, true, true, 1, null, NOON);
+        return aNode(id, incarnation).startedAt(NOON).build();
     }
 
     @BeforeEach

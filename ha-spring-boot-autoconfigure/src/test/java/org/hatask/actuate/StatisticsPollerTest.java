@@ -1,6 +1,7 @@
 package org.hatask.actuate;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.hatask.cluster.NodeBuilder.aNode;
 
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
@@ -23,8 +24,7 @@ class StatisticsPollerTest {
     private static final NodeStatistics COUNTED =
             new NodeStatistics(2, Map.of("price", new HaReport.TaskOnNode(7, 1.5, 1, 0, 3.0, 9.0, 4, null)), List.of());
     private static final List<Node> SIXTY = IntStream.range(0, 60)
-            .mapToObj(i -> new Node(
-                    "n" + i, "i" + i, URI.create("http://h:1"), NodeState.UP, true, true, 1, null, Instant.EPOCH))
+            .mapToObj(i -> aNode("n" + i, "i" + i).at("http://h:1").build())
             .toList();
 
     private CompletableFuture<byte[]> answer = CompletableFuture.completedFuture(StatisticsPoller.write(COUNTED));

@@ -2,6 +2,7 @@ package org.hatask.autoconfigure;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.hatask.cluster.NodeBuilder.aNode;
 
 import java.net.URI;
 import java.time.Duration;
@@ -271,7 +272,7 @@ class HaAutoConfigurationTest {
     }
 
     private static Node node(String id) {
-        return new Node(id, id + "-a", URI.create("http://" + id), NodeState.UP, true, true, 1, null, Instant.EPOCH);
+        return aNode(id, id + "-a").build();
     }
 
     @Test

@@ -4,6 +4,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.api.parallel.Execution;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+import static org.hatask.cluster.NodeBuilder.aNode;
 
 import com.zaxxer.hikari.HikariDataSource;
 import java.net.URI;
@@ -116,8 +117,7 @@ try (HikariDataSource pool = new HikariDataSource()) {
     }
 
     private Member start(String id, Counting dataSource, String table) {
-        Node node = new Node(
-                id, "start-" + id, URI.create("http://" + id), NodeState.UP, true, true, 1, null, Instant.now());
+        Node node = aNode(id, "start-" + id).startedAt(Instant.now()).build();
         ClusterState state = new ClusterState(node, notifier);
         JdbcStore store = JdbcStore.over(
                 dataSource, new JdbcCoordinationSettings("idle", id, "test", "test", table, SESSION));
