@@ -51,7 +51,7 @@ class DatabaseClusterTest {
                 "spring.datasource.username=sa",
                 "ha.coordination.type=jdbc",
                 "ha.coordination.session-timeout=6s");
-        nodes.startAll("n1", "n2");
+        nodes.startAll("n1").startAll("n2");
     }
 
     @AfterEach

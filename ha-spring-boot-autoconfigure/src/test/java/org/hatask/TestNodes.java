@@ -1,5 +1,9 @@
 package org.hatask;
 
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import java.util.Optional;
+import java.util.Set;
 import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
@@ -89,19 +93,18 @@ public final class TestNodes implements AutoCloseable {
     }
 
     public void awaitAgreement() {
-        await().until(() -> nodes.values().stream().allMatch(context -> {
-            HaCluster cluster = context.getBean(HaCluster.class);
-            return cluster.members().size() == nodes.size()
-                    && cluster.master().isPresent()
-                    && cluster.master()
-                            .get()
-                            .equals(master(nodes.values().iterator().next()))
-                    && mastership(cluster.master().get().id()).isHeld();
-        }));
+        List<HaCluster> all = nodes.keySet().stream().map(id -> bean(id, HaCluster.class)).toList();
+        Set<String> running = incarnations(all.stream().map(HaCluster::self));
+        await().until(() -> {
+            Set<String> leading = incarnations(all.stream().filter(HaCluster::isMaster).map(HaCluster::self));
+            return leading.size() == 1 && all.stream().allMatch(node ->
+                    incarnations(node.members().stream()).equals(running)
+                            && incarnations(node.master().stream()).equals(leading));
+        });
     }
 
-    private static HaNode master(ConfigurableApplicationContext context) {
-        return context.getBean(HaCluster.class).master().orElse(null);
+    private static Set<String> incarnations(Stream<HaNode> nodes) {
+        return nodes.map(HaNode::incarnation).collect(Collectors.toSet());
     }
 
     public Mastership mastership(String id) {
@@ -120,11 +123,10 @@ public final class TestNodes implements AutoCloseable {
         return node(id).getEnvironment().getRequiredProperty("local.server.port", Integer.class);
     }
 
+    /** As the first node knows it. Waits while that knows of none. */
     public String masterId() {
-        return bean(nodes.keySet().iterator().next(), HaCluster.class)
-                .master()
-                .orElseThrow()
-                .id();
+        HaCluster first = bean(nodes.keySet().iterator().next(), HaCluster.class);
+        return first.master().or(() -> await().until(first::master, Optional::isPresent)).orElseThrow().id();
     }
 
     /** Gives an order at a node and waits for its end. */

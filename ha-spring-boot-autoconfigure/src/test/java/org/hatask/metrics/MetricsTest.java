@@ -103,7 +103,7 @@ class MetricsTest {
                 "ha.metrics.durable-refresh=1s",
                 "ha.groups.accounts.partitions=8",
                 "ha.executor.queue-capacity=0");
-        nodes.start("n1");
+        nodes.startAll("n1");
         nodes.start("n2", "ha.executor.threads=1");
         nodes.awaitAgreement();
         nodes.lead("n1");
