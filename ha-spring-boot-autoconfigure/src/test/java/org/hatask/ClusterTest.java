@@ -51,6 +51,7 @@ class ClusterTest {
         static final Queue<String> TICKS = new ConcurrentLinkedQueue<>();
         static final Set<String> FIRED_BY = ConcurrentHashMap.newKeySet();
         static final Queue<String> RUNS = new ConcurrentLinkedQueue<>();
+        static final CompletableFuture<Void> CANCELLED = new CompletableFuture<>();
 
         private final HaCluster cluster;
         private final ObjectProvider<Desk> others;
@@ -85,7 +86,7 @@ class ClusterTest {
         @HaTask(role = Role.MASTER)
         public CompletableFuture<Answer> later(String word) {
             Answer answer = answer(word);
-            return CompletableFuture.supplyAsync(() -> answer);
+            return word.equals("never mind") ? CANCELLED.thenApply(done -> answer) : CompletableFuture.supplyAsync(() -> answer);
         }
 
         @HaTask(role = Role.MASTER)
@@ -332,6 +333,7 @@ class ClusterTest {
         CompletableFuture<Answer> later = desk(nodes.workerIds().get(0)).later("never mind");
 
         later.cancel(true);
+        Desk.CANCELLED.complete(null);
 
         assertThatExceptionOfType(CancellationException.class).isThrownBy(later::join);
     }

@@ -151,8 +151,8 @@ class LoneNodeTest {
         }
 
         private static int freePort() {
-            try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-                return socket.getLocalPort();
+            try {
+                return TestZooKeeper.freePorts(1).get(0);
             } catch (IOException e) {
                 throw new AssertionError(e);
             }

@@ -1,5 +1,9 @@
 package org.hatask;
 
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.TestMethodOrder;
+import org.hatask.cluster.ClusterState;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -28,6 +32,7 @@ import org.springframework.security.web.SecurityFilterChain;
 
 /** An operator's commands over HTTP, in an application with users. */
 @Timeout(120)
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class OperatorEndpointTest {
 
     @Configuration(proxyBeanMethods = false)
@@ -111,7 +116,7 @@ class OperatorEndpointTest {
         assertThat(json(response).path("result").asText()).isEqualTo("DONE");
         await().until(() -> nodes.masterId().equals(next));
         String id = json(response).path("id").asText();
-        await().until(() -> action(next, id).isObject());
+        await().until(() -> action(next, id).path("result").asText().equals("DONE"));
         JsonNode action = action(next, id);
         assertThat(action.path("kind").asText()).isEqualTo("PROMOTE");
         assertThat(action.path("node").asText()).isEqualTo(next);
@@ -167,6 +172,7 @@ class OperatorEndpointTest {
     }
 
     @Test
+    @Order(Order.DEFAULT + 1) // Sessions may end, and masters change, for a while after it.
     void everyNodeSaysAtItsUrlWhetherMasterTasksCanRun() throws Exception {
         await().until(() -> answers(200));
 
@@ -220,8 +226,11 @@ class OperatorEndpointTest {
     @Test
     void anOrderForAGroupMovesThatGroupAlone() throws Exception {
         String imports = "/actuator/ha/groups/imports";
-        await().atMost(TestNodes.PATIENCE)
-                .until(() -> get("n1", imports).path(0).path("master").isTextual());
+        // Until nothing moves by itself any more.
+        ClusterState cluster = nodes.bean("n1", ClusterState.class);
+        await().until(() -> cluster.view().assignment(), now -> now.leaders().size() == 2
+                && now.groups().containsKey("imports")
+                && now.groups().values().stream().flatMap(List::stream).allMatch(state -> state.master() != null && state.next() == null));
         String next = get("n1", imports).path(0).path("master").asText().equals("n1") ? "n2" : "n1";
         String master = nodes.masterId();
 

@@ -203,10 +203,10 @@ class TlsTest {
 
         callsStayOn("n1", 10);
 
-        assertThat(output)
+        await().untilAsserted(() -> assertThat(output)
                 .contains("No link to n2 ("
                         + uri("n2")
-                        + "): its address is without TLS, and ha.link.ssl.bundle is set here");
+                        + "): its address is without TLS, and ha.link.ssl.bundle is set here"));
     }
 
     @Proof

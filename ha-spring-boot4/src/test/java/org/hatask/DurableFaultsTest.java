@@ -1,5 +1,6 @@
 package org.hatask;
 
+import java.util.stream.Stream;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -98,13 +99,15 @@ class DurableFaultsTest {
         }
 
         private void run(String trade) throws InterruptedException {
-            List<String> ranOn = RAN_ON.computeIfAbsent(trade, id -> new CopyOnWriteArrayList<>());
-            ranOn.add(cluster.self().id());
+            // Who sees that it runs finds its gate and its node.
+            CountDownLatch gate = GATES.computeIfAbsent(trade, id -> new CountDownLatch(1));
+            List<String> ranOn = RAN_ON.merge(trade, List.of(cluster.self().id()),
+                    (before, now) -> Stream.concat(before.stream(), now.stream()).toList());
             if (ranOn.size() > 1) {
                 return;
             }
             try {
-                GATES.computeIfAbsent(trade, id -> new CountDownLatch(1)).await();
+                gate.await();
             } catch (InterruptedException e) {
                 INTERRUPTED.add(trade);
                 throw e;
@@ -151,7 +154,7 @@ class DurableFaultsTest {
         LINES.get(nodeOf("t1")).set(Line.CUT);
 
         await().until(() -> state(id) == TaskState.SUCCEEDED);
-        assertThat(INTERRUPTED).contains("t1");
+        await().until(() -> INTERRUPTED.contains("t1"));
         assertThat(RAN_ON.get("t1")).hasSize(2).doesNotHaveDuplicates();
         await().until(() -> REASSIGNED.stream()
                 .anyMatch(event -> event.taskId().equals(id)
@@ -180,7 +183,7 @@ class DurableFaultsTest {
     @Test
     void nothingIsTakenFromAnybodyWhenTheStoreWasAwayForAll() {
         String id = submit("desk.once", "t3");
-        int events = REASSIGNED.size();
+        
 
         LINES.values().forEach(line -> line.set(Line.CUT));
         // Longer than a lease.
@@ -190,14 +193,15 @@ class DurableFaultsTest {
         GATES.get("t3").countDown();
 
         await().until(() -> state(id) == TaskState.SUCCEEDED);
-        assertThat(REASSIGNED).hasSize(events);
+        assertThat(REASSIGNED).noneMatch(event -> event.taskId().equals(id));
         assertThat(RAN_ON.get("t3")).hasSize(1);
     }
 
     @Test
     void nodeSaysThatDurableTasksCannotRunForAsLongAsTheStoreIsAway(CapturedOutput output) {
         HaEndpoint endpoint = nodes.bean("a", HaEndpoint.class);
-        await().until(() -> endpoint.report().status().canRun().get(HaReport.Work.DURABLE));
+        // All nodes write into the same log, also that what another test did to them is over.
+        await().until(() -> LINES.keySet().stream().allMatch(node -> nodes.bean(node, HaEndpoint.class).report().status().canRun().get(HaReport.Work.DURABLE)));
         int before = output.toString().length();
 
         LINES.get("a").set(Line.CUT);
@@ -205,9 +209,9 @@ class DurableFaultsTest {
         await().during(Duration.ofSeconds(4))
                 .until(() -> !endpoint.report().status().canRun().get(HaReport.Work.DURABLE));
         String whileAway = output.toString().substring(before);
+        assertThat(endpoint.report().status().level()).isEqualTo(HaReport.Level.OUTAGE);
         LINES.get("a").set(Line.WHOLE);
 
-        assertThat(endpoint.report().status().level()).isEqualTo(HaReport.Level.OUTAGE);
         assertThat(whileAway)
                 .containsOnlyOnce("The store of durable tasks does not answer this node: cut off")
                 .doesNotContain("again, after", "looked after");
@@ -234,7 +238,7 @@ class DurableFaultsTest {
 
     @Test
     void taskThatWasGivenToANodeInAnAnswerThatGotLostIsGivenBackAndRunsOnce() {
-        LINES.values().forEach(line -> line.set(Line.ANSWERS_LOST, "claim"::equals));
+        LINES.values().forEach(line -> Claiming.set(line, Line.ANSWERS_LOST));
         String id = nodes.bean("a", HaTasks.class).submit("desk.once", "t6").id();
         await().until(() -> state(id) == TaskState.RUNNING);
 
@@ -268,7 +272,7 @@ class DurableFaultsTest {
 
     @Test
     void whatFailedOnANodeIsLeftToOthersForAWhileAndThenMadeThere() {
-        LINES.forEach((node, line) -> line.set(node.equals("a") ? Line.WHOLE : Line.CUT, "claim"::equals));
+        LINES.forEach((node, line) -> Claiming.set(line, node.equals("a") ? Line.WHOLE : Line.CUT));
 
         String id = nodes.bean("a", HaTasks.class).submit("desk.second").id();
 

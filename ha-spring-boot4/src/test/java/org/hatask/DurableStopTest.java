@@ -1,5 +1,7 @@
 package org.hatask;
 
+import org.hatask.cluster.NodeState;
+import org.hatask.cluster.ClusterState;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.hatask.TestNodes.PATIENCE;
@@ -171,7 +173,7 @@ class DurableStopTest {
     private void submitToBeHeld(Moment moment, String trade) {
         nodes.start(STOPS);
         nodes.awaitAgreement();
-        LINES.get(STAYS).set(Line.CUT, "claim"::equals);
+        Claiming.set(LINES.get(STAYS), Line.CUT);
         CLAIMS.get(STOPS).hold(moment);
         if (moment == Moment.BEFORE_THE_DATABASE_HEARS_OF_IT) {
             // One that was on its way already would take what is submitted now.
@@ -203,9 +205,11 @@ class DurableStopTest {
     void whatANodeTakesWhileItStopsIsGivenBackAndRunsOnceElsewhere(Moment moment) {
         submitToBeHeld(moment, "t");
 
+        ClusterState state = nodes.bean(STOPS, ClusterState.class);
         CompletableFuture<Void> stopping = CompletableFuture.runAsync(() -> nodes.stop(STOPS));
+        await().until(() -> state.view().self().state() == NodeState.DRAINING);
         // Time enough for a node that does not wait to leave, and for the other to take its tasks from it.
-        await().pollDelay(Duration.ofMillis(1500)).until(() -> !stopping.isDone());
+        await().pollDelay(Duration.ofMillis(750)).until(() -> !stopping.isDone());
         CLAIMS.get(STOPS).letGo();
         stopping.orTimeout(PATIENCE.toSeconds(), TimeUnit.SECONDS).join();
 

@@ -175,7 +175,7 @@ class GroupsTest {
         Ledger ledger = cluster.node("n1").bean(Ledger.class);
         CompletableFuture<Void> restarted = CompletableFuture.runAsync(() -> cluster.restart("n2"));
 
-        for (int i = 0; !restarted.isDone(); i++) {
+        for (int i = 0; i < 60 || !restarted.isDone(); i++) {
             masters.add(ledger.book("ACC-" + i % 60));
         }
 

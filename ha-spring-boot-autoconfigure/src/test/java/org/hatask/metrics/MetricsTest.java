@@ -261,6 +261,7 @@ class MetricsTest {
     @Test
     void whatIsInHandAndWhatIsRefusedIsShown() throws Exception {
         Desk.closed = new CountDownLatch(1);
+        Desk.entered.drainPermits();
         Scrape before = scrape("n1");
         CompletableFuture<String> first = CompletableFuture.supplyAsync(MetricsTest::hold);
         Desk.entered.acquire();

@@ -127,10 +127,10 @@ class HaClusterTestTest {
         }
 
         var quick = cluster.node("n1").call(Reports.class, reports -> reports.quick(new java.util.ArrayList<>()));
-        List<Run> runs = cluster.runsOf("reports.quick");
+        
         // n1 may have been the one itself, with its caller.
         assertThat(quick.handle((value, error) -> true)).succeedsWithin(SOON);
-        cluster.restart(runs.get(0).node());
+        cluster.restart(cluster.runsOf("reports.quick").get(0).node());
 
         HaTestNode caller = cluster.master();
         caller.run(Reports.class, reports -> reports.send("Monday"));
