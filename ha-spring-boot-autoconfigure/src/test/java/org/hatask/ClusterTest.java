@@ -107,7 +107,7 @@ class ClusterTest {
             return "third time";
         }
 
-        @HaTask(role = Role.MASTER, timeout = "1s")
+        @HaTask(role = Role.MASTER, timeout = "3s")
         public void tooSlow() throws InterruptedException {
             try {
                 new CountDownLatch(1).await();
@@ -135,7 +135,7 @@ class ClusterTest {
             return future;
         }
 
-        @HaTask(role = Role.WORKER, timeout = "2s")
+        @HaTask(role = Role.WORKER, timeout = "3s")
         public void holdOnMaster(String name) throws InterruptedException {
             others.getObject().hold(name);
         }

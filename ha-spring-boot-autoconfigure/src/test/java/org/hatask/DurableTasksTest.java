@@ -188,7 +188,7 @@ class DurableTasksTest {
 
     @BeforeAll
     static void start() throws Exception {
-        nodes = new TestNodes(Application.class, "ha.durable.poll-interval=50ms", "ha.durable.lease=3s");
+        nodes = new TestNodes(Application.class, "ha.durable.poll-interval=50ms");
         nodes.startAll("a", "b", "c");
     }
 

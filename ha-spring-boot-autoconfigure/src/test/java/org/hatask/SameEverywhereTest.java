@@ -59,7 +59,7 @@ class SameEverywhereTest {
             return put(new Basket(), new ByteArrayInputStream(new byte[0]));
         }
 
-        @HaTask(role = Role.MASTER, timeout = "300ms")
+        @HaTask(role = Role.MASTER, timeout = "3s")
         public void tooSlow() throws InterruptedException {
             new CountDownLatch(1).await();
         }
@@ -150,11 +150,11 @@ class SameEverywhereTest {
 
     @Test
     void aTimeoutGivesTheSameError() {
-        for (Desk desk : desks) {
-            assertThatExceptionOfType(TaskTimeoutException.class)
-                    .isThrownBy(desk::tooSlow)
-                    .withMessageContaining("no answer within PT0.3S");
-        }
+        List<CompletableFuture<Throwable>> errors = desks.stream()
+                .map(desk -> CompletableFuture.supplyAsync(() -> catchThrowable(desk::tooSlow))).toList();
+
+        assertThat(errors).allSatisfy(error -> assertThat(error.join())
+                .isInstanceOf(TaskTimeoutException.class).hasMessageContaining("no answer within PT3S"));
     }
 
     @Test

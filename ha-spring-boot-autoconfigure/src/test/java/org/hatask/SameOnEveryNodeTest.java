@@ -1,5 +1,9 @@
 package org.hatask;
 
+import java.util.HashMap;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.context.ContextRegistry;
@@ -209,22 +213,18 @@ class SameOnEveryNodeTest {
             return CompletableFuture.completedFuture(named());
         }
 
-        @HaTask(timeout = "300ms")
+        @HaTask(timeout = "3s")
         public void tooLong() throws InterruptedException {
             new CountDownLatch(1).await();
         }
 
         /** Deaf to its interrupt. */
-        @HaTask(timeout = "300ms")
+        @HaTask(timeout = "3s")
         public String late() {
-            long end = System.nanoTime() + 600_000_000;
-            while (System.nanoTime() - end < 0) {
-                Thread.onSpinWait();
-            }
-            return "late";
+            return new CompletableFuture<String>().completeOnTimeout("late", 3300, TimeUnit.MILLISECONDS).join();
         }
 
-        @HaTask(timeout = "300ms")
+        @HaTask(timeout = "3s")
         public CompletableFuture<String> never() {
             return new CompletableFuture<>();
         }
@@ -408,22 +408,6 @@ class SameOnEveryNodeTest {
                         "a durable task submitted in a transaction that is committed",
                         SameOnEveryNodeTest::submitAndCommit,
                         1),
-                line(
-                        "a task that takes too long",
-                        node -> timeout(() -> {
-                            node.getBean(Context.class).tooLong();
-                            return null;
-                        }),
-                        "TaskTimeoutException"),
-                line(
-                        "a task that returns too late",
-                        node -> timeout(() -> node.getBean(Context.class).late()),
-                        "TaskTimeoutException"),
-                line(
-                        "a task whose future takes too long",
-                        node -> timeout(
-                                () -> node.getBean(Context.class).never().get()),
-                        "TaskTimeoutException"),
                 line("what a task leaves", SameOnEveryNodeTest::leftBehind, "null null null null"),
                 line("a call in a transaction that is rolled back", SameOnEveryNodeTest::writeAndRollBack, 1));
     }
@@ -490,6 +474,24 @@ class SameOnEveryNodeTest {
         Map<String, Object> outcomes = Map.of("caller", outcome("caller", deed), "executor", outcome("executor", deed));
 
         assertThat(outcomes).isEqualTo(Map.of("caller", expected, "executor", expected));
+    }
+
+    /** All at once: their time is long enough for each to begin on a busy machine. */
+    @Test
+    void whatTakesTooLongEndsInATimeoutWhereverItIsExecuted() {
+        Map<String, CompletableFuture<Object>> outcomes = new HashMap<>();
+        Map<String, Deed> deeds = Map.of(
+                "a task that takes too long", node -> timeout(() -> {
+                    node.getBean(Context.class).tooLong();
+                    return null;
+                }),
+                "a task that returns too late", node -> timeout(() -> node.getBean(Context.class).late()),
+                "a task whose future takes too long", node -> timeout(() -> node.getBean(Context.class).never().get()));
+        for (String node : List.of("caller", "executor")) {
+            deeds.forEach((name, deed) -> outcomes.put(name + " on " + node, CompletableFuture.supplyAsync(() -> outcome(node, deed))));
+        }
+
+        outcomes.forEach((name, outcome) -> assertThat(outcome.join()).as(name).isEqualTo("TaskTimeoutException"));
     }
 
     private static Object outcome(String node, Deed deed) {

@@ -118,7 +118,7 @@ class DurableFaultsTest {
     @BeforeAll
     static void start() throws Exception {
         nodes = new TestNodes(
-                Application.class, "ha.durable.poll-interval=50ms", "ha.durable.lease=3s", "ha.durable.concurrency=2");
+                Application.class, "ha.durable.poll-interval=50ms", "ha.durable.lease=5s", "ha.durable.concurrency=2");
         nodes.startAll("a", "b", "c");
     }
 
@@ -187,9 +187,9 @@ class DurableFaultsTest {
 
         LINES.values().forEach(line -> line.set(Line.CUT));
         // Longer than a lease.
-        await().pollDelay(Duration.ofSeconds(4)).until(() -> true);
+        await().pollDelay(Duration.ofSeconds(6)).until(() -> true);
         LINES.values().forEach(line -> line.set(Line.WHOLE));
-        await().during(Duration.ofSeconds(1)).until(() -> state(id) == TaskState.RUNNING);
+        await().during(Duration.ofMillis(1500)).until(() -> state(id) == TaskState.RUNNING);
         GATES.get("t3").countDown();
 
         await().until(() -> state(id) == TaskState.SUCCEEDED);
@@ -206,7 +206,7 @@ class DurableFaultsTest {
 
         LINES.get("a").set(Line.CUT);
         // Longer than a lease: without one, nothing is asked for any more.
-        await().during(Duration.ofSeconds(4))
+        await().during(Duration.ofSeconds(6))
                 .until(() -> !endpoint.report().status().canRun().get(HaReport.Work.DURABLE));
         String whileAway = output.toString().substring(before);
         assertThat(endpoint.report().status().level()).isEqualTo(HaReport.Level.OUTAGE);

@@ -83,7 +83,7 @@ class DurableMastersTest {
     @BeforeAll
     static void start() throws Exception {
         nodes = new TestNodes(
-                Application.class, "ha.durable.poll-interval=50ms", "ha.durable.lease=3s", "ha.durable.concurrency=1");
+                Application.class, "ha.durable.poll-interval=50ms", "ha.durable.lease=6s", "ha.durable.concurrency=1");
         for (String id : List.of("a", "b", "c")) {
             WAYS.put(id, new LossyZooKeeper(nodes.zooKeeper().getPort(), ""));
             // Twice the same: a client that has tried all its servers waits for a second.

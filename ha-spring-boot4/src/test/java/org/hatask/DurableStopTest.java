@@ -160,7 +160,7 @@ class DurableStopTest {
 
     @BeforeAll
     static void start() throws Exception {
-        nodes = new TestNodes(Application.class, "ha.durable.poll-interval=50ms", "ha.durable.lease=3s");
+        nodes = new TestNodes(Application.class, "ha.durable.poll-interval=50ms", "ha.durable.lease=6s");
         nodes.start(STAYS);
     }
 

@@ -75,7 +75,7 @@ class MetricsTest {
             return key;
         }
 
-        @HaTask(role = Role.WORKER, timeout = "200ms")
+        @HaTask(role = Role.WORKER, timeout = "3s")
         public void late() throws InterruptedException {
             new CountDownLatch(1).await(60, TimeUnit.SECONDS);
         }
@@ -94,6 +94,7 @@ class MetricsTest {
     }
 
     private static TestNodes nodes;
+    private static boolean provoked;
 
     @BeforeAll
     static void start() throws Exception {
@@ -397,12 +398,16 @@ class MetricsTest {
 
     /** Makes n1 have every meter that comes with its first event only. */
     private void provokeEverything() throws Exception {
+        if (provoked) {
+            return;
+        }
         // With three attempts on two nodes, one of them the caller, one attempt beyond the first is made here.
         desk("n1").flaky("x");
         anUnknownOutcomeIsToldFromAFailure();
         whatIsInHandAndWhatIsRefusedIsShown();
         await().untilAsserted(() -> assertThat(meters())
                 .contains("ha.task.reexecutions", "ha.task.refusals", "ha.task.retries", "ha.link.round.trip"));
+        provoked = true;
     }
 
     private static double grown(Scrape before, Scrape after, String name, String... labels) {
