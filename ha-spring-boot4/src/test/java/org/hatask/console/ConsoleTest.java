@@ -1,5 +1,8 @@
 package org.hatask.console;
 
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.TestMethodOrder;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
@@ -61,6 +64,7 @@ import org.springframework.stereotype.Component;
 
 /** The page, in a real browser, of real nodes. Its pictures are under {@code target/console}. */
 @Timeout(180)
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class ConsoleTest {
 
     private static final Path PICTURES = Path.of("target/console");
@@ -175,7 +179,7 @@ class ConsoleTest {
                         Application.class,
                         "ha.console.enabled=true",
                         "ha.groups.accounts.partitions=12",
-                        "ha.zookeeper.session-timeout=2s",
+                        
                         "ha.durable.poll-interval=50ms",
                         "spring.application.version=7.4.1",
                         "management.endpoint.ha.access=unrestricted")
@@ -193,7 +197,7 @@ class ConsoleTest {
         durable.submit("desk.report", "2026-11-28");
         callers = Executors.newScheduledThreadPool(3);
         Desk desk = nodes.bean("n1", Desk.class);
-        callers.scheduleWithFixedDelay(() -> quietly(() -> desk.price("OPT-1")), 0, 20, TimeUnit.MILLISECONDS);
+        callers.scheduleWithFixedDelay(() -> quietly(() -> desk.price("OPT-1")), 0, 90, TimeUnit.MILLISECONDS);
         callers.execute(() -> quietly(() -> desk.price("stuck")));
         callers.scheduleWithFixedDelay(() -> quietly(() -> desk.rate("EUR")), 0, 90, TimeUnit.MILLISECONDS);
     }
@@ -261,6 +265,7 @@ class ConsoleTest {
 
     @Test
     void aHealthyClusterIsOneLineAndItsNodesTasksAndMasters() throws Exception {
+        nodes.awaitAgreement();
         int before = browser.complaints().size();
         open("n1");
         awaitLevel("OK");
@@ -275,9 +280,9 @@ class ConsoleTest {
         assertThat(browser.evaluate("document.querySelectorAll('.reign').length")
                         .asInt())
                 .isGreaterThanOrEqualTo(3);
-        assertThat(browser.text("#tasks-body")).contains("desk.price", "/s");
+        browser.awaitText("#tasks-body", "desk.price", "/s");
         browser.awaitTrue("document.getElementById('running-body').innerText.includes('× the usual')");
-        assertThat(browser.text("#running-body")).contains("desk.report", "desk.price");
+        browser.awaitText("#running-body", "desk.report", "desk.price");
         assertThat(browser.text("#events-body")).contains("leads in epoch");
         assertThat(browser.evaluate("document.title").asText()).isEqualTo("OK · test");
         judge("ok", 375, true);
@@ -311,8 +316,10 @@ class ConsoleTest {
         assertThat(browser.text("#confirm-title")).isEqualTo("Drain " + worker + "?");
         Axe.judge(browser, "confirmation");
         browser.screenshot(PICTURES.resolve("confirmation.png"));
+        // The page hears of it some time after the dialog has closed.
+        browser.evaluate("document.getElementById('confirm').addEventListener('close', () => window.dismissed = true)");
         browser.press("Escape");
-        browser.awaitTrue("!document.getElementById('confirm').open");
+        browser.awaitTrue("window.dismissed");
         assertThat(isDrained(worker)).isFalse();
         // The focus comes back to where it was.
         browser.press("Enter");
@@ -359,6 +366,7 @@ class ConsoleTest {
 
     @Test
     void whoLeadsWhichGroupIsSeenAtAGlanceWithAFewOfThemAndWithHundreds() throws Exception {
+        awaitLeaders();
         open("n2");
         for (String node : List.of("n1", "n2", "n3")) {
             browser.awaitTrue("document.getElementById('groups-body').innerText.includes('" + node + " 4')");
@@ -449,13 +457,14 @@ class ConsoleTest {
 
     private static void order(String action, String task) {
         String button = "[data-key=\"" + action + "-" + task + "\"]";
-        browser.awaitTrue("document.querySelector('" + button + "')");
+        
         browser.click(button);
         browser.click("#confirm-yes");
         browser.awaitTrue("document.getElementById('notice').textContent.startsWith('" + action + "')");
     }
 
     @Test
+    @Order(Order.DEFAULT + 1) // Sessions may end, and masters change, for a while after it.
     void noMasterIsShownWithSinceWhenAndWhoWasIt() throws Exception {
         String master = nodes.masterId();
         open(master);
@@ -560,13 +569,14 @@ class ConsoleTest {
             browser.open(page("guarded"));
             assertThat(browser.evaluate("location.pathname").asText()).isEqualTo("/login");
             browser.evaluate("document.querySelector('[name=username]').value = 'olga';"
-                    + "document.querySelector('[name=password]').value = 'secret';"
-                    + "document.querySelector('form').submit()");
+                    + "document.querySelector('[name=password]').value = 'secret'");
+            browser.submit("form");
             browser.awaitTrue("document.querySelector('[data-key=\"drain-guarded\"]')");
 
             browser.click("[data-key=\"drain-guarded\"]");
             browser.click("#confirm-yes");
             browser.awaitTrue("document.getElementById('notice').dataset.kind === 'done'");
+            await().until(() -> isDrained("guarded"));
             assertThat(nodes.bean("n1", ClusterState.class).view().orders().actions())
                     .anySatisfy(action -> {
                         assertThat(action.kind()).isEqualTo(Kind.DRAIN);

@@ -18,8 +18,11 @@ final class Axe {
 
     /** Nothing may be serious or critical, of what a machine can find. */
     static void judge(Browser browser, String what) {
-        browser.evaluate(SCRIPT + "; true");
-        JsonNode found = browser.evaluate("axe.run().then(result => result.violations.map(rule => ({id: rule.id,"
+        if (!browser.evaluate("'axe' in window").asBoolean()) {
+            browser.evaluate(SCRIPT + "; true");
+        }
+        JsonNode found = browser.evaluate("axe.run(document, {resultTypes: ['violations']})"
+ + ".then(result => result.violations.map(rule => ({id: rule.id,"
                 + " impact: rule.impact, help: rule.help, nodes: rule.nodes.slice(0, 3).map(node => node.html"
                 + " + ' ' + node.failureSummary)})))");
         List<String> serious = new ArrayList<>();

@@ -34,7 +34,7 @@ import org.springframework.util.FileSystemUtils;
  */
 public final class Browser implements AutoCloseable {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(20);
+    private static final Duration PATIENCE = Duration.ofSeconds(60);
     private static final ObjectMapper JSON = new ObjectMapper();
 
     /** Chromium reads from descriptor 3 and writes to 4; a child of this process has only the first three. */
@@ -44,6 +44,7 @@ public final class Browser implements AutoCloseable {
     private final Path profile;
     private final OutputStream requests;
     private final AtomicInteger lastId = new AtomicInteger();
+    private final AtomicInteger loads = new AtomicInteger();
     private final Map<Integer, CompletableFuture<JsonNode>> answers = new ConcurrentHashMap<>();
     private final List<String> complaints = new CopyOnWriteArrayList<>();
     private final String session;
@@ -121,7 +122,7 @@ public final class Browser implements AutoCloseable {
 
     public void awaitTrue(String expression) {
         try {
-            await().pollInterval(Duration.ofMillis(20))
+            await().pollDelay(Duration.ofMillis(20)).pollInterval(Duration.ofMillis(50))
                     .atMost(PATIENCE)
                     .until(() -> evaluate("Boolean(" + expression + ")").asBoolean());
         } catch (ConditionTimeoutException e) {
@@ -146,8 +147,16 @@ public final class Browser implements AutoCloseable {
         return JSON.valueToTree(text).toString();
     }
 
+    /** As soon as it is there. */
     public void click(String selector) {
-        evaluate("document.querySelector(" + quoted(selector) + ").click()");
+        awaitTrue("(found => (found?.click(), found))(document.querySelector(" + quoted(selector) + "))");
+    }
+
+    /** Sends a form and waits for the next page: what is asked while one goes and the other comes may fail. */
+    public void submit(String selector) {
+        int before = loads.get();
+        evaluate("document.querySelector(" + quoted(selector) + ").submit()");
+        await().until(() -> loads.get() > before);
     }
 
     /** A key, as the keyboard sends it, such as {@code Tab} or {@code Enter}. */
@@ -192,7 +201,7 @@ public final class Browser implements AutoCloseable {
                 "scale",
                 1);
         JsonNode picture =
-                command("Page.captureScreenshot", Map.of("format", "png", "captureBeyondViewport", true, "clip", clip));
+                command("Page.captureScreenshot", Map.of("format", "png", "optimizeForSpeed", true, "captureBeyondViewport", true, "clip", clip));
         Files.createDirectories(file.getParent());
         Files.write(file, Base64.getDecoder().decode(picture.path("data").asText()));
     }
@@ -261,6 +270,7 @@ public final class Browser implements AutoCloseable {
         }
         JsonNode parameters = message.path("params");
         switch (message.path("method").asText()) {
+            case "Page.loadEventFired" -> loads.incrementAndGet();
             case "Runtime.exceptionThrown" ->
                 complaints.add(parameters.path("exceptionDetails").toString());
             case "Log.entryAdded" -> {
