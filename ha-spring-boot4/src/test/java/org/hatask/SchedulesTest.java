@@ -1,5 +1,10 @@
 package org.hatask;
 
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -26,6 +31,7 @@ import org.springframework.scheduling.annotation.Scheduled;
 
 /** Planned times of schedules while masters come and go. */
 @Timeout(300)
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class SchedulesTest {
 
     private static final AtomicInteger AT_ONCE = new AtomicInteger();
@@ -91,11 +97,10 @@ class SchedulesTest {
         }
     }
 
-    private TestNodes nodes;
+    private static TestNodes nodes;
 
-    @BeforeEach
-    void start() throws Exception {
-        RUNS.clear(); // Those of another test's cluster.
+    @BeforeAll
+    static void start() throws Exception {
         nodes = new TestNodes(Application.class);
         nodes.start("n1");
         nodes.start("n2", "spring.threads.virtual.enabled=true");
@@ -103,12 +108,13 @@ class SchedulesTest {
         nodes.awaitAgreement();
     }
 
-    @AfterEach
-    void stop() throws Exception {
+    @AfterAll
+    static void stop() throws Exception {
         nodes.close();
     }
 
     @Test
+    @Order(Order.DEFAULT + 1) // Nodes come back without their own settings.
     void noPlannedTimeIsLostAndNoneRunsTwiceWhenMastersStop() {
         await().until(() -> RUNS.size() >= 3);
         for (int round = 0; round < 2; round++) {
@@ -151,6 +157,7 @@ class SchedulesTest {
 
         LAST_ARTICLE.countDown();
         await().atMost(TestNodes.PATIENCE).until(() -> INVENTORIES.get() > 2);
+        schedules.remove("take-inventory", "all");
     }
 
     @Test
@@ -165,9 +172,11 @@ class SchedulesTest {
 
         await().until(() -> ARCHIVES.size() > 1);
         assertThat(ARCHIVES).containsOnly("archives/0");
+        nodes.bean("n1", HaSchedules.class).remove("archive", "all");
     }
 
     @Test
+    @Order(Order.DEFAULT + 2) // It ends the runs that the others count.
     void theApplicationAndOperatorsSeeAndSteerThem() {
         HaSchedules schedules = nodes.bean("n1", HaSchedules.class);
         await().untilAsserted(() -> assertThat(schedules.find("count-stock", ""))
