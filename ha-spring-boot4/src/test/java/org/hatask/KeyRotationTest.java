@@ -1,5 +1,7 @@
 package org.hatask;
 
+import java.util.concurrent.locks.LockSupport;
+import java.util.concurrent.TimeUnit;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -29,6 +31,8 @@ class KeyRotationTest {
 
         @HaTask
         public String price(String name) {
+            // So calls are under way all the time, and leave the processors to the node that starts.
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(20));
             return name + " priced";
         }
     }
@@ -97,7 +101,7 @@ class KeyRotationTest {
             Map<String, Long> before = new ConcurrentHashMap<>();
             loads.forEach((node, load) -> before.put(node, load.succeeded.get()));
             await().until(() -> loads.entrySet().stream()
-                    .allMatch(entry -> entry.getValue().succeeded.get() >= before.get(entry.getKey()) + 12));
+                    .allMatch(entry -> entry.getValue().succeeded.get() >= before.get(entry.getKey()) + 18));
         }
     }
 
