@@ -1,5 +1,8 @@
 package org.hatask;
 
+import org.junit.jupiter.params.provider.Arguments;
+import java.util.TreeMap;
+import java.util.Map;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.net.URI;
@@ -80,15 +83,11 @@ class NetworkingTest {
                 "server.ssl.enabled-protocols=TLSv1.3");
     }
 
-    static Stream<Setting> settings() throws Exception {
-        return Stream.of(
-                PATH,
-                ADDRESS,
-                HOST,
-                MANAGEMENT,
-                forwarded("framework"),
-                forwarded("native"),
-                new Setting("TLS", "https://127.0.0.1:\\d+", tls()));
+    /** Each node dials and is dialled, so that two of them show two settings. */
+    static Stream<Arguments> settings() throws Exception {
+        Setting tls = new Setting("TLS", "https://127.0.0.1:\\d+", tls());
+        return Stream.of(Arguments.of(PATH, ADDRESS), Arguments.of(MANAGEMENT, HOST),
+                Arguments.of(forwarded("framework"), forwarded("native")), Arguments.of(tls, tls));
     }
 
     private static Setting forwarded(String strategy) {
@@ -104,26 +103,27 @@ class NetworkingTest {
         Stream.of(PATH, HOST, MANAGEMENT).map(Setting::properties).forEach(everything::addAll);
         everything.add("server.forward-headers-strategy=framework");
 
-        nodesFindEachOther(new Setting("all", "https://localhost:\\d+/desk/eu-1", everything));
+        Setting all = new Setting("all", "https://localhost:\\d+/desk/eu-1", everything);
+        nodesFindEachOther(all, all);
     }
 
     @Proof
     @ParameterizedTest
     @MethodSource("settings")
-    void nodesFindEachOther(Setting setting) throws Exception {
-        try (TestNodes nodes =
-                new TestNodes(Application.class, setting.properties().toArray(String[]::new))) {
-            nodes.startAll("n1", "n2");
+    void nodesFindEachOther(Setting first, Setting second) throws Exception {
+        try (TestNodes nodes = new TestNodes(Application.class)) {
+            Map<String, Setting> settings = new TreeMap<>(Map.of("n1", first, "n2", second));
+            settings.forEach((id, setting) -> nodes.start(id, setting.properties().toArray(String[]::new)));
+            nodes.awaitAgreement();
 
-            for (String from : List.of("n1", "n2")) {
+            for (String from : settings.keySet()) {
                 WhereDesk.awaitCallsReach(nodes, from, "n1", "n2");
+                assertThat(nodes.bean(from, LinkTransport.class).links()).anyMatch(link -> link.dialled());
             }
             assertThat(nodes.bean("n1", HaCluster.class).members())
-                    .allSatisfy(node -> assertThat(node.uri().toString()).matches(setting.address()));
-            assertThat(nodes.bean("n1", LinkTransport.class).links()).anyMatch(link -> link.dialled());
+                    .allSatisfy(node -> assertThat(node.uri().toString()).matches(settings.get(node.id()).address()));
             String managementPort = nodes.node("n1").getEnvironment().getProperty("local.management.port");
-            if (setting.properties().contains("management.server.port=0")
-                    && !setting.address().startsWith("https")) {
+            if (first.equals(MANAGEMENT)) {
                 assertThat(status("http://127.0.0.1:" + managementPort + "/actuator/ha"))
                         .isEqualTo(200);
                 // Links are for the application's port alone.
