@@ -73,13 +73,7 @@ class GroupsTest {
     }
 
     @Configuration(proxyBeanMethods = false)
-    @ImportAutoConfiguration({
-        HaAutoConfiguration.class,
-        HaCoordinationAutoConfiguration.class,
-        HaLinkAutoConfiguration.class,
-        LoadBalancerAutoConfiguration.class,
-        UtilAutoConfiguration.class
-    })
+    @EngineAlone
     static class Application {
 
         @Bean

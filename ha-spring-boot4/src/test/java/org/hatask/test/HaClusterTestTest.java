@@ -1,5 +1,6 @@
 package org.hatask.test;
 
+import org.hatask.EngineAlone;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -78,15 +79,9 @@ class HaClusterTestTest {
         public void tidy() {}
     }
 
-    /** Not all that the class path of these tests has: that would take most of their time. */
+    
     @Configuration(proxyBeanMethods = false)
-    @ImportAutoConfiguration({
-        HaAutoConfiguration.class,
-        HaCoordinationAutoConfiguration.class,
-        HaLinkAutoConfiguration.class,
-        LoadBalancerAutoConfiguration.class,
-        UtilAutoConfiguration.class
-    })
+    @EngineAlone
     @EnableScheduling
     static class Application {
 
