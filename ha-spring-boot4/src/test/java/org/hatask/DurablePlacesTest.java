@@ -1,5 +1,7 @@
 package org.hatask;
 
+import org.hatask.test.HaTestCluster;
+import org.hatask.test.HaClusterTest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -15,6 +17,8 @@ import org.springframework.context.annotation.Import;
 import org.springframework.stereotype.Component;
 
 /** A node whose threads are taken by something else than it counts on. */
+@HaClusterTest(nodes = 1, classes = DurablePlacesTest.Application.class,
+properties = {"ha.durable.poll-interval=50ms", "ha.durable.concurrency=4", "ha.executor.threads=1"})
 @Timeout(120)
 class DurablePlacesTest {
 
@@ -22,7 +26,7 @@ class DurablePlacesTest {
     private static final List<String> RAN = new CopyOnWriteArrayList<>();
 
     @Configuration(proxyBeanMethods = false)
-    @EnableAutoConfiguration
+    @EngineAlone
     @Import(Desk.class)
     static class Application {}
 
@@ -45,15 +49,8 @@ class DurablePlacesTest {
     }
 
     @Test
-    void taskForWhichThereIsNoThreadIsNotTakenAndDoesNotTimeOut() throws Exception {
-        try (TestNodes nodes = new TestNodes(
-                Application.class,
-                "ha.task-store.type=memory",
-                "ha.durable.poll-interval=50ms",
-                "ha.durable.concurrency=4",
-                "ha.executor.threads=1")) {
-            nodes.startAll("a");
-            HaTasks tasks = nodes.bean("a", HaTasks.class);
+    void taskForWhichThereIsNoThreadIsNotTakenAndDoesNotTimeOut(HaTestCluster cluster) {
+            HaTasks tasks = cluster.node("n1").bean(HaTasks.class);
             String first = tasks.submit("desk.deaf", "first").id();
             await().until(() -> RAN.contains("first"));
             String second = tasks.submit("desk.deaf", "second").id();
@@ -67,6 +64,5 @@ class DurablePlacesTest {
             GATE.countDown();
             await().until(() -> tasks.find(second).orElseThrow().state() == TaskState.SUCCEEDED);
             assertThat(RAN).containsExactly("first", "second");
-        }
     }
 }
