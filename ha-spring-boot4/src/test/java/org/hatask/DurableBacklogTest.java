@@ -1,5 +1,8 @@
 package org.hatask;
 
+import org.springframework.context.annotation.Primary;
+import org.hatask.test.HaTestCluster;
+import org.hatask.test.HaClusterTest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -22,20 +25,24 @@ import org.springframework.context.annotation.Import;
 import org.springframework.stereotype.Component;
 
 /** A node that ends tasks faster than the store takes their ends. */
+@HaClusterTest(nodes = 1, classes = DurableBacklogTest.Application.class,
+// So seldom that only the ends themselves can make it look for more in time.
+properties = {"ha.durable.lease=2m", "ha.durable.poll-interval=1m", "ha.durable.concurrency=" + DurableBacklogTest.CONCURRENCY})
 @Timeout(120)
 class DurableBacklogTest {
 
-    private static final int CONCURRENCY = 2;
+    static final int CONCURRENCY = 2;
     private static final AtomicInteger RUNS = new AtomicInteger();
     private static final TaskStore STORE = new MemoryTaskStore(Clock.systemUTC(), 10_000);
     private static final FlakyStore LINE = new FlakyStore(STORE).withoutNews();
 
     @Configuration(proxyBeanMethods = false)
-    @EnableAutoConfiguration
+    @EngineAlone
     @Import(Desk.class)
     static class Application {
 
         @Bean(destroyMethod = "")
+        @Primary
         TaskStore store() {
             return LINE.store();
         }
@@ -51,16 +58,9 @@ class DurableBacklogTest {
     }
 
     @Test
-    void startsAreHeldUpByEndsThatCannotBeWrittenAndGoOnWithThemAtOnce() throws Exception {
-        // So seldom that only the ends themselves can make it look for more in time.
-        try (TestNodes nodes = new TestNodes(
-                Application.class,
-                "ha.durable.lease=2m",
-                "ha.durable.poll-interval=1m",
-                "ha.durable.concurrency=" + CONCURRENCY)) {
-            nodes.startAll("a");
+    void startsAreHeldUpByEndsThatCannotBeWrittenAndGoOnWithThemAtOnce(HaTestCluster cluster) {
             LINE.set(Line.CUT, "replace"::equals);
-            HaTasks tasks = nodes.bean("a", HaTasks.class);
+            HaTasks tasks = cluster.node("n1").bean(HaTasks.class);
             int submitted = 60;
             IntStream.range(0, submitted).forEach(i -> tasks.submit("desk.quick"));
 
@@ -73,6 +73,5 @@ class DurableBacklogTest {
                             .size()
                     == submitted);
             assertThat(RUNS).hasValue(submitted);
-        }
     }
 }
