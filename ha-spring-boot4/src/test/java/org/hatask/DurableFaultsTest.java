@@ -1,5 +1,10 @@
 package org.hatask;
 
+import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
+import org.hatask.autoconfigure.HaEndpointAutoConfiguration;
+import org.springframework.context.annotation.Primary;
+import org.hatask.test.HaTestCluster;
+import org.hatask.test.HaClusterTest;
 import java.util.stream.Stream;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -40,6 +45,8 @@ import org.springframework.stereotype.Component;
 
 /** Nodes that are cut off from the store of durable tasks while they execute some. */
 @ExtendWith(OutputCaptureExtension.class)
+@HaClusterTest(classes = DurableFaultsTest.Application.class,
+properties = {"ha.durable.poll-interval=50ms", "ha.durable.lease=5s", "ha.durable.concurrency=2", "management.endpoints.web.exposure.include=ha"})
 @Timeout(120)
 class DurableFaultsTest {
 
@@ -49,14 +56,16 @@ class DurableFaultsTest {
     private static final Map<String, CountDownLatch> GATES = new ConcurrentHashMap<>();
     private static final List<String> INTERRUPTED = new CopyOnWriteArrayList<>();
     private static final List<TaskReassignedEvent> REASSIGNED = new CopyOnWriteArrayList<>();
-    private static TestNodes nodes;
+    private static HaTestCluster nodes;
 
     @Configuration(proxyBeanMethods = false)
-    @EnableAutoConfiguration
+    @EngineAlone
+    @ImportAutoConfiguration(HaEndpointAutoConfiguration.class)
     @Import(Desk.class)
     static class Application {
 
         @Bean(destroyMethod = "")
+        @Primary
         TaskStore store(Environment environment) {
             FlakyStore line = new FlakyStore(STORE);
             LINES.put(environment.getRequiredProperty("ha.node.id"), line);
@@ -116,15 +125,8 @@ class DurableFaultsTest {
     }
 
     @BeforeAll
-    static void start() throws Exception {
-        nodes = new TestNodes(
-                Application.class, "ha.durable.poll-interval=50ms", "ha.durable.lease=5s", "ha.durable.concurrency=2");
-        nodes.startAll("a", "b", "c");
-    }
-
-    @AfterAll
-    static void stop() throws Exception {
-        nodes.close();
+    static void start(HaTestCluster forAll) {
+        nodes = forAll;
     }
 
     @AfterEach
@@ -134,7 +136,7 @@ class DurableFaultsTest {
     }
 
     private static String submit(String task, String trade) {
-        String id = nodes.bean("a", HaTasks.class).submit(task, trade).id();
+        String id = nodes.node("n1").bean(HaTasks.class).submit(task, trade).id();
         await().until(() -> RAN_ON.containsKey(trade));
         return id;
     }
@@ -166,14 +168,14 @@ class DurableFaultsTest {
     void taskWithoutRetryIsNotStartedAgainAndItsLateResultIsDropped() {
         String id = submit("desk.once", "t2");
         String node = nodeOf("t2");
-        long before = nodes.bean(node, TaskManager.class).superseded();
+        long before = nodes.node(node).bean(TaskManager.class).superseded();
 
         LINES.get(node).set(Line.CUT);
         await().until(() -> state(id) == TaskState.FAILED);
         GATES.get("t2").countDown();
         LINES.get(node).set(Line.WHOLE);
 
-        await().until(() -> nodes.bean(node, TaskManager.class).superseded() == before + 1);
+        await().until(() -> nodes.node(node).bean(TaskManager.class).superseded() == before + 1);
         assertThat(state(id)).isEqualTo(TaskState.FAILED);
         assertThat(STORE.find(List.of(id)).get(0).failure().message()).contains(node);
         assertThat(RAN_ON.get("t2")).hasSize(1);
@@ -199,18 +201,18 @@ class DurableFaultsTest {
 
     @Test
     void nodeSaysThatDurableTasksCannotRunForAsLongAsTheStoreIsAway(CapturedOutput output) {
-        HaEndpoint endpoint = nodes.bean("a", HaEndpoint.class);
+        HaEndpoint endpoint = nodes.node("n1").bean(HaEndpoint.class);
         // All nodes write into the same log, also that what another test did to them is over.
-        await().until(() -> LINES.keySet().stream().allMatch(node -> nodes.bean(node, HaEndpoint.class).report().status().canRun().get(HaReport.Work.DURABLE)));
+        await().until(() -> LINES.keySet().stream().allMatch(node -> nodes.node(node).bean(HaEndpoint.class).report().status().canRun().get(HaReport.Work.DURABLE)));
         int before = output.toString().length();
 
-        LINES.get("a").set(Line.CUT);
+        LINES.get("n1").set(Line.CUT);
         // Longer than a lease: without one, nothing is asked for any more.
         await().during(Duration.ofSeconds(6))
                 .until(() -> !endpoint.report().status().canRun().get(HaReport.Work.DURABLE));
         String whileAway = output.toString().substring(before);
         assertThat(endpoint.report().status().level()).isEqualTo(HaReport.Level.OUTAGE);
-        LINES.get("a").set(Line.WHOLE);
+        LINES.get("n1").set(Line.WHOLE);
 
         assertThat(whileAway)
                 .containsOnlyOnce("The store of durable tasks does not answer this node: cut off")
@@ -239,7 +241,7 @@ class DurableFaultsTest {
     @Test
     void taskThatWasGivenToANodeInAnAnswerThatGotLostIsGivenBackAndRunsOnce() {
         LINES.values().forEach(line -> Claiming.set(line, Line.ANSWERS_LOST));
-        String id = nodes.bean("a", HaTasks.class).submit("desk.once", "t6").id();
+        String id = nodes.node("n1").bean(HaTasks.class).submit("desk.once", "t6").id();
         await().until(() -> state(id) == TaskState.RUNNING);
 
         // Nobody is given anything any more: what was lost is all there is to be found.
@@ -257,7 +259,7 @@ class DurableFaultsTest {
     @Test
     void taskThatHangsEverywhereLeavesPlacesToOthers() {
         List<String> trades = IntStream.range(0, 30).mapToObj(i -> "hangs" + i).toList();
-        HaTasks tasks = nodes.bean("a", HaTasks.class);
+        HaTasks tasks = nodes.node("n1").bean(HaTasks.class);
         trades.forEach(trade -> tasks.submit("desk.again", trade));
         await().until(() -> trades.stream().filter(RAN_ON::containsKey).count() == 6);
 
@@ -272,13 +274,13 @@ class DurableFaultsTest {
 
     @Test
     void whatFailedOnANodeIsLeftToOthersForAWhileAndThenMadeThere() {
-        LINES.forEach((node, line) -> Claiming.set(line, node.equals("a") ? Line.WHOLE : Line.CUT));
+        LINES.forEach((node, line) -> Claiming.set(line, node.equals("n1") ? Line.WHOLE : Line.CUT));
 
-        String id = nodes.bean("a", HaTasks.class).submit("desk.second").id();
+        String id = nodes.node("n1").bean(HaTasks.class).submit("desk.second").id();
 
         await().until(() -> state(id) == TaskState.SUCCEEDED);
         List<TaskAttempt> attempts = STORE.find(List.of(id)).get(0).attempts();
-        assertThat(attempts).extracting(TaskAttempt::nodeId).containsExactly("a", "a");
+        assertThat(attempts).extracting(TaskAttempt::nodeId).containsExactly("n1", "n1");
         // Four intervals.
         assertThat(attempts.get(1).startedAt())
                 .isAfterOrEqualTo(attempts.get(0).endedAt().plusMillis(200));
@@ -286,7 +288,7 @@ class DurableFaultsTest {
 
     @Test
     void noTaskWaitsOnABusyNodeWhileOthersAreIdle() {
-        HaTasks tasks = nodes.bean("a", HaTasks.class);
+        HaTasks tasks = nodes.node("n1").bean(HaTasks.class);
         // While these are over in no time, nodes take some in advance, and so in the end some that are not.
         IntStream.range(0, 300).forEach(i -> tasks.submit("desk.quick"));
         List<String> trades = IntStream.range(0, 6).mapToObj(i -> "long" + i).toList();
