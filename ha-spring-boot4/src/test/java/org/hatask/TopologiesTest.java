@@ -1,5 +1,12 @@
 package org.hatask;
 
+import org.hatask.cluster.ClusterState;
+import org.springframework.boot.availability.ApplicationAvailabilityBean;
+import org.springframework.context.annotation.Import;
+import org.hatask.cluster.Operations;
+import org.junit.jupiter.api.Nested;
+import org.hatask.test.HaTestCluster;
+import org.hatask.test.HaClusterTest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.awaitility.Awaitility.await;
@@ -59,9 +66,19 @@ class TopologiesTest {
         }
     }
 
-    @Configuration(proxyBeanMethods = false)
     @EnableAutoConfiguration
     static class Application {
+
+        @Bean
+        Desk desk(HaCluster cluster) {
+            return new Desk(cluster);
+        }
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @EngineAlone
+    @Import(ApplicationAvailabilityBean.class)
+    static class InMemory {
 
         @Bean
         Desk desk(HaCluster cluster) {
@@ -88,12 +105,25 @@ class TopologiesTest {
         return nodes;
     }
 
-    private static Desk desk(TestNodes nodes, String id) {
-        return nodes.bean(id, Desk.class);
+    private static Desk desk(HaTestCluster nodes, String id) {
+        return nodes.node(id).bean(Desk.class);
     }
 
-    private static void awaitReadiness(TestNodes nodes, String id, ReadinessState state) {
-        await().until(() -> nodes.bean(id, ApplicationAvailability.class).getReadinessState() == state);
+    private static void awaitReadiness(HaTestCluster nodes, String id, ReadinessState state) {
+        await().until(() -> nodes.node(id).bean(ApplicationAvailability.class).getReadinessState() == state);
+    }
+
+    /** Until all know that it leads. */
+    private static void awaitMaster(HaTestCluster nodes, String id) {
+        for (HaNode member : nodes.node(id).bean(HaCluster.class).members()) {
+            HaCluster there = nodes.node(member.id()).bean(HaCluster.class);
+            await().untilAsserted(() -> assertThat(there.master().map(HaNode::id)).hasValue(id));
+        }
+    }
+
+    private static void order(HaTestCluster nodes, String at, Kind kind, String node) {
+        Operations.Command command = new Operations.Command(kind, node, null, "alice", "test");
+        assertThat(nodes.node(at).bean(Operations.class).order(command).join().result()).isEqualTo(Result.DONE);
     }
 
     private static Set<String> places(Supplier<String> call) {
@@ -112,70 +142,7 @@ class TopologiesTest {
         }
     }
 
-    @Test
-    void onlyThePrimaryExecutesAndTakesTrafficAndOnlyAnOperatorReplacesIt() throws Exception {
-        TestNodes nodes = nodes("ha.topology=primary-backup").startAll("n1");
-        nodes.start("n2");
-        nodes.awaitAgreement();
-        assertThat(nodes.masterId()).isEqualTo("n1");
-        for (String caller : List.of("n1", "n2")) {
-            Desk desk = desk(nodes, caller);
-            assertThat(places(desk::any)).containsExactly("n1");
-            assertThat(places(desk::worker)).containsExactly("n1");
-            assertThat(master(desk)).isEqualTo("n1");
-        }
-        awaitReadiness(nodes, "n1", ReadinessState.ACCEPTING_TRAFFIC);
-        awaitReadiness(nodes, "n2", ReadinessState.REFUSING_TRAFFIC);
 
-        nodes.stop("n1");
-
-        HaCluster atN2 = nodes.bean("n2", HaCluster.class);
-        await().until(() -> atN2.master().isEmpty() && atN2.members().size() == 1);
-        long begin = System.nanoTime();
-        assertThatExceptionOfType(NoMasterException.class)
-                .isThrownBy(() -> desk(nodes, "n2").any())
-                .withMessageContaining("n1 of epoch 1 is gone since 20")
-                .withMessageContaining("{\"action\": \"promote\", \"node\": \"n2\"}");
-        assertThat(Duration.ofNanos(System.nanoTime() - begin))
-                .as("at once, not after the time of an election")
-                .isLessThan(Duration.ofSeconds(20));
-
-        assertThat(nodes.order("n2", Kind.PROMOTE, "n2").result()).isEqualTo(Result.DONE);
-
-        assertThat(desk(nodes, "n2").worker()).isEqualTo("n2");
-        awaitReadiness(nodes, "n2", ReadinessState.ACCEPTING_TRAFFIC);
-        nodes.start("n1");
-        nodes.awaitAgreement();
-        assertThat(nodes.masterId()).isEqualTo("n2");
-        assertThat(places(desk(nodes, "n1")::any)).containsExactly("n2");
-        awaitReadiness(nodes, "n1", ReadinessState.REFUSING_TRAFFIC);
-    }
-
-    @Test
-    void slavesGoOnWithoutTheirMasterAndTasksForItFailClearly() throws Exception {
-        TestNodes nodes = nodes("ha.topology=master-slave").startAll("n1");
-        nodes.start("n2");
-        nodes.start("n3");
-        nodes.awaitAgreement();
-        assertThat(master(desk(nodes, "n3"))).isEqualTo("n1");
-        assertThat(places(desk(nodes, "n1")::worker)).containsExactly("n2", "n3");
-        assertThat(places(desk(nodes, "n2")::any)).containsExactly("n1", "n2", "n3");
-        awaitReadiness(nodes, "n3", ReadinessState.ACCEPTING_TRAFFIC);
-
-        nodes.stop("n1");
-
-        await().until(() -> nodes.bean("n2", HaCluster.class).members().size() == 2);
-        assertThatExceptionOfType(NoMasterException.class)
-                .isThrownBy(() -> desk(nodes, "n2").master())
-                .withMessageContaining("The appointed master n1");
-        assertThat(places(desk(nodes, "n2")::worker)).containsExactly("n2", "n3");
-        assertThat(places(desk(nodes, "n3")::any)).containsExactly("n2", "n3");
-
-        assertThat(nodes.order("n3", Kind.PROMOTE, "n2").result()).isEqualTo(Result.DONE);
-
-        assertThat(master(desk(nodes, "n3"))).isEqualTo("n2");
-        assertThat(places(desk(nodes, "n3")::worker)).containsExactly("n3");
-    }
 
     @Test
     void theSmallestIdLeadsAsSoonAsItIsThere() throws Exception {
@@ -185,7 +152,7 @@ class TopologiesTest {
 
         await().until(() -> nodes.mastership("n9").isHeld());
         nodes.awaitAgreement();
-        assertThat(master(desk(nodes, "n10"))).isEqualTo("n9");
+        assertThat(master(nodes.bean("n10", Desk.class))).isEqualTo("n9");
     }
 
     @Proof
@@ -202,7 +169,7 @@ class TopologiesTest {
                         () -> {
                             while (!stop.get()) {
                                 try {
-                                    done.add(desk(nodes, id).master());
+                                    done.add(nodes.bean(id, Desk.class).master());
                                 } catch (Throwable e) {
                                     failures.add(e);
                                 }
@@ -222,26 +189,101 @@ class TopologiesTest {
         }
         stop.set(true);
         callers.forEach(CompletableFuture::join);
+        nodes.awaitAgreement();
 
         assertThat(failures).isEmpty();
         assertThat(nodes.mastership(nodes.masterId()).heldEpoch()).isEqualTo(epoch + 3);
     }
 
-    @Test
-    void aDrainedNodeExecutesNothingButStillCalls() throws Exception {
-        TestNodes nodes = nodes().startAll("n1", "n2", "n3");
-        String drained = nodes.workerIds().get(0);
-        String other = nodes.workerIds().get(1);
 
-        assertThat(nodes.order(other, Kind.DRAIN, drained).result()).isEqualTo(Result.DONE);
+    @Nested
+    @HaClusterTest(nodes = 2, classes = InMemory.class, properties = "ha.topology=primary-backup")
+    class PrimaryAndBackup {
+
+    @Test
+    void onlyThePrimaryExecutesAndTakesTrafficAndOnlyAnOperatorReplacesIt(HaTestCluster nodes) {
+        awaitMaster(nodes, "n2");
+        for (String caller : List.of("n2", "n1")) {
+            Desk desk = desk(nodes, caller);
+            assertThat(places(desk::any)).containsExactly("n2");
+            assertThat(places(desk::worker)).containsExactly("n2");
+            assertThat(master(desk)).isEqualTo("n2");
+        }
+        awaitReadiness(nodes, "n2", ReadinessState.ACCEPTING_TRAFFIC);
+        awaitReadiness(nodes, "n1", ReadinessState.REFUSING_TRAFFIC);
+
+        nodes.stop("n2");
+
+        ClusterState backup = nodes.node("n1").bean(ClusterState.class);
+        await().until(() -> backup.view().masterlessSince() != null);
+        long begin = System.nanoTime();
+        assertThatExceptionOfType(NoMasterException.class)
+                .isThrownBy(() -> desk(nodes, "n1").any())
+                .withMessageContaining("n2 of epoch 1 is gone since 20")
+                .withMessageContaining("{\"action\": \"promote\", \"node\": \"n1\"}");
+        assertThat(Duration.ofNanos(System.nanoTime() - begin))
+                .as("at once, not after the time of an election")
+                .isLessThan(Duration.ofSeconds(20));
+
+        order(nodes, "n1", Kind.PROMOTE, "n1");
+
+        assertThat(desk(nodes, "n1").worker()).isEqualTo("n1");
+        awaitReadiness(nodes, "n1", ReadinessState.ACCEPTING_TRAFFIC);
+        nodes.restart("n2");
+        awaitMaster(nodes, "n1");
+        assertThat(places(desk(nodes, "n2")::any)).containsExactly("n1");
+        awaitReadiness(nodes, "n2", ReadinessState.REFUSING_TRAFFIC);
+    }
+    }
+
+    @Nested
+    @HaClusterTest(classes = InMemory.class, properties = "ha.topology=master-slave")
+    class MasterAndSlaves {
+
+    @Test
+    void slavesGoOnWithoutTheirMasterAndTasksForItFailClearly(HaTestCluster nodes) {
+        awaitMaster(nodes, "n3");
+        assertThat(master(desk(nodes, "n2"))).isEqualTo("n3");
+        assertThat(places(desk(nodes, "n3")::worker)).containsExactly("n1", "n2");
+        assertThat(places(desk(nodes, "n1")::any)).containsExactly("n1", "n2", "n3");
+        awaitReadiness(nodes, "n2", ReadinessState.ACCEPTING_TRAFFIC);
+
+        nodes.stop("n3");
+
+        assertThatExceptionOfType(NoMasterException.class)
+                .isThrownBy(() -> desk(nodes, "n1").master())
+                .withMessageContaining("The appointed master n3");
+        assertThat(places(desk(nodes, "n1")::worker)).containsExactly("n1", "n2");
+        assertThat(places(desk(nodes, "n2")::any)).containsExactly("n1", "n2");
+
+        order(nodes, "n2", Kind.PROMOTE, "n1");
+
+        assertThat(master(desk(nodes, "n2"))).isEqualTo("n1");
+        assertThat(places(desk(nodes, "n2")::worker)).containsExactly("n2");
+    }
+    }
+
+    @Nested
+    @HaClusterTest(classes = InMemory.class)
+    class Cluster {
+
+    @Test
+    void aDrainedNodeExecutesNothingButStillCalls(HaTestCluster nodes) {
+        awaitMaster(nodes, "n3");
+        String drained = "n1";
+        String other = "n2";
+        awaitReadiness(nodes, drained, ReadinessState.ACCEPTING_TRAFFIC);
+
+        order(nodes, other, Kind.DRAIN, drained);
 
         awaitReadiness(nodes, drained, ReadinessState.REFUSING_TRAFFIC);
         assertThat(places(desk(nodes, other)::any)).doesNotContain(drained);
         assertThat(places(desk(nodes, drained)::any)).hasSize(2).doesNotContain(drained);
 
-        assertThat(nodes.order(drained, Kind.RESUME, drained).result()).isEqualTo(Result.DONE);
+        order(nodes, drained, Kind.RESUME, drained);
 
         awaitReadiness(nodes, drained, ReadinessState.ACCEPTING_TRAFFIC);
         await().until(() -> places(desk(nodes, other)::any).contains(drained));
+    }
     }
 }
