@@ -1,5 +1,6 @@
 package org.hatask;
 
+import static org.awaitility.Awaitility.await;
 import org.junit.jupiter.params.provider.Arguments;
 import java.util.TreeMap;
 import java.util.Map;
@@ -118,7 +119,7 @@ class NetworkingTest {
 
             for (String from : settings.keySet()) {
                 WhereDesk.awaitCallsReach(nodes, from, "n1", "n2");
-                assertThat(nodes.bean(from, LinkTransport.class).links()).anyMatch(link -> link.dialled());
+                await().untilAsserted(() -> assertThat(nodes.bean(from, LinkTransport.class).links()).anyMatch(link -> link.dialled()));
             }
             assertThat(nodes.bean("n1", HaCluster.class).members())
                     .allSatisfy(node -> assertThat(node.uri().toString()).matches(settings.get(node.id()).address()));
