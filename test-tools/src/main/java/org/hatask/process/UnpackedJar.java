@@ -2,7 +2,6 @@ package org.hatask.process;
 
 import java.io.IOException;
 import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -43,19 +42,13 @@ public final class UnpackedJar {
                 mainClass,
                 "--ha.cluster=archive",
                 "--ha.node.id=archive",
-                "--ha.zookeeper.embedded.port=" + freePort(),
+                "--ha.zookeeper.embedded.port=" + FreePorts.one(),
                 "--ha.zookeeper.embedded.data-dir=" + directory.resolve("zookeeper"),
                 "--server.port=0",
                 "--spring.datasource.url=jdbc:h2:mem:archive"));
         node.addAll(List.of(arguments));
         run(node.toArray(String[]::new));
         System.setProperty(name + ".unpacked", directory.toString());
-    }
-
-    private static int freePort() throws IOException {
-        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            return socket.getLocalPort();
-        }
     }
 
     private static void run(String... arguments) throws IOException, InterruptedException {

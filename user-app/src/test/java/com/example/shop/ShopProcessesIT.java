@@ -3,10 +3,10 @@ package com.example.shop;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.example.FreePorts;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
-import java.net.ServerSocket;
 import java.net.URI;
 import java.net.URL;
 import java.nio.file.Files;
@@ -54,7 +54,7 @@ class ShopProcessesIT {
     static void startTheNodeHere() throws IOException {
         common = List.of(
                 "spring.application.name=shop",
-                "ha.zookeeper.embedded.port=" + freePort(),
+                "ha.zookeeper.embedded.port=" + FreePorts.one(),
                 "ha.zookeeper.embedded.data-dir=" + directory.resolve("zookeeper"));
         List<String> properties = new ArrayList<>(common);
         properties.addAll(List.of("ha.node.id=here", "ha.node.master-eligible=false", "server.port=0"));
@@ -108,7 +108,7 @@ class ShopProcessesIT {
     void restartedByDevtoolsItLeavesAndJoinsAgainAndLeaksNothing() throws Exception {
         Path classes = directory.resolve("classes");
         FileSystemUtils.copyRecursively(CLASSES, classes);
-        int port = freePort();
+        int port = FreePorts.one();
         try (ShopProcess process = new ShopProcess(
                 classes,
                 jar -> true,
@@ -176,11 +176,5 @@ class ShopProcessesIT {
         properties.add("ha.node.id=" + id);
         properties.addAll(List.of(more));
         return properties.toArray(String[]::new);
-    }
-
-    private static int freePort() throws IOException {
-        try (ServerSocket socket = new ServerSocket(0)) {
-            return socket.getLocalPort();
-        }
     }
 }

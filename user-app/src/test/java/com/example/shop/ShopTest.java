@@ -3,9 +3,9 @@ package com.example.shop;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.example.FreePorts;
 import java.io.IOException;
 import java.io.InputStream;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Properties;
@@ -26,7 +26,7 @@ class ShopTest {
     void aClusterOfTheApplicationWorks(@TempDir Path directory) throws IOException {
         assertThat(version("org.apache.curator", "curator-framework"))
                 .isEqualTo(SpringBootVersion.getVersion().startsWith("3.") ? "5.8.0" : "5.9.0");
-        int port = freePort();
+        int port = FreePorts.one();
         try (ConfigurableApplicationContext a = node("a", port, directory);
                 ConfigurableApplicationContext b = node("b", port, directory)) {
             HaCluster cluster = a.getBean(HaCluster.class);
@@ -52,12 +52,6 @@ class ShopTest {
                         "ha.zookeeper.embedded.port=" + port,
                         "ha.zookeeper.embedded.data-dir=" + directory)
                 .run();
-    }
-
-    private static int freePort() throws IOException {
-        try (ServerSocket socket = new ServerSocket(0)) {
-            return socket.getLocalPort();
-        }
     }
 
     private static String version(String group, String artifact) throws IOException {

@@ -60,7 +60,7 @@ class EveryServerTest {
 
     @BeforeAll
     static void startOneOfEachKind(@TempDir Path directory) throws Exception {
-        zooKeeper = new TestingServer(new InstanceSpec(null, -1, -1, -1, true, -1, 500, -1), true);
+        zooKeeper = new TestingServer(new InstanceSpec(null, 0, -1, -1, true, -1, 500, -1), true);
         keyStore = keyStore(directory);
         trustStore = trustStore(keyStore);
         for (Kind kind : Kind.values()) {

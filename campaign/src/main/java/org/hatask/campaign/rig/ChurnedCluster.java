@@ -1,5 +1,6 @@
 package org.hatask.campaign.rig;
 
+import org.hatask.process.FreePorts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -28,9 +29,8 @@ public final class ChurnedCluster implements AutoCloseable {
     private final Path directory;
     private final List<String> steady;
     private final Election election;
-    private final Ports ports = new Ports();
     private final Http http = new Http();
-    private final int zooKeeperPort = ports.free();
+    private final int zooKeeperPort = FreePorts.one();
     private final Map<String, Integer> nodePorts = new HashMap<>();
     private final Map<String, Child> children = new HashMap<>();
     private final Churn churn;
@@ -51,7 +51,7 @@ public final class ChurnedCluster implements AutoCloseable {
         // By id the churning nodes come first: with lowest-node-id, each of their starts and ends is a change of
         // master.
         Stream.concat(this.steady.stream(), Stream.of("k1")).forEach(name -> {
-            nodePorts.put(name, ports.free());
+            nodePorts.put(name, FreePorts.one());
             children.put(name, node(name, "SoakNode", nodePorts.get(name), List.of("--ha.node.id=" + name)));
         });
         children.put(RESTARTING, node("r1", "RestartingNode", 0, List.of()));

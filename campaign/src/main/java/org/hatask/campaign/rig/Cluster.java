@@ -1,5 +1,6 @@
 package org.hatask.campaign.rig;
 
+import org.hatask.process.FreePorts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
@@ -46,7 +47,6 @@ public final class Cluster implements AutoCloseable {
     private final long seed;
     private final Network network;
     private final Http http = new Http();
-    private final Ports ports = new Ports();
     private final Map<String, Child> children = new HashMap<>();
 
     /** What the nodes coordinate by, unless that is in them. */
@@ -55,7 +55,7 @@ public final class Cluster implements AutoCloseable {
     private final Map<String, Clock> clocks = new HashMap<>();
     private final Map<String, Integer> nodePorts = new HashMap<>();
     private final Map<String, int[]> serverPorts = new HashMap<>();
-    private final int databasePort = ports.free();
+    private final int databasePort = FreePorts.one();
 
     public Cluster(Path directory, Setup setup, long seed) {
         this.directory = directory.toAbsolutePath();
@@ -152,7 +152,7 @@ public final class Cluster implements AutoCloseable {
             return;
         }
         for (String name : zooKeepers()) {
-            serverPorts.put(name, new int[] {ports.free(), ports.free(), ports.free()});
+            serverPorts.put(name, new int[] {FreePorts.one(), FreePorts.one(), FreePorts.one()});
         }
         if (setup.ensemble() == Ensemble.EXTERNAL) {
             addZooKeepers();
@@ -187,7 +187,7 @@ public final class Cluster implements AutoCloseable {
     private void addNodes() throws IOException {
         Optional<Path> shiftedClock = Clock.library(directory);
         for (String node : nodes()) {
-            nodePorts.put(node, ports.free());
+            nodePorts.put(node, FreePorts.one());
         }
         for (String node : nodes()) {
             for (String peer : nodes()) {
@@ -280,7 +280,7 @@ public final class Cluster implements AutoCloseable {
 
     private int lineToZooKeeper(String node, String server) {
         int port = serverPorts.get(server)[0];
-        return network.line(node, server, Ports.loopback(0), Ports.loopback(port), () -> isAlive(server))
+        return network.line(node, server, Ports.loopback(FreePorts.one()), Ports.loopback(port), () -> isAlive(server))
                 .port();
     }
 

@@ -7,25 +7,12 @@ import java.net.ServerSocket;
 import java.util.HashSet;
 import java.util.Set;
 
-/** Ports of the loopback interface that are free, none of them twice. */
+/** Ports of the loopback interface. */
 final class Ports {
 
-    private final Set<Integer> taken = new HashSet<>();
+private Ports() {}
 
-    int free() {
-        while (true) {
-            try (ServerSocket socket = new ServerSocket()) {
-                socket.bind(loopback(0));
-                if (taken.add(socket.getLocalPort())) {
-                    return socket.getLocalPort();
-                }
-            } catch (IOException e) {
-                throw new UncheckedIOException("no free port", e);
-            }
-        }
-    }
-
-    static InetSocketAddress loopback(int port) {
+static InetSocketAddress loopback(int port) {
         return new InetSocketAddress("127.0.0.1", port);
     }
 }

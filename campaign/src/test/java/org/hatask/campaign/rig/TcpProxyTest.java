@@ -1,5 +1,6 @@
 package org.hatask.campaign.rig;
 
+import org.hatask.process.FreePorts;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -28,10 +29,10 @@ class TcpProxyTest {
 
     @BeforeEach
     void open() throws IOException {
-        server = new ServerSocket(0, 10, InetAddress.getLoopbackAddress());
+        server = new ServerSocket(FreePorts.one(), 10, InetAddress.getLoopbackAddress());
         proxy = new TcpProxy(
                 "a>b",
-                new InetSocketAddress("127.0.0.1", 0),
+                Ports.loopback(FreePorts.one()),
                 (InetSocketAddress) server.getLocalSocketAddress(),
                 there,
                 back);

@@ -62,19 +62,7 @@ record Ports(int base) {
         all.sorted().forEach(this::requireFree);
     }
 
-    /** A base whose ports are free at the moment, from a range that the kernel does not hand out by itself. */
-    static Ports free() {
-        for (int base = 18081; base < 28000; base += 50) {
-            Ports ports = new Ports(base + (int) (ProcessHandle.current().pid() % 200) * 20);
-            try {
-                ports.requireFree();
-                return ports;
-            } catch (ClusterFailure e) {
-                // The next one.
-            }
-        }
-        throw new ClusterFailure("no free ports found");
-    }
+    
 
     private void requireFree(int port) {
         try (ServerSocket socket = new ServerSocket()) {

@@ -34,7 +34,7 @@ class ClusterToolTest {
 
     @Test
     void portThatIsTakenIsNamedWithTheCure() throws IOException {
-        Ports ports = Ports.free();
+        Ports ports = ProcessTest.freePorts();
         try (ServerSocket taken = new ServerSocket(ports.node(1), 1, InetAddress.getLoopbackAddress())) {
             assertThat(refusal(Map.of("BASE_PORT", Integer.toString(ports.base())), "up"))
                     .contains("Port " + taken.getLocalPort() + " is taken")
@@ -45,7 +45,7 @@ class ClusterToolTest {
     @Test
     void databaseThatDoesNotAnswerIsNamedBeforeAnyNodeStarts() throws IOException {
         String url = "jdbc:postgresql://127.0.0.1:1/desk";
-        assertThat(refusal(Map.of("BASE_PORT", Integer.toString(Ports.free().base()), "DESK_DB_URL", url), "drill"))
+        assertThat(refusal(Map.of("BASE_PORT", Integer.toString(ProcessTest.freePorts().base()), "DESK_DB_URL", url), "drill"))
                 .contains("The database " + url + " cannot be used")
                 .contains("DESK_DB_URL");
     }

@@ -21,7 +21,7 @@ class ClusterUpIT {
     void upShowsAClusterThatWorksAndASignalEndsAllOfItWithoutTraces() throws Exception {
         Path directory = Path.of("target/process-tests/up").toAbsolutePath();
         DeskCluster.delete(directory);
-        Ports ports = Ports.free();
+        Ports ports = ProcessTest.freePorts();
         Path run = directory.resolve("run/port-" + ports.base());
         List<String> options =
                 new ArrayList<>(List.of("-Xmx256m", "-Dsample.run-directory=" + directory.resolve("run")));

@@ -19,7 +19,7 @@ class DrillIT {
     void drillOfTheScriptPassesAndLeavesNothingBehind() throws Exception {
         Path directory = Path.of("target/process-tests/drill").toAbsolutePath();
         DeskCluster.delete(directory);
-        Ports ports = Ports.free();
+        Ports ports = ProcessTest.freePorts();
         List<String> options = new ArrayList<>(List.of(
                 "-Xmx256m",
                 "-Dlogback.configurationFile=cluster/logback-quiet.xml",

@@ -1,5 +1,6 @@
 package org.hatask.sample.cluster;
 
+import org.hatask.process.FreePorts;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
@@ -25,7 +26,7 @@ final class FakeNode implements AutoCloseable {
 
     FakeNode(String id) throws IOException {
         this.id = id;
-        server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), FreePorts.one()), 0);
         server.setExecutor(threads);
         server.createContext("/", exchange -> {
             calls.incrementAndGet();

@@ -1,5 +1,6 @@
 package org.hatask.sample.cluster;
 
+import org.hatask.process.FreePorts;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -145,8 +146,9 @@ abstract class ProcessTest {
     private Ports emptyDirectory() {
         DeskCluster.delete(directory);
         open(() -> DeskCluster.delete(directory));
-        return Ports.free();
-    }
+        return freePorts(); }
+
+static Ports freePorts() { return new Ports(FreePorts.inARow(new Ports(0).zooKeeper() + 1)); }
 
     private static List<String> properties(Duration session, Stream<String> more) {
         return Stream.concat(
