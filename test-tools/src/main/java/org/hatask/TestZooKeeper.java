@@ -1,7 +1,7 @@
 package org.hatask;
 
-import java.util.concurrent.CopyOnWriteArrayList;
-import java.net.DatagramSocket;
+import java.util.stream.Stream;
+import org.hatask.process.FreePorts;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.InetAddress;
@@ -16,33 +16,11 @@ import org.apache.curator.test.TestingServer;
 /** A real ZooKeeper server of its own for a test, with ticks short enough for short sessions, which may be long, too. */
 public final class TestZooKeeper {
 
-    /** Who has a port for UDP has its number for TCP, too: no other test, of any process, gets it while its server is down. */
-private static final List<DatagramSocket> RESERVED = new CopyOnWriteArrayList<>();
+    private TestZooKeeper() {}
 
-private TestZooKeeper() {}
-
-    /**
-     * Ports that nobody uses now, all different. Below those that the system gives to whoever does not care: what is bound a
-     * little later must still be free by then.
-     */
+    /** So many {@link FreePorts}. */
     public static List<Integer> freePorts(int count) throws IOException {
-        List<ServerSocket> sockets = new ArrayList<>();
-        try {
-            while (sockets.size() < count) {
-                try {
-                    int port = ThreadLocalRandom.current().nextInt(15_000, 32_000);
-                    RESERVED.add(new DatagramSocket(port, InetAddress.getByName("127.0.0.1")));
-sockets.add(new ServerSocket(port, 1, InetAddress.getByName("127.0.0.1")));
-                } catch (BindException e) {
-                    // Another one is free.
-                }
-            }
-            return sockets.stream().map(ServerSocket::getLocalPort).toList();
-        } finally {
-            for (ServerSocket socket : sockets) {
-                socket.close();
-            }
-        }
+        return Stream.generate(FreePorts::one).limit(count).toList();
     }
 
     public static TestingServer start(int tickMillis) throws Exception {

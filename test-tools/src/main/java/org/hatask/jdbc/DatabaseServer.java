@@ -1,13 +1,12 @@
 package org.hatask.jdbc;
 
-import org.hatask.TestZooKeeper;
+import org.hatask.process.FreePorts;
 import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -90,7 +89,7 @@ public final class DatabaseServer implements AutoCloseable {
                 "--encoding=UTF8",
                 "--locale=C",
                 "--no-sync");
-        int port = freePort();
+        int port = FreePorts.one();
         // INT: a quick but orderly shutdown.
         Process process = start(
                 directory,
@@ -123,7 +122,7 @@ public final class DatabaseServer implements AutoCloseable {
                 "--auth-root-authentication-method=normal",
                 "--skip-test-db",
                 "--innodb-log-file-size=8M");
-        int port = freePort();
+        int port = FreePorts.one();
         Process process = start(
                 directory,
                 "TERM",
@@ -157,7 +156,7 @@ public final class DatabaseServer implements AutoCloseable {
                 "--auto-generate-certs=OFF");
         Path first = Files.writeString(directory.resolve("first.sql"), "CREATE DATABASE test;");
         runToItsEnd(directory, with(options, "--initialize-insecure", "--init-file=" + first));
-        int port = freePort();
+        int port = FreePorts.one();
         Process process = start(
                 directory,
                 "TERM",
@@ -325,9 +324,5 @@ return "Z"; // It has ended since it was listed.
 
     private static boolean isRoot() {
         return System.getProperty("user.name").equals("root");
-    }
-
-    private static int freePort() throws IOException {
-        return TestZooKeeper.freePorts(1).get(0);
     }
 }
