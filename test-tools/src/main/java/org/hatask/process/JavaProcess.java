@@ -25,7 +25,7 @@ public final class JavaProcess implements AutoCloseable {
     private final Path log;
 
     /**
-     * @param log is appended to; its directory is that of the temporary files, too
+     * @param log is appended to; its directory is the home and that of the temporary files, too
      * @param arguments the main class and what it is to get, behind options of the JVM
      */
     public JavaProcess(Path log, List<Path> classPath, List<String> arguments) throws IOException {
@@ -36,7 +36,8 @@ public final class JavaProcess implements AutoCloseable {
                 "-XX:+UseSerialGC",
                 "-Xmx256m",
                 "-Djava.io.tmpdir=" + log.toAbsolutePath().getParent(),
-                "-cp",
+                "-Duser.home=" + log.toAbsolutePath().getParent(),
+"-cp",
                 classPath.stream().map(Path::toString).collect(Collectors.joining(File.pathSeparator))));
         command.addAll(arguments);
         process = new ProcessBuilder(command)

@@ -1,5 +1,7 @@
 package org.hatask.process;
 
+import org.springframework.util.FileSystemUtils;
+import org.springframework.util.DigestUtils;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Files;
@@ -32,6 +34,18 @@ public final class UnpackedJar {
             return;
         }
         Path directory = Path.of(jar).resolveSibling("unpacked");
+// The same sources give the same jar, so what an earlier build has made may still be good.
+Path stamp = directory.resolve("made-of");
+String source = DigestUtils.md5DigestAsHex(Files.readAllBytes(Path.of(jar))) + " " + Runtime.version() + " " + jar;
+if (!Files.exists(stamp) || !Files.readString(stamp).equals(source)) {
+FileSystemUtils.deleteRecursively(directory);
+unpack(jar, directory, mainClass, arguments);
+Files.writeString(stamp, source);
+}
+System.setProperty(name + ".unpacked", directory.toString());
+}
+
+private static void unpack(String jar, Path directory, String mainClass, String... arguments) throws IOException, InterruptedException {
         run("-Djarmode=tools", "-jar", jar, "extract", "--force", "--destination", directory.toString());
         List<String> node = new ArrayList<>(List.of(
                 "-XX:+UseSerialGC",
@@ -48,13 +62,14 @@ public final class UnpackedJar {
                 "--spring.datasource.url=jdbc:h2:mem:archive"));
         node.addAll(List.of(arguments));
         run(node.toArray(String[]::new));
-        System.setProperty(name + ".unpacked", directory.toString());
     }
 
     private static void run(String... arguments) throws IOException, InterruptedException {
         List<String> command = new ArrayList<>();
         command.add(ProcessHandle.current().info().command().orElse("java"));
-        command.addAll(List.of(arguments));
+        command.add("-XX:TieredStopAtLevel=1");
+command.add("-Djava.io.tmpdir=" + System.getProperty("java.io.tmpdir"));
+command.addAll(List.of(arguments));
         Path log = Files.createTempFile("unpack", ".log");
         Process process = new ProcessBuilder(command)
                 .redirectErrorStream(true)
