@@ -2,6 +2,7 @@ package com.example.ledger;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import com.example.FreePorts;
 import jakarta.persistence.CascadeType;
@@ -14,6 +15,7 @@ import jakarta.persistence.OneToMany;
 import jakarta.persistence.PersistenceContext;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -138,6 +140,7 @@ class EntitiesTravelTest {
                             "ha.zookeeper.embedded.port=" + port,
                             "ha.zookeeper.embedded.data-dir=" + directory)
                     .run("--spring.autoconfigure.exclude="));
+            await().atMost(Duration.ofSeconds(60)).until(NODES.get(0).getBean(HaCluster.class)::isMaster);
         }
         register(0).inSession(entities -> {
             entities.persist(new Owner("Ann", "Rex", "Tom"));

@@ -132,9 +132,10 @@ class ShopProcessesIT {
                         classes.resolve("com/example/shop/Shop.class"),
                         FileTime.from(Instant.now().plusSeconds(restart)));
 
-                eventually()
-                        .until(() -> master().equals(Optional.of("dev"))
-                                && !incarnation().equals(Optional.of(incarnation)));
+                eventually().until(() -> cluster.master()
+                        .filter(master -> !master.incarnation().equals(incarnation))
+                        .filter(master -> incarnation().equals(Optional.of(master.incarnation())))
+                        .isPresent());
                 assertThat(cluster.members()).extracting(HaNode::id).containsExactlyInAnyOrder("here", "dev");
                 assertThat(here.getBean(Shop.class).order(new Order("tea", 2))).isEqualTo("2 tea by dev");
             }

@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Properties;
 import org.apache.curator.framework.CuratorFramework;
 import org.hatask.HaCluster;
@@ -30,9 +31,10 @@ class ShopTest {
         try (ConfigurableApplicationContext a = node("a", port, directory);
                 ConfigurableApplicationContext b = node("b", port, directory)) {
             HaCluster cluster = a.getBean(HaCluster.class);
-            await().atMost(Duration.ofSeconds(60))
-                    .until(() ->
-                            cluster.members().size() == 2 && cluster.master().isPresent());
+            for (HaCluster view : List.of(cluster, b.getBean(HaCluster.class))) {
+                await().atMost(Duration.ofSeconds(60))
+                        .until(() -> view.members().size() == 2 && view.master().isPresent());
+            }
             String master = cluster.master().orElseThrow().id();
             String worker = master.equals("a") ? "b" : "a";
 

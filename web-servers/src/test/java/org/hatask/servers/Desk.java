@@ -9,7 +9,9 @@ import reactor.core.publisher.Mono;
 /** Tasks that say where they are executed. */
 class Desk {
 
-    private final HaCluster cluster;
+    static final String WAITS = "a call waits here";
+
+private final HaCluster cluster;
 
     Desk(HaCluster cluster) {
         this.cluster = cluster;
@@ -34,7 +36,8 @@ class Desk {
 
     @HaTask
     public CompletableFuture<Void> forEver() {
-        return new CompletableFuture<>();
+        System.out.println(WAITS);
+return new CompletableFuture<>();
     }
 
     private String here(String argument) {

@@ -1,5 +1,7 @@
 package org.hatask.servers;
 
+import java.util.stream.IntStream;
+import java.util.Collections;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -133,8 +135,7 @@ class EveryServerTest {
     }
 
     /**
-     * What is answered until all that is expected has been. Round robin needs a few calls more than there are nodes; one that
-     * on a busy machine was too slow for its first caller gets none for half a minute.
+     * What is answered until all that is expected has been. Round robin needs a few calls more than there are nodes.
      */
     private static Set<String> answers(NodeProcess caller, String order, List<String> expected) throws Exception {
         Set<String> answers = new TreeSet<>();
@@ -249,7 +250,11 @@ class EveryServerTest {
     @Order(5)
     void whenOneIsKilledItsCallEndsAndTheOthersGoOn() throws Exception {
         NodeProcess caller = nodes.get(Kind.NOTHING);
-        caller.order("wait");
+        while (waitingCalls().anyMatch(calls -> calls == 0)) {
+int before = waitingCalls().sum();
+caller.order("wait");
+await().atMost(PATIENCE).until(() -> waitingCalls().sum() > before);
+}
         List<String> alive = new ArrayList<>(EXECUTORS.stream().sorted().toList());
 
         for (Kind victim : SERVERS) {
@@ -262,9 +267,14 @@ class EveryServerTest {
                 assertThat(answers(caller, "where", expected)).containsExactlyInAnyOrderElementsOf(expected);
             }
         }
-        assertThat(caller.ended()).hasSameSizeAs(SERVERS);
-        assertThat(caller.order("where")).contains("NoNodeAvailableException");
-    }
+        await().atMost(PATIENCE).untilAsserted(() -> assertThat(caller.ended()).hasSize(waitingCalls().sum()));
+assertThat(caller.order("where")).contains("NoNodeAvailableException");
+}
+
+/** How many have arrived at each server. */
+private static IntStream waitingCalls() {
+return SERVERS.stream().mapToInt(kind -> Collections.frequency(nodes.get(kind).log(), Desk.WAITS));
+}
 
     @Test
     @Order(6)

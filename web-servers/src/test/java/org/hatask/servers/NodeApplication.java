@@ -51,7 +51,7 @@ class NodeApplication {
                 "mono", () -> desk.mono("x").block(),
                 "master", desk::master,
                 "uri", () -> cluster.self().uri().toString(),
-                "wait", () -> waitEverywhere(desk),
+                "wait", () -> waitSomewhere(desk),
                 "where on an event loop", () -> onEventLoop(Mono.fromCallable(() -> desk.where("x"))),
                 "mono on an event loop", () -> onEventLoop(desk.mono("x")),
                 "members",
@@ -59,13 +59,10 @@ class NodeApplication {
                                 + cluster.master().map(HaNode::id).orElse("none"));
     }
 
-    /** Calls that do not end while their nodes live; each tells of the death of its own. */
-    private static String waitEverywhere(Desk desk) {
-        for (int i = 0; i < 7; i++) {
-            CompletableFuture<Void> call = desk.forEver();
-            call.whenComplete((nothing, error) -> answer("call ended: " + lastWords(error)));
-        }
-        return "called";
+    /** A call that does not end while its node lives, and tells of its death. */
+private static String waitSomewhere(Desk desk) {
+desk.forEver().whenComplete((nothing, error) -> answer("call ended: " + lastWords(error)));
+return "called";
     }
 
     private static String lastWords(Throwable error) {

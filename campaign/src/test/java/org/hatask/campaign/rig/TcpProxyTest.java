@@ -120,7 +120,9 @@ class TcpProxyTest {
     @Test
     void theDoorClosesWhenTheTargetRefuses() throws IOException {
         server.close();
-        try (Socket client = dial()) {
+there.cut(); // Else the reset may come before the dialling has returned.
+try (Socket client = dial()) {
+there.heal();
             assertThatThrownBy(() -> {
                         if (read(client, SOON_MILLIS) == -1) {
                             throw new IOException("closed");

@@ -78,7 +78,7 @@ final class Drill {
                 + " book trades, each for one account");
         Waiting.pause(CALM);
 
-        NodeProcess victim = cluster.node(watch.agreed(ids()).orElse(old).master());
+        NodeProcess victim = cluster.node(awaitAgreement(watch).master());
         long oldEpoch = watch.first().lastKey();
         Instant killed = Instant.now();
         victim.kill9();
@@ -120,11 +120,8 @@ final class Drill {
     }
 
     private Sighting awaitAgreement(MasterWatch watch) {
-        if (!Waiting.until(PATIENCE, () -> watch.agreed(ids()).isPresent())) {
-            throw new ClusterFailure("The nodes do not agree on a master within " + PATIENCE.toSeconds()
-                    + " s: see their /actuator/ha and their logs in " + cluster.directory());
-        }
-        return watch.agreed(ids()).orElseThrow();
+        return watch.awaitAgreement(ids(), 0, PATIENCE).orElseThrow(() -> new ClusterFailure("The nodes do not agree on a master within " + PATIENCE.toSeconds()
+                    + " s: see their /actuator/ha and their logs in " + cluster.directory()));
     }
 
     private void printMasters(MasterWatch watch, long oldEpoch, Instant killed) {
@@ -174,7 +171,7 @@ final class Drill {
 
     /** A WORKER task, for once: it must not run on the master. */
     private void judgeReport(MasterWatch watch, TradeAudit audit, Verdict verdict) {
-        String master = watch.agreed(ids()).map(Sighting::master).orElse("");
+        String master = watch.awaitAgreement(ids(), 0, PATIENCE).map(Sighting::master).orElse("");
         for (NodeProcess node : cluster.nodes()) {
             try {
                 DeskClient.Answer answer = new DeskClient(Duration.ofSeconds(20)).report(node.uri());

@@ -28,7 +28,7 @@ final class MasterWatch implements AutoCloseable {
      */
     record Sighting(long epoch, String master, Optional<Instant> since, Instant at, String seenBy) {}
 
-    private record View(Instant at, Optional<Sighting> master, JsonNode body) {}
+    private record View(Instant asked, Instant at, Optional<Sighting> master, JsonNode body) {}
 
     private final List<Thread> watchers = new ArrayList<>();
     private final List<Target> targets;
@@ -50,12 +50,18 @@ final class MasterWatch implements AutoCloseable {
         }
     }
 
-    /** The master on which all these nodes agree at the moment. */
-    Optional<Sighting> agreed(Set<String> nodes) {
+    /** Waits until all these nodes, asked from now on, agree on the master of a newer epoch than that. */
+Optional<Sighting> awaitAgreement(Set<String> nodes, long epoch, Duration patience) {
+Instant now = Instant.now();
+return Waiting.untilPresent(patience, () -> agreed(nodes, now).filter(seen -> seen.epoch > epoch));
+}
+
+/** The master on which all these nodes agree, if each was asked since then. */
+Optional<Sighting> agreed(Set<String> nodes, Instant since) {
         Sighting agreed = null;
         for (String node : nodes) {
             View view = views.get(node);
-            if (view == null || view.at.isBefore(Instant.now().minusSeconds(2)) || view.master.isEmpty()) {
+            if (view == null || view.asked.isBefore(since) || view.master.isEmpty()) {
                 return Optional.empty();
             }
             Sighting master = view.master.get();
@@ -102,15 +108,15 @@ final class MasterWatch implements AutoCloseable {
 
     private void watch(Target target) {
         while (!Thread.currentThread().isInterrupted()) {
-            client.ha(target.uri()).ifPresent(body -> see(target.id(), body));
+            Instant asked = Instant.now();
+client.ha(target.uri()).ifPresent(body -> see(target.id(), asked, body));
             Waiting.pause(PERIOD);
         }
     }
 
-    private void see(String by, JsonNode body) {
+    private void see(String by, Instant asked, JsonNode body) {
         Instant now = Instant.now();
         Optional<Sighting> master = sighting(body.path("master"), "id", now, by);
-        views.put(by, new View(now, master, body));
         master.ifPresent(this::remember);
         for (JsonNode entry : body.path("history")) {
             // The history adds who was master, not when it was first seen.
@@ -126,6 +132,7 @@ final class MasterWatch implements AutoCloseable {
         } else if (!contradicts) {
             contradicting.remove(by);
         }
+views.put(by, new View(asked, now, master, body));
     }
 
     private static Optional<Sighting> sighting(JsonNode named, String idField, Instant at, String by) {

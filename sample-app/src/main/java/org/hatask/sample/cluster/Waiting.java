@@ -1,5 +1,8 @@
 package org.hatask.sample.cluster;
 
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
+import java.util.Optional;
 import java.time.Duration;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
@@ -21,7 +24,14 @@ final class Waiting {
         return true;
     }
 
-    /** Waits that long, less only when the thread is interrupted. */
+    /** Waits until something is there, and returns what it saw then: a second look may find it gone. */
+static <T> Optional<T> untilPresent(Duration patience, Supplier<Optional<T>> look) {
+AtomicReference<Optional<T>> seen = new AtomicReference<>();
+until(patience, () -> { seen.set(look.get()); return seen.get().isPresent(); });
+return seen.get();
+}
+
+/** Waits that long, less only when the thread is interrupted. */
     static void pause(Duration time) {
         long end = System.nanoTime() + time.toNanos();
         for (long left = time.toNanos();

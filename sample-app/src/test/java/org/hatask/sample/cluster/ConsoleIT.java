@@ -77,7 +77,7 @@ class ConsoleIT extends ProcessTest {
             assertThat(Duration.between(killed, master)).isLessThan(BOUND);
             // It is no member any more, and missed.
             browser.awaitTrue("document.getElementById('nodes-body').innerText.includes('without signing off')");
-            assertThat(browser.text("#level")).isEqualTo("DEGRADED");
+            browser.awaitText("#level", "DEGRADED");
             assertThat(browser.text("#concerns")).contains(old.master() + " is gone and did not sign off");
             browser.screenshot(Path.of("target/console/after-kill.png"));
             assertThat(browser.complaints()).isEmpty();
@@ -178,7 +178,7 @@ class ConsoleIT extends ProcessTest {
 
         database.start();
         page.awaitText("#level", "OK");
-        assertThat(log(asked).substring(before)).contains(allClear);
+        await().until(() -> log(asked).substring(before).contains(allClear));
     }
 
     private void aDeadWorkerIsMissed() throws IOException {

@@ -1,5 +1,6 @@
 package org.hatask.sample.cluster;
 
+import java.util.Set;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -74,7 +75,10 @@ class CrashTakeoverIT extends ProcessTest {
         victim.kill9();
         Load.Call booked = awaitBooking(old.epoch() + 1, killed);
         kills.add(new Kill(old.epoch(), killed, booked.end()));
-        assertThat(String.join(" ", watch.history())).doesNotContain("lost its session");
+        Set<String> others = ids();
+others.remove(victim.id());
+assertThat(watch.awaitAgreement(others, old.epoch(), PATIENCE)).isPresent();
+assertThat(String.join(" ", watch.history())).doesNotContain("lost its session");
         start(victim);
     }
 

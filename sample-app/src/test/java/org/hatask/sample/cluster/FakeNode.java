@@ -19,7 +19,6 @@ final class FakeNode implements AutoCloseable {
     private final String id;
     private final HttpServer server;
     private final ExecutorService threads = Executors.newCachedThreadPool();
-    private final AtomicInteger calls = new AtomicInteger();
     private volatile int status = 200;
     private volatile String body = "{}";
     private volatile String ha = "{}";
@@ -28,10 +27,7 @@ final class FakeNode implements AutoCloseable {
         this.id = id;
         server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), FreePorts.one()), 0);
         server.setExecutor(threads);
-        server.createContext("/", exchange -> {
-            calls.incrementAndGet();
-            answer(exchange, status, body);
-        });
+        server.createContext("/", exchange -> answer(exchange, status, body));
         server.createContext("/actuator/ha", exchange -> answer(exchange, 200, ha));
         server.createContext("/actuator/health", exchange -> answer(exchange, 200, "{}"));
         server.start();
@@ -48,9 +44,7 @@ final class FakeNode implements AutoCloseable {
         return this;
     }
 
-    int calls() {
-        return calls.get();
-    }
+    
 
     Target target() {
         return new Target(

@@ -68,7 +68,7 @@ class LoadTest {
     void refusedBookingIsSentAgainAndRefusedValuationHasFailed() {
         first.answering(503, "{\"title\": \"no master\"}");
         load.booking(1, PAUSE).pricing(1, PAUSE);
-        await(() -> first.calls() > 5);
+        await(() -> !load.refusals().isEmpty() && load.calls().stream().anyMatch(Load.Call::failed));
         first.answering(200, "{\"number\": 1, \"epoch\": 2, \"node\": \"n1\"}");
         await(() -> !load.acknowledged().isEmpty());
         assertThat(load.refusals()).containsKey("503 no master");

@@ -38,12 +38,12 @@ class MasterWatchTest {
     @Test
     void nodesAgreeWhenAllNameTheSameMaster() {
         first.sayingOfTheCluster(view("n1", "MASTER", "n1", 3));
-        await(() -> watch.agreed(Set.of("n1")).isPresent());
-        assertThat(watch.agreed(Set.of("n1", "n2"))).isEmpty();
+        await(() -> watch.agreed(Set.of("n1"), Instant.MIN).isPresent());
+        assertThat(watch.agreed(Set.of("n1", "n2"), Instant.MIN)).isEmpty();
 
         second.sayingOfTheCluster(view("n2", "WORKER", "n1", 3));
-        await(() -> watch.agreed(Set.of("n1", "n2")).isPresent());
-        assertThat(watch.agreed(Set.of("n1", "n2")).orElseThrow().since())
+        await(() -> watch.agreed(Set.of("n1", "n2"), Instant.MIN).isPresent());
+        assertThat(watch.agreed(Set.of("n1", "n2"), Instant.MIN).orElseThrow().since())
                 .contains(Instant.parse("2026-01-01T00:00:00Z"));
     }
 
@@ -51,8 +51,8 @@ class MasterWatchTest {
     void newEpochIsToldOnce() {
         first.sayingOfTheCluster(view("n1", "MASTER", "n1", 3));
         second.sayingOfTheCluster(view("n2", "WORKER", "n1", 3));
-        await(() -> watch.agreed(Set.of("n1", "n2")).isPresent());
-        second.sayingOfTheCluster(view("n2", "MASTER", "n2", 4));
+        await(() -> watch.agreed(Set.of("n1", "n2"), Instant.MIN).isPresent() && told.size() == 1);
+second.sayingOfTheCluster(view("n2", "MASTER", "n2", 4));
         await(() -> watch.after(3).isPresent() && told.size() == 2);
         assertThat(told).extracting(Sighting::epoch).containsExactly(3L, 4L);
         assertThat(watch.after(4)).isEmpty();
@@ -70,7 +70,7 @@ class MasterWatchTest {
         first.sayingOfTheCluster(
                 "{\"node\": {\"id\": \"n1\"}, \"master\": null, \"history\": [{\"epoch\": 2, \"node\": \"n9\"}]}");
         await(() -> watch.masters().equals(new java.util.TreeMap<>(java.util.Map.of(2L, Set.of("n9")))));
-        assertThat(watch.agreed(Set.of("n1"))).isEmpty();
+        assertThat(watch.agreed(Set.of("n1"), Instant.MIN)).isEmpty();
         assertThat(watch.history()).isNotNull();
     }
 

@@ -1,5 +1,6 @@
 package org.hatask.sample.cluster;
 
+import static org.awaitility.Awaitility.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -18,7 +19,7 @@ import org.junit.jupiter.api.Timeout;
 @Proof
 class OperatedTopologiesIT extends ProcessTest {
 
-    private static final Duration SESSION = Duration.ofSeconds(2);
+    private static final Duration SESSION = Duration.ofSeconds(4);
     private static final String OPERATOR = "--management.endpoint.ha.access=unrestricted";
 
     private final DeskClient client = new DeskClient(Duration.ofSeconds(40));
@@ -49,7 +50,7 @@ class OperatedTopologiesIT extends ProcessTest {
     }
 
     private void assertNobodyTakesOver(Sighting dead) {
-        Waiting.pause(SESSION.multipliedBy(3));
+        Waiting.pause(SESSION.multipliedBy(2));
         assertThat(watch.after(dead.epoch())).as("no automatic failover, ever").isEmpty();
     }
 
@@ -129,7 +130,7 @@ class OperatedTopologiesIT extends ProcessTest {
         Answer booked = book(backup);
 
         assertThat(booked.body().path("node").asText()).isEqualTo(backup);
-        assertThat(standby(backup)).isEqualTo("ACTIVE 2 of 2");
+        await().untilAsserted(() -> assertThat(standby(backup)).isEqualTo("ACTIVE 2 of 2"));
         say(
                 "FIGURE cold standby: promotion done after %s, first booking after %s",
                 millis(promoted, done), millis(promoted, Instant.now()));

@@ -184,24 +184,13 @@ static Ports freePorts() { return new Ports(FreePorts.inARow(new Ports(0).zooKee
         opened.clear();
     }
 
-    Sighting awaitAgreement() {
-        assertThat(Waiting.until(PATIENCE, () -> watch.agreed(ids()).isPresent()))
-                .as("all nodes agree on a master; seen so far: " + watch.first())
-                .isTrue();
-        return watch.agreed(ids()).orElseThrow();
-    }
+    Sighting awaitAgreement() { return awaitAgreementAfter(0); }
 
-    /** Views are asked every 100 ms and may agree on the past for a moment: this is about what came after that epoch. */
-    Sighting awaitAgreementAfter(long epoch) {
-        assertThat(Waiting.until(PATIENCE, () -> watch.agreed(ids())
-                        .filter(seen -> seen.epoch() > epoch)
-                        .isPresent()))
-                .as("all nodes agree on a master after epoch " + epoch + "; seen so far: " + watch.first())
-                .isTrue();
-        return watch.agreed(ids()).orElseThrow();
-    }
+Sighting awaitAgreementAfter(long epoch) {
+return watch.awaitAgreement(ids(), epoch, PATIENCE).orElseThrow(() -> new AssertionError("the nodes agree on no master after epoch " + epoch + "; seen so far: " + watch.first()));
+}
 
-    Sighting awaitMasterAfter(long epoch) {
+Sighting awaitMasterAfter(long epoch) {
         assertThat(Waiting.until(PATIENCE, () -> watch.after(epoch).isPresent()))
                 .as("there is a master after epoch " + epoch)
                 .isTrue();
@@ -237,6 +226,7 @@ static Ports freePorts() { return new Ports(FreePorts.inARow(new Ports(0).zooKee
     TradeAudit stopLoadAndJudge() {
         load.close();
         TradeAudit audit = TradeAudit.of(cluster.database());
+audit.writers().keySet().forEach(epoch -> awaitMasterAfter(epoch - 1));
         Verdict verdict = new Verdict();
         audit.judge(load.acknowledged(), load.sent().keySet(), verdict);
         ConfirmationAudit.whenDone(cluster.database(), PATIENCE).judge(verdict);

@@ -45,8 +45,8 @@ class ZooKeeperRestartIT extends ProcessTest {
                 .findFirst()
                 .orElseThrow();
 
-        Instant gone = Instant.now();
         zooKeeper.kill9();
+Instant gone = Instant.now();
         Waiting.pause(SESSION);
         Instant killed = Instant.now();
         victim.kill9();
@@ -76,8 +76,8 @@ class ZooKeeperRestartIT extends ProcessTest {
                         + " had been killed took %d ms",
                 millis(gone, returned), valued.size(), reports, slowest(valued, killed));
 
-        Instant goneAgain = Instant.now();
         zooKeeper.kill9();
+Instant goneAgain = Instant.now();
         zooKeeper.wipe();
         Waiting.pause(SHORT_OUTAGE);
         Instant empty = Instant.now();
