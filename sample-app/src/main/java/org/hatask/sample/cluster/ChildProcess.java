@@ -106,7 +106,7 @@ class ChildProcess implements AutoCloseable {
             if (System.nanoTime() - end > 0) {
                 throw new ClusterFailure(name + " did not within " + patience.toSeconds() + " s: " + what + tail());
             }
-            Waiting.pause(Duration.ofMillis(50));
+            Waiting.pause(Duration.ofMillis(100));
         }
     }
 

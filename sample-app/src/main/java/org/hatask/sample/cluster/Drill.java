@@ -54,7 +54,7 @@ final class Drill {
         Contracts contracts = new Contracts();
         Timeline timeline = new Timeline(out);
         try (MasterWatch watch = new MasterWatch(
-                        cluster.targets(),
+                        cluster.targets(), Duration.ofMillis(100),
                         seen -> timeline.add(
                                 seen.at(),
                                 seen.master() + " is master of epoch " + seen.epoch() + ", first seen by "

@@ -88,6 +88,7 @@ final class Load implements AutoCloseable {
     private final Map<String, Long> acknowledged = new ConcurrentHashMap<>();
     private final Map<String, Integer> refusals = new ConcurrentHashMap<>();
     private volatile boolean stopped;
+private volatile Duration rest = Duration.ZERO;
 
     Load(Rotation rotation, DeskClient client, List<String> contracts) {
         this.rotation = rotation;
@@ -109,7 +110,7 @@ final class Load implements AutoCloseable {
                     .iterator();
             start("price-" + i, () -> {
                 price(home, next.next());
-                Waiting.pause(pause);
+                Waiting.pause(pause.plus(rest));
             });
         }
         return this;
@@ -125,13 +126,16 @@ final class Load implements AutoCloseable {
             int home = i;
             start("book-" + i, () -> {
                 book(home);
-                Waiting.pause(pause);
+                Waiting.pause(pause.plus(rest));
             });
         }
         return this;
     }
 
-    /** Lets every caller finish its call. */
+    /** From now on every caller pauses so much longer between two calls. */
+void rest(Duration longer) { rest = longer; }
+
+/** Lets every caller finish its call. */
     @Override
     public void close() {
         stopped = true;

@@ -16,10 +16,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import org.hatask.sample.cluster.Rotation.Target;
 
-/** Asks every node every 100 ms who is master, and remembers who was ever named for which epoch. Thread-safe. */
+/** Asks every node again and again who is master, and remembers who was ever named for which epoch. Thread-safe. */
 final class MasterWatch implements AutoCloseable {
 
-    private static final Duration PERIOD = Duration.ofMillis(100);
+    
 
     /**
      * Who was named master of an epoch, and when and by whom first.
@@ -39,11 +39,11 @@ final class MasterWatch implements AutoCloseable {
     private final SortedMap<Long, Set<String>> masters = new TreeMap<>();
     private final Consumer<Sighting> onNewEpoch;
 
-    MasterWatch(List<Target> targets, Consumer<Sighting> onNewEpoch) {
+    MasterWatch(List<Target> targets, Duration period, Consumer<Sighting> onNewEpoch) {
         this.targets = List.copyOf(targets);
         this.onNewEpoch = onNewEpoch;
         for (Target target : targets) {
-            Thread watcher = new Thread(() -> watch(target), "watch-" + target.id());
+            Thread watcher = new Thread(() -> watch(target, period), "watch-" + target.id());
             watcher.setDaemon(true);
             watchers.add(watcher);
             watcher.start();
@@ -106,11 +106,11 @@ Optional<Sighting> agreed(Set<String> nodes, Instant since) {
         watchers.forEach(Thread::interrupt);
     }
 
-    private void watch(Target target) {
+    private void watch(Target target, Duration period) {
         while (!Thread.currentThread().isInterrupted()) {
             Instant asked = Instant.now();
 client.ha(target.uri()).ifPresent(body -> see(target.id(), asked, body));
-            Waiting.pause(PERIOD);
+            Waiting.pause(period);
         }
     }
 

@@ -19,7 +19,7 @@ final class Waiting {
             if (System.nanoTime() - end > 0 || Thread.currentThread().isInterrupted()) {
                 return false;
             }
-            pause(Duration.ofMillis(20));
+            pause(Duration.ofMillis(100));
         }
         return true;
     }

@@ -75,7 +75,6 @@ class AlertsIT extends ProcessTest {
         tasksDoNotEnd();
 
         assertThat(fired).containsExactlyInAnyOrderElementsOf(Prometheus.documentedAlerts());
-        cluster.nodes().forEach(NodeProcess::kill9); // Their tasks would hold up an orderly stop.
     }
 
     private NodeProcess nodeOfAnotherCluster(int port) throws Exception {

@@ -17,7 +17,9 @@ class ClusterUpIT {
 
     private static final Duration PATIENCE = Duration.ofSeconds(120);
 
-    @Test
+    private final DeskClient client = new DeskClient(PATIENCE);
+
+@Test
     void upShowsAClusterThatWorksAndASignalEndsAllOfItWithoutTraces() throws Exception {
         Path directory = Path.of("target/process-tests/up").toAbsolutePath();
         DeskCluster.delete(directory);
@@ -42,7 +44,6 @@ class ClusterUpIT {
                     ProcessHandle.of(up.pid()).orElseThrow().descendants().toList();
             assertThat(children).as("three nodes and a database").hasSize(Ports.NODES + 1);
             assertThat(run).isDirectory();
-            DeskClient client = new DeskClient(Duration.ofSeconds(20));
             for (int i = 0; i < Ports.NODES; i++) {
                 String uri = "http://127.0.0.1:" + ports.node(i);
                 assertThat(client.report(URI.create(uri)).isOk()).as(uri).isTrue();
@@ -67,8 +68,8 @@ class ClusterUpIT {
         Files.move(run.resolve("order.new"), run.resolve("order"));
     }
 
-    private static boolean isHealthy(int port) {
-        return new DeskClient(Duration.ofSeconds(2)).isHealthy(URI.create("http://127.0.0.1:" + port));
+    private boolean isHealthy(int port) {
+return client.isHealthy(URI.create("http://127.0.0.1:" + port));
     }
 
     private static String read(ChildProcess process) {

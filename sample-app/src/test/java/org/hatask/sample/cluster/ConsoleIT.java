@@ -50,7 +50,7 @@ class ConsoleIT extends ProcessTest {
         assumeTrue(Browser.isThere(), "there is no Chromium on this machine");
         startCluster(Duration.ofSeconds(6), "--ha.console.enabled=true");
         Sighting old = awaitAgreement();
-        load.pricing(4, Duration.ofMillis(20)).booking(2, Duration.ofMillis(20));
+        load.pricing(4, Duration.ofMillis(200)).booking(2, Duration.ofMillis(200));
         awaitBooking(old.epoch(), Instant.now());
         NodeProcess witness = cluster.nodes().stream()
                 .filter(node -> !node.id().equals(old.master()))

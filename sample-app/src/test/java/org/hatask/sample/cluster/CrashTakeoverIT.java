@@ -79,7 +79,7 @@ class CrashTakeoverIT extends ProcessTest {
 others.remove(victim.id());
 assertThat(watch.awaitAgreement(others, old.epoch(), PATIENCE)).isPresent();
 assertThat(String.join(" ", watch.history())).doesNotContain("lost its session");
-        start(victim);
+        restart(victim);
     }
 
     private void pauseTheMaster(Sighting old) {
@@ -100,11 +100,7 @@ assertThat(String.join(" ", watch.history())).doesNotContain("lost its session")
         assertThat(gap).as("a paused process refuses no connection").isGreaterThan(SESSION.dividedBy(2));
     }
 
-    private void start(NodeProcess node) {
-        node.start();
-        node.awaitReady(PATIENCE);
-        assertThat(Waiting.until(PATIENCE, () -> rotation.isIn(node.id()))).isTrue();
-    }
+    
 
     private void judge(String where) {
         List<Begun> attempts = MasterAttempts.of(cluster);

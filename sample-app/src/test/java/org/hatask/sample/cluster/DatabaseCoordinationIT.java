@@ -75,8 +75,7 @@ class DatabaseCoordinationIT extends ProcessTest {
                 "FIGURE %d nodes, kill -9 of the master, session %d s: new master seen after %s, first booking after %s",
                 cluster.nodes().size(), SESSION.toSeconds(), millis(killed, next.at()), millis(killed, booked.end()));
         assertThat(next.master()).isNotEqualTo(old.master());
-        victim.start();
-        victim.awaitReady(PATIENCE);
+        restart(victim);
     }
 
     private void pause(Sighting old) {

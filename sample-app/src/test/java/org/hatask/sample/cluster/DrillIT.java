@@ -25,7 +25,9 @@ class DrillIT {
                 "-Dlogback.configurationFile=cluster/logback-quiet.xml",
                 "-Dsample.run-directory=" + directory.resolve("run")));
         if (System.getProperty("sample.jar") != null) {
-            options.add("-Dsample.jar=" + System.getProperty("sample.jar"));
+            // Nodes from the fat jar are what ClusterUpIT starts.
+ProcessTest.unpack();
+options.add("-Dsample.unpacked=" + System.getProperty("sample.unpacked"));
         }
         try (ChildProcess drill = new ChildProcess(
                 "drill", directory.resolve("drill.log"), options, ClusterTool.class.getName(), List.of("drill"))) {

@@ -25,7 +25,7 @@ class MasterPauseIT extends ProcessTest {
     void masterThatWakesAfterItsSessionRunsNothingOfItsOldEpochFiveTimesInARow() {
         // Callers give up on the paused node soon, so that they are there when it wakes; it settles all the time.
         startCluster(SESSION, Duration.ofSeconds(3), "--desk.settle-every=100ms");
-        load.pricing(2, Duration.ofMillis(100)).booking(9, Duration.ofMillis(60));
+        load.pricing(2, Duration.ofMillis(100)).booking(9, Duration.ofMillis(200));
         List<Pause> pauses = new ArrayList<>();
 
         for (int round = 1; round <= ROUNDS; round++) {

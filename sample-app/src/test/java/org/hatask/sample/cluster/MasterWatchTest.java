@@ -25,7 +25,7 @@ class MasterWatchTest {
     void start() throws IOException {
         first = new FakeNode("n1");
         second = new FakeNode("n2");
-        watch = new MasterWatch(List.of(first.target(), second.target()), told::add);
+        watch = new MasterWatch(List.of(first.target(), second.target()), Duration.ofMillis(20), told::add);
     }
 
     @AfterEach

@@ -151,7 +151,7 @@ class OperatedTopologiesIT extends ProcessTest {
         startCluster(SESSION, "--ha.topology=master-slave", OPERATOR);
         Sighting master = awaitAgreement();
         String slave = other(master.master());
-        load.pricing(6, Duration.ofMillis(30));
+        load.pricing(6, Duration.ofMillis(100));
         awaitValuations(50);
         assertThat(book(slave).status()).isEqualTo(200);
 

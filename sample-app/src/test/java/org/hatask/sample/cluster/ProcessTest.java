@@ -1,5 +1,6 @@
 package org.hatask.sample.cluster;
 
+import java.net.Socket;
 import org.hatask.process.FreePorts;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -165,9 +166,13 @@ static Ports freePorts() { return new Ports(FreePorts.inARow(new Ports(0).zooKee
     }
 
     private void startNodes(Duration callPatience) {
-        cluster.start();
+        // Nobody looks at how they end, and in order that takes up to 20 s.
+open(() -> cluster.nodes().forEach(NodeProcess::close));
+cluster.start();
         watch = open(new MasterWatch(
                 cluster.targets(),
+// A report is dear, and its history has the masters between two of them.
+Duration.ofMillis(500),
                 seen -> say("%s is master of epoch %d, seen by %s", seen.master(), seen.epoch(), seen.seenBy())));
         rotation = open(new Rotation(cluster.targets()));
         load = open(new Load(
@@ -176,7 +181,24 @@ static Ports freePorts() { return new Ports(FreePorts.inARow(new Ports(0).zooKee
                 new Contracts().all().stream().map(OptionContract::id).toList()));
     }
 
-    @AfterEach
+    /** The callers leave it the processors until it listens, which is just before it joins. */
+void restart(NodeProcess node) {
+load.rest(Duration.ofMillis(400));
+node.start();
+node.await("listened", PATIENCE, () -> listens(node));
+load.rest(Duration.ZERO);
+node.awaitReady(PATIENCE);
+node.await("was in rotation", PATIENCE, () -> rotation.isIn(node.id()));
+}
+
+private static boolean listens(NodeProcess node) {
+try {
+new Socket(node.uri().getHost(), node.uri().getPort()).close();
+return true;
+} catch (IOException e) { return false; }
+}
+
+@AfterEach
     void closeAll() throws Exception {
         for (int i = opened.size() - 1; i >= 0; i--) {
             opened.get(i).close();

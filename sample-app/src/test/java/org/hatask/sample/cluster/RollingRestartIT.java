@@ -17,7 +17,7 @@ class RollingRestartIT extends ProcessTest {
     void noCallFailsAndEveryStoppedMasterIsOneChangeOfMaster() {
         startCluster(Duration.ofSeconds(6));
         Sighting begin = awaitAgreement();
-        load.pricing(5, Duration.ofMillis(30)).booking(3, Duration.ofMillis(10));
+        load.pricing(5, Duration.ofMillis(30)).booking(3, Duration.ofMillis(30));
         awaitBooking(begin.epoch(), Instant.now());
         long expected = begin.epoch();
         for (String id : ids()) {
@@ -33,9 +33,7 @@ class RollingRestartIT extends ProcessTest {
                 expected++;
                 awaitMasterAfter(expected - 1);
             }
-            node.start();
-            node.awaitReady(PATIENCE);
-            assertThat(Waiting.until(PATIENCE, () -> rotation.isIn(id))).isTrue();
+            restart(node);
             awaitBooking(expected, Instant.now());
             say(
                     "%s %sended within %s and was back %s later",

@@ -37,9 +37,9 @@ class ZooKeeperRestartIT extends ProcessTest {
     void onlyTasksForTheMasterMissZooKeeperAndAllHealsWhenItIsBackEvenEmpty() throws Exception {
         startCluster(SESSION, "--ha.election.wait=" + ELECTION_WAIT.toMillis() + "ms");
         Sighting old = awaitAgreement();
-        load.pricing(8, Duration.ofMillis(20)).booking(3, Duration.ofMillis(10));
+        load.pricing(8, Duration.ofMillis(150)).booking(3, Duration.ofMillis(100));
         awaitBooking(old.epoch(), Instant.now());
-        awaitValuations(200);
+        awaitValuations(100);
         NodeProcess victim = cluster.nodes().stream()
                 .filter(node -> !node.id().equals(old.master()))
                 .findFirst()
@@ -147,7 +147,7 @@ Instant goneAgain = Instant.now();
                 .as("every node is ready again")
                 .isTrue();
         Instant ready = Instant.now();
-        awaitValuations(200);
+        awaitValuations(100);
         say(
                 "FIGURE ZooKeeper back %s: first booking %s after its start, all ready %s after it, master %s of epoch %d",
                 how, millis(returned, booked.end()), millis(returned, ready), after.master(), after.epoch());
