@@ -18,13 +18,15 @@
 
   <properties>
     <java.version>17</java.version>
-    <argLine>"-Djava.io.tmpdir=${project.build.directory}"</argLine>
+    <argLine>"-Djava.io.tmpdir=${project.build.directory}" -XX:TieredStopAtLevel=1</argLine>
+    <spring-boot.aot.jvmArguments>-XX:TieredStopAtLevel=1</spring-boot.aot.jvmArguments>
     <tomcat.version>10.1.63</tomcat.version>
     <netty.version>4.1.141.Final</netty.version>
     <jackson-bom.version>2.21.10</jackson-bom.version>
     <maven.deploy.skip>true</maven.deploy.skip>
     <!-- They run on 4.2, and here with -Pproof. -->
     <skipTests>true</skipTests>
+    <spring-boot.aot.skip>${skipTests}</spring-boot.aot.skip>
   </properties>
 
   <dependencyManagement>

@@ -1,5 +1,6 @@
 package org.hatask.versions;
 
+import java.util.function.Supplier;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -8,18 +9,18 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.hatask.versions.ShopNode.Answer;
 
-/** Calls one node without a rest, as long as that is to answer: a load balancer, too, sends nothing to a node that is about to stop. */
+/** Calls one node again and again, as long as that is to answer: a load balancer, too, sends nothing to a node that is about to stop. */
 final class Customer implements AutoCloseable {
 
-    private static final Duration BETWEEN_CALLS = Duration.ofMillis(10);
-
     private final ShopNode node;
+private final Supplier<Duration> pause;
     private final CountDownLatch leaving = new CountDownLatch(1);
     private final AtomicInteger served = new AtomicInteger();
     private final List<String> failures = new CopyOnWriteArrayList<>();
     private final Thread thread = new Thread(this::shop, "customer");
 
-    Customer(ShopNode node) {
+    Customer(ShopNode node, Supplier<Duration> pause) {
+this.pause = pause;
         this.node = node;
         thread.start();
     }
@@ -31,7 +32,7 @@ final class Customer implements AutoCloseable {
                 expect(node.post("/parcels/tea"), 200, "tea by ");
                 expect(node.post("/orders/tea?pieces=100"), 409, "no 100 tea at ");
                 expect(node.post("/parcels/air"), 409, "no air at ");
-            } while (!leaving.await(BETWEEN_CALLS.toMillis(), TimeUnit.MILLISECONDS));
+            } while (!leaving.await(pause.get().toMillis(), TimeUnit.MILLISECONDS));
         } catch (InterruptedException e) {
             failures.add(e.toString());
         }

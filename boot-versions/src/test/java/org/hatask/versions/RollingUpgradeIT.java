@@ -1,5 +1,6 @@
 package org.hatask.versions;
 
+import java.time.Duration;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.hatask.versions.UserApp.BOOT_3_5;
@@ -39,6 +40,7 @@ class RollingUpgradeIT {
     private ShopNode n3;
     private final Map<ShopNode, Customer> customers = new TreeMap<>((a, b) -> a.id().compareTo(b.id()));
     private final List<Customer> all = new ArrayList<>();
+private volatile boolean oneStarts;
 
     @BeforeEach
     void startOnSpringBoot3() throws Exception {
@@ -75,9 +77,7 @@ class RollingUpgradeIT {
         }
 
         killTheMaster();
-        n1.start(BOOT_4_2);
-        awaitMaster("n1", n1, n2, n3);
-        welcome(n1);
+        startOnSpringBoot4(n1);
 
         assertThat(order(n2, "/orders/tea?pieces=2")).isEqualTo("2 tea by n1");
         assertThat(order(n1, "/parcels/tea")).containsPattern("tea by n[23]");
@@ -87,20 +87,17 @@ class RollingUpgradeIT {
         awaitDelivery(n1, "n[23]");
 
         killTheMaster();
-        n1.start(BOOT_4_2);
-        awaitMaster("n1", n1, n2, n3);
-        welcome(n1);
+        startOnSpringBoot4(n1);
 
         for (ShopNode node : List.of(n2, n3)) {
             sendAway(node);
             node.stop();
-            node.start(BOOT_4_2);
-            awaitMaster("n1", n1, n2, n3);
-            welcome(node);
+            startOnSpringBoot4(node);
         }
 
-        int next = (int) ((System.nanoTime() - begin) / 1_000_000_000 / SECONDS_BETWEEN_DELIVERIES) + 1;
-        for (String delivery : waiting.subList(0, next + 1)) {
+        // Up to the first that was still waiting when the last old node had gone.
+int next = (int) ((System.nanoTime() - begin) / 1_000_000_000 / SECONDS_BETWEEN_DELIVERIES) + 1;
+        for (String delivery : waiting.subList(0, next)) {
             assertThat(n3.get("/deliveries/" + delivery).body()).startsWith("1 rice delivered by ");
         }
         for (ShopNode node : List.of(n1, n2, n3)) {
@@ -110,7 +107,17 @@ class RollingUpgradeIT {
         assertThat(all).allSatisfy(customer -> assertThat(customer.served()).isPositive());
     }
 
-    private void killTheMaster() throws Exception {
+    /** The customers leave it the processors until it answers. */
+private void startOnSpringBoot4(ShopNode node) throws Exception {
+oneStarts = true;
+node.start(BOOT_4_2);
+node.awaitAnswer();
+oneStarts = false;
+awaitMaster("n1", n1, n2, n3);
+welcome(node);
+}
+
+private void killTheMaster() throws Exception {
         sendAway(n1);
         n1.kill9();
         awaitMaster("n2", n2, n3);
@@ -124,7 +131,7 @@ class RollingUpgradeIT {
     }
 
     private void welcome(ShopNode node) {
-        Customer customer = new Customer(node);
+        Customer customer = new Customer(node, () -> Duration.ofMillis(oneStarts ? 300 : 10));
         customers.put(node, customer);
         all.add(customer);
     }

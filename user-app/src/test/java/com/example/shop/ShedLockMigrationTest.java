@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
@@ -124,7 +125,10 @@ class ShedLockMigrationTest {
     void noTickIsMissedOrRunsTwiceWhileNodesOfTwoVersionsWorkTogether() {
         Thread load = new Thread(() -> {
             while (!Thread.interrupted()) {
-                Thread.onSpinWait();
+                // Busy from a second before each tick until two after it.
+                if ((System.currentTimeMillis() / 1000 + 1) % SECONDS >= 3) {
+                    LockSupport.parkNanos(Duration.ofMillis(100).toNanos());
+                }
             }
         });
         load.start();
