@@ -1,5 +1,7 @@
 package org.hatask.sample.cluster;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import java.util.IntSummaryStatistics;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.sql.Connection;
@@ -76,7 +78,9 @@ final class Drill {
         load.pricing(pricers, BETWEEN_VALUATIONS).booking(bookers, BETWEEN_BOOKINGS);
         timeline.add(pricers + " callers value " + contracts + " contracts, " + bookers
                 + " book trades, each for one account");
-        Waiting.pause(CALM);
+        DeskClient client = new DeskClient(PATIENCE);
+Waiting.until(PATIENCE, () -> client.ha(cluster.node(old.master()).uri()).filter(Drill::isSpread).isPresent());
+Waiting.pause(CALM);
 
         NodeProcess victim = cluster.node(awaitAgreement(watch).master());
         long oldEpoch = watch.first().lastKey();
@@ -119,7 +123,13 @@ final class Drill {
         return verdict;
     }
 
-    private Sighting awaitAgreement(MasterWatch watch) {
+    /** Until each node has its share of the accounts, these move without any death. */
+private static boolean isSpread(JsonNode report) {
+IntSummaryStatistics shares = report.at("/groups/0/masters").findValues("partitions").stream().mapToInt(JsonNode::asInt).summaryStatistics();
+return shares.getCount() == Ports.NODES && shares.getMax() - shares.getMin() <= 1;
+}
+
+private Sighting awaitAgreement(MasterWatch watch) {
         return watch.awaitAgreement(ids(), 0, PATIENCE).orElseThrow(() -> new ClusterFailure("The nodes do not agree on a master within " + PATIENCE.toSeconds()
                     + " s: see their /actuator/ha and their logs in " + cluster.directory()));
     }
