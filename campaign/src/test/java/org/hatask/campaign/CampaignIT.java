@@ -16,8 +16,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /**
- * Three minutes of faults: three nodes for two of them, five for one. Always the same schedule, so that a build that fails can be
- * repeated; {@code -Dcampaign.seed} gives another.
+ * Three minutes of faults, one for each cluster. Always the same schedule, so that a build that fails can be repeated, and one that
+ * has nearly every kind of fault within a minute; {@code -Dcampaign.seed} gives another.
  */
 @Proof
 class CampaignIT {
@@ -34,13 +34,13 @@ class CampaignIT {
 
     private static Checker.Verdict run(String... args) {
         List<String> all = new ArrayList<>(List.of(args));
-        all.add("--seed=" + System.getProperty("campaign.seed", "11"));
+        all.add("--seed=" + System.getProperty("campaign.seed", "97497"));
         return new Campaign(Options.parse(all.toArray(String[]::new)), System.out).judge();
     }
 
     @Test
     void threeNodesKeepTheirPromisesUnderFaults() {
-        assertThat(run("--nodes=3", "--seconds=120").findings()).isEmpty();
+        assertThat(run("--nodes=3", "--seconds=60").findings()).isEmpty();
     }
 
     @Test
