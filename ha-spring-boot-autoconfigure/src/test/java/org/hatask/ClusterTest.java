@@ -86,7 +86,9 @@ class ClusterTest {
         @HaTask(role = Role.MASTER)
         public CompletableFuture<Answer> later(String word) {
             Answer answer = answer(word);
-            return word.equals("never mind") ? CANCELLED.thenApply(done -> answer) : CompletableFuture.supplyAsync(() -> answer);
+            return word.equals("never mind")
+                    ? CANCELLED.thenApply(done -> answer)
+                    : CompletableFuture.supplyAsync(() -> answer);
         }
 
         @HaTask(role = Role.MASTER)

@@ -1,9 +1,5 @@
 package org.hatask;
 
-import org.junit.jupiter.api.Order;
-import org.junit.jupiter.api.MethodOrderer;
-import org.junit.jupiter.api.TestMethodOrder;
-import org.hatask.cluster.ClusterState;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -18,9 +14,13 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.List;
+import org.hatask.cluster.ClusterState;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.context.annotation.Bean;
@@ -228,9 +228,13 @@ class OperatorEndpointTest {
         String imports = "/actuator/ha/groups/imports";
         // Until nothing moves by itself any more.
         ClusterState cluster = nodes.bean("n1", ClusterState.class);
-        await().until(() -> cluster.view().assignment(), now -> now.leaders().size() == 2
-                && now.groups().containsKey("imports")
-                && now.groups().values().stream().flatMap(List::stream).allMatch(state -> state.master() != null && state.next() == null));
+        await().until(
+                        () -> cluster.view().assignment(),
+                        now -> now.leaders().size() == 2
+                                && now.groups().containsKey("imports")
+                                && now.groups().values().stream()
+                                        .flatMap(List::stream)
+                                        .allMatch(state -> state.master() != null && state.next() == null));
         String next = get("n1", imports).path(0).path("master").asText().equals("n1") ? "n2" : "n1";
         String master = nodes.masterId();
 

@@ -151,10 +151,12 @@ class SameEverywhereTest {
     @Test
     void aTimeoutGivesTheSameError() {
         List<CompletableFuture<Throwable>> errors = desks.stream()
-                .map(desk -> CompletableFuture.supplyAsync(() -> catchThrowable(desk::tooSlow))).toList();
+                .map(desk -> CompletableFuture.supplyAsync(() -> catchThrowable(desk::tooSlow)))
+                .toList();
 
         assertThat(errors).allSatisfy(error -> assertThat(error.join())
-                .isInstanceOf(TaskTimeoutException.class).hasMessageContaining("no answer within PT3S"));
+                .isInstanceOf(TaskTimeoutException.class)
+                .hasMessageContaining("no answer within PT3S"));
     }
 
     @Test

@@ -1,26 +1,26 @@
 package org.hatask;
 
-import java.util.HashMap;
-import java.util.List;
-import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.Test;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.context.ContextRegistry;
 import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
+import java.util.HashMap;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -221,7 +221,9 @@ class SameOnEveryNodeTest {
         /** Deaf to its interrupt. */
         @HaTask(timeout = "3s")
         public String late() {
-            return new CompletableFuture<String>().completeOnTimeout("late", 3300, TimeUnit.MILLISECONDS).join();
+            return new CompletableFuture<String>()
+                    .completeOnTimeout("late", 3300, TimeUnit.MILLISECONDS)
+                    .join();
         }
 
         @HaTask(timeout = "3s")
@@ -481,14 +483,19 @@ class SameOnEveryNodeTest {
     void whatTakesTooLongEndsInATimeoutWhereverItIsExecuted() {
         Map<String, CompletableFuture<Object>> outcomes = new HashMap<>();
         Map<String, Deed> deeds = Map.of(
-                "a task that takes too long", node -> timeout(() -> {
-                    node.getBean(Context.class).tooLong();
-                    return null;
-                }),
-                "a task that returns too late", node -> timeout(() -> node.getBean(Context.class).late()),
-                "a task whose future takes too long", node -> timeout(() -> node.getBean(Context.class).never().get()));
+                "a task that takes too long",
+                        node -> timeout(() -> {
+                            node.getBean(Context.class).tooLong();
+                            return null;
+                        }),
+                "a task that returns too late",
+                        node -> timeout(() -> node.getBean(Context.class).late()),
+                "a task whose future takes too long",
+                        node -> timeout(
+                                () -> node.getBean(Context.class).never().get()));
         for (String node : List.of("caller", "executor")) {
-            deeds.forEach((name, deed) -> outcomes.put(name + " on " + node, CompletableFuture.supplyAsync(() -> outcome(node, deed))));
+            deeds.forEach((name, deed) ->
+                    outcomes.put(name + " on " + node, CompletableFuture.supplyAsync(() -> outcome(node, deed))));
         }
 
         outcomes.forEach((name, outcome) -> assertThat(outcome.join()).as(name).isEqualTo("TaskTimeoutException"));

@@ -1,9 +1,5 @@
 package org.hatask;
 
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
-import java.util.Optional;
-import java.util.Set;
 import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
@@ -12,6 +8,10 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.curator.test.TestingServer;
 import org.hatask.cluster.MasterElection;
 import org.hatask.cluster.Mastership;
@@ -93,13 +93,17 @@ public final class TestNodes implements AutoCloseable {
     }
 
     public void awaitAgreement() {
-        List<HaCluster> all = nodes.keySet().stream().map(id -> bean(id, HaCluster.class)).toList();
+        List<HaCluster> all =
+                nodes.keySet().stream().map(id -> bean(id, HaCluster.class)).toList();
         Set<String> running = incarnations(all.stream().map(HaCluster::self));
         await().until(() -> {
-            Set<String> leading = incarnations(all.stream().filter(HaCluster::isMaster).map(HaCluster::self));
-            return leading.size() == 1 && all.stream().allMatch(node ->
-                    incarnations(node.members().stream()).equals(running)
-                            && incarnations(node.master().stream()).equals(leading));
+            Set<String> leading =
+                    incarnations(all.stream().filter(HaCluster::isMaster).map(HaCluster::self));
+            return leading.size() == 1
+                    && all.stream()
+                            .allMatch(node -> incarnations(node.members().stream())
+                                            .equals(running)
+                                    && incarnations(node.master().stream()).equals(leading));
         });
     }
 
@@ -126,7 +130,10 @@ public final class TestNodes implements AutoCloseable {
     /** As the first node knows it. Waits while that knows of none. */
     public String masterId() {
         HaCluster first = bean(nodes.keySet().iterator().next(), HaCluster.class);
-        return first.master().or(() -> await().until(first::master, Optional::isPresent)).orElseThrow().id();
+        return first.master()
+                .or(() -> await().until(first::master, Optional::isPresent))
+                .orElseThrow()
+                .id();
     }
 
     /** Gives an order at a node and waits for its end. */

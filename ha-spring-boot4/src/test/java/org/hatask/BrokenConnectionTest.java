@@ -91,7 +91,15 @@ class BrokenConnectionTest {
         URI behindProxy = URI.create("http://127.0.0.1:" + proxy.port());
         ClusterState state = nodes.bean("n1", ClusterState.class);
         Node n1 = state.view().self();
-        state.setSelf(aNode(n1.id(), n1.incarnation()).at(behindProxy).masterEligible(n1.masterEligible()).acceptsTasks(n1.acceptsTasks()).weight(n1.weight()).zone(n1.zone()).startedAt(n1.startedAt()).build().withState(n1.state())
+        state.setSelf(aNode(n1.id(), n1.incarnation())
+                .at(behindProxy)
+                .masterEligible(n1.masterEligible())
+                .acceptsTasks(n1.acceptsTasks())
+                .weight(n1.weight())
+                .zone(n1.zone())
+                .startedAt(n1.startedAt())
+                .build()
+                .withState(n1.state())
                 .withTasks(n1.tasks()));
         nodes.bean("n1", Membership.class).selfChanged();
         await().until(() -> nodes.bean("caller", HaCluster.class).members().stream()

@@ -1,8 +1,5 @@
 package org.hatask;
 
-import org.springframework.context.annotation.Primary;
-import org.hatask.test.HaTestCluster;
-import org.hatask.test.HaClusterTest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -16,18 +13,26 @@ import org.hatask.durable.FlakyStore.Line;
 import org.hatask.durable.MemoryTaskStore;
 import org.hatask.durable.TaskQuery;
 import org.hatask.durable.TaskStore;
+import org.hatask.test.HaClusterTest;
+import org.hatask.test.HaTestCluster;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
+import org.springframework.context.annotation.Primary;
 import org.springframework.stereotype.Component;
 
 /** A node that ends tasks faster than the store takes their ends. */
-@HaClusterTest(nodes = 1, classes = DurableBacklogTest.Application.class,
-// So seldom that only the ends themselves can make it look for more in time.
-properties = {"ha.durable.lease=2m", "ha.durable.poll-interval=1m", "ha.durable.concurrency=" + DurableBacklogTest.CONCURRENCY})
+@HaClusterTest(
+        nodes = 1,
+        classes = DurableBacklogTest.Application.class,
+        // So seldom that only the ends themselves can make it look for more in time.
+        properties = {
+            "ha.durable.lease=2m",
+            "ha.durable.poll-interval=1m",
+            "ha.durable.concurrency=" + DurableBacklogTest.CONCURRENCY
+        })
 @Timeout(120)
 class DurableBacklogTest {
 
@@ -59,19 +64,19 @@ class DurableBacklogTest {
 
     @Test
     void startsAreHeldUpByEndsThatCannotBeWrittenAndGoOnWithThemAtOnce(HaTestCluster cluster) {
-            LINE.set(Line.CUT, "replace"::equals);
-            HaTasks tasks = cluster.node("n1").bean(HaTasks.class);
-            int submitted = 60;
-            IntStream.range(0, submitted).forEach(i -> tasks.submit("desk.quick"));
+        LINE.set(Line.CUT, "replace"::equals);
+        HaTasks tasks = cluster.node("n1").bean(HaTasks.class);
+        int submitted = 60;
+        IntStream.range(0, submitted).forEach(i -> tasks.submit("desk.quick"));
 
-            int unwritten = 4 * CONCURRENCY; // Hand.MAX_ENDING
-            await().until(() -> RUNS.get() >= unwritten);
-            await().during(Duration.ofMillis(300)).until(() -> RUNS.get() <= unwritten + CONCURRENCY);
+        int unwritten = 4 * CONCURRENCY; // Hand.MAX_ENDING
+        await().until(() -> RUNS.get() >= unwritten);
+        await().during(Duration.ofMillis(300)).until(() -> RUNS.get() <= unwritten + CONCURRENCY);
 
-            LINE.set(Line.WHOLE);
-            await().until(() -> STORE.list(new TaskQuery(null, Set.of(TaskState.SUCCEEDED), null, 100))
-                            .size()
-                    == submitted);
-            assertThat(RUNS).hasValue(submitted);
+        LINE.set(Line.WHOLE);
+        await().until(() -> STORE.list(new TaskQuery(null, Set.of(TaskState.SUCCEEDED), null, 100))
+                        .size()
+                == submitted);
+        assertThat(RUNS).hasValue(submitted);
     }
 }

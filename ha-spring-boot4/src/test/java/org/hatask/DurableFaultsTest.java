@@ -1,11 +1,5 @@
 package org.hatask;
 
-import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
-import org.hatask.autoconfigure.HaEndpointAutoConfiguration;
-import org.springframework.context.annotation.Primary;
-import org.hatask.test.HaTestCluster;
-import org.hatask.test.HaClusterTest;
-import java.util.stream.Stream;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -18,8 +12,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.hatask.actuate.HaEndpoint;
 import org.hatask.actuate.HaReport;
+import org.hatask.autoconfigure.HaEndpointAutoConfiguration;
 import org.hatask.durable.FlakyStore;
 import org.hatask.durable.FlakyStore.Line;
 import org.hatask.durable.MemoryTaskStore;
@@ -27,26 +23,34 @@ import org.hatask.durable.TaskAttempt;
 import org.hatask.durable.TaskManager;
 import org.hatask.durable.TaskQuery;
 import org.hatask.durable.TaskStore;
-import org.junit.jupiter.api.AfterAll;
+import org.hatask.test.HaClusterTest;
+import org.hatask.test.HaTestCluster;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
-import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
+import org.springframework.context.annotation.Primary;
 import org.springframework.context.event.EventListener;
 import org.springframework.core.env.Environment;
 import org.springframework.stereotype.Component;
 
 /** Nodes that are cut off from the store of durable tasks while they execute some. */
 @ExtendWith(OutputCaptureExtension.class)
-@HaClusterTest(classes = DurableFaultsTest.Application.class,
-properties = {"ha.durable.poll-interval=50ms", "ha.durable.lease=5s", "ha.durable.concurrency=2", "management.endpoints.web.exposure.include=ha"})
+@HaClusterTest(
+        classes = DurableFaultsTest.Application.class,
+        properties = {
+            "ha.durable.poll-interval=50ms",
+            "ha.durable.lease=5s",
+            "ha.durable.concurrency=2",
+            "management.endpoints.web.exposure.include=ha"
+        })
 @Timeout(120)
 class DurableFaultsTest {
 
@@ -110,8 +114,9 @@ class DurableFaultsTest {
         private void run(String trade) throws InterruptedException {
             // Who sees that it runs finds its gate and its node.
             CountDownLatch gate = GATES.computeIfAbsent(trade, id -> new CountDownLatch(1));
-            List<String> ranOn = RAN_ON.merge(trade, List.of(cluster.self().id()),
-                    (before, now) -> Stream.concat(before.stream(), now.stream()).toList());
+            List<String> ranOn = RAN_ON.merge(
+                    trade, List.of(cluster.self().id()), (before, now) -> Stream.concat(before.stream(), now.stream())
+                            .toList());
             if (ranOn.size() > 1) {
                 return;
             }
@@ -185,7 +190,6 @@ class DurableFaultsTest {
     @Test
     void nothingIsTakenFromAnybodyWhenTheStoreWasAwayForAll() {
         String id = submit("desk.once", "t3");
-        
 
         LINES.values().forEach(line -> line.set(Line.CUT));
         // Longer than a lease.
@@ -203,7 +207,12 @@ class DurableFaultsTest {
     void nodeSaysThatDurableTasksCannotRunForAsLongAsTheStoreIsAway(CapturedOutput output) {
         HaEndpoint endpoint = nodes.node("n1").bean(HaEndpoint.class);
         // All nodes write into the same log, also that what another test did to them is over.
-        await().until(() -> LINES.keySet().stream().allMatch(node -> nodes.node(node).bean(HaEndpoint.class).report().status().canRun().get(HaReport.Work.DURABLE)));
+        await().until(() -> LINES.keySet().stream().allMatch(node -> nodes.node(node)
+                .bean(HaEndpoint.class)
+                .report()
+                .status()
+                .canRun()
+                .get(HaReport.Work.DURABLE)));
         int before = output.toString().length();
 
         LINES.get("n1").set(Line.CUT);
@@ -241,7 +250,8 @@ class DurableFaultsTest {
     @Test
     void taskThatWasGivenToANodeInAnAnswerThatGotLostIsGivenBackAndRunsOnce() {
         LINES.values().forEach(line -> Claiming.set(line, Line.ANSWERS_LOST));
-        String id = nodes.node("n1").bean(HaTasks.class).submit("desk.once", "t6").id();
+        String id =
+                nodes.node("n1").bean(HaTasks.class).submit("desk.once", "t6").id();
         await().until(() -> state(id) == TaskState.RUNNING);
 
         // Nobody is given anything any more: what was lost is all there is to be found.

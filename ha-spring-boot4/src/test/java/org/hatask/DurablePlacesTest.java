@@ -1,7 +1,5 @@
 package org.hatask;
 
-import org.hatask.test.HaTestCluster;
-import org.hatask.test.HaClusterTest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -9,16 +7,19 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
+import org.hatask.test.HaClusterTest;
+import org.hatask.test.HaTestCluster;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
 import org.springframework.stereotype.Component;
 
 /** A node whose threads are taken by something else than it counts on. */
-@HaClusterTest(nodes = 1, classes = DurablePlacesTest.Application.class,
-properties = {"ha.durable.poll-interval=50ms", "ha.durable.concurrency=4", "ha.executor.threads=1"})
+@HaClusterTest(
+        nodes = 1,
+        classes = DurablePlacesTest.Application.class,
+        properties = {"ha.durable.poll-interval=50ms", "ha.durable.concurrency=4", "ha.executor.threads=1"})
 @Timeout(120)
 class DurablePlacesTest {
 
@@ -50,19 +51,19 @@ class DurablePlacesTest {
 
     @Test
     void taskForWhichThereIsNoThreadIsNotTakenAndDoesNotTimeOut(HaTestCluster cluster) {
-            HaTasks tasks = cluster.node("n1").bean(HaTasks.class);
-            String first = tasks.submit("desk.deaf", "first").id();
-            await().until(() -> RAN.contains("first"));
-            String second = tasks.submit("desk.deaf", "second").id();
-            await().until(() -> tasks.find(first).orElseThrow().state() == TaskState.FAILED);
+        HaTasks tasks = cluster.node("n1").bean(HaTasks.class);
+        String first = tasks.submit("desk.deaf", "first").id();
+        await().until(() -> RAN.contains("first"));
+        String second = tasks.submit("desk.deaf", "second").id();
+        await().until(() -> tasks.find(first).orElseThrow().state() == TaskState.FAILED);
 
-            // Longer than the second would be waited for, had it been begun.
-            await().during(Duration.ofMillis(2500))
-                    .until(() -> tasks.find(second).orElseThrow().state() == TaskState.PENDING);
-            assertThat(tasks.find(second).orElseThrow().attempts()).isZero();
+        // Longer than the second would be waited for, had it been begun.
+        await().during(Duration.ofMillis(2500))
+                .until(() -> tasks.find(second).orElseThrow().state() == TaskState.PENDING);
+        assertThat(tasks.find(second).orElseThrow().attempts()).isZero();
 
-            GATE.countDown();
-            await().until(() -> tasks.find(second).orElseThrow().state() == TaskState.SUCCEEDED);
-            assertThat(RAN).containsExactly("first", "second");
+        GATE.countDown();
+        await().until(() -> tasks.find(second).orElseThrow().state() == TaskState.SUCCEEDED);
+        assertThat(RAN).containsExactly("first", "second");
     }
 }

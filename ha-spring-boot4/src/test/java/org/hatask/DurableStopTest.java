@@ -1,7 +1,5 @@
 package org.hatask;
 
-import org.hatask.cluster.NodeState;
-import org.hatask.cluster.ClusterState;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.hatask.TestNodes.PATIENCE;
@@ -17,6 +15,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import javax.sql.DataSource;
+import org.hatask.cluster.ClusterState;
+import org.hatask.cluster.NodeState;
 import org.hatask.durable.FlakyStore;
 import org.hatask.durable.FlakyStore.Line;
 import org.hatask.durable.TaskStore;

@@ -15,10 +15,10 @@ import org.springframework.cloud.loadbalancer.config.LoadBalancerAutoConfigurati
 @Target(ElementType.TYPE)
 @Retention(RetentionPolicy.RUNTIME)
 @ImportAutoConfiguration({
-        HaAutoConfiguration.class,
-        HaCoordinationAutoConfiguration.class,
-        HaLinkAutoConfiguration.class,
-        LoadBalancerAutoConfiguration.class,
-        UtilAutoConfiguration.class
-    })
+    HaAutoConfiguration.class,
+    HaCoordinationAutoConfiguration.class,
+    HaLinkAutoConfiguration.class,
+    LoadBalancerAutoConfiguration.class,
+    UtilAutoConfiguration.class
+})
 public @interface EngineAlone {}

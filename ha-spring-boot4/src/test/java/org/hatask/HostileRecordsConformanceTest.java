@@ -101,7 +101,9 @@ abstract class HostileRecordsConformanceTest {
 
     @BeforeAll
     void start() throws Exception {
-        nodes = new TestNodes(Application.class, "ha.election.strategy=" + strategy).startAll("n1").startAll("n2");
+        nodes = new TestNodes(Application.class, "ha.election.strategy=" + strategy)
+                .startAll("n1")
+                .startAll("n2");
         stranger = new ZooKeeper(nodes.zooKeeper().getConnectString(), 10_000, event -> {});
         appender.start();
         ((Logger) LoggerFactory.getLogger("org.hatask")).addAppender(appender);

@@ -1,10 +1,7 @@
 package org.hatask;
 
-import static org.awaitility.Awaitility.await;
-import org.junit.jupiter.params.provider.Arguments;
-import java.util.TreeMap;
-import java.util.Map;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -13,12 +10,15 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.hatask.link.LinkTransport;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.context.annotation.Bean;
@@ -87,8 +87,11 @@ class NetworkingTest {
     /** Each node dials and is dialled, so that two of them show two settings. */
     static Stream<Arguments> settings() throws Exception {
         Setting tls = new Setting("TLS", "https://127.0.0.1:\\d+", tls());
-        return Stream.of(Arguments.of(PATH, ADDRESS), Arguments.of(MANAGEMENT, HOST),
-                Arguments.of(forwarded("framework"), forwarded("native")), Arguments.of(tls, tls));
+        return Stream.of(
+                Arguments.of(PATH, ADDRESS),
+                Arguments.of(MANAGEMENT, HOST),
+                Arguments.of(forwarded("framework"), forwarded("native")),
+                Arguments.of(tls, tls));
     }
 
     private static Setting forwarded(String strategy) {
@@ -114,15 +117,19 @@ class NetworkingTest {
     void nodesFindEachOther(Setting first, Setting second) throws Exception {
         try (TestNodes nodes = new TestNodes(Application.class)) {
             Map<String, Setting> settings = new TreeMap<>(Map.of("n1", first, "n2", second));
-            settings.forEach((id, setting) -> nodes.start(id, setting.properties().toArray(String[]::new)));
+            settings.forEach(
+                    (id, setting) -> nodes.start(id, setting.properties().toArray(String[]::new)));
             nodes.awaitAgreement();
 
             for (String from : settings.keySet()) {
                 WhereDesk.awaitCallsReach(nodes, from, "n1", "n2");
-                await().untilAsserted(() -> assertThat(nodes.bean(from, LinkTransport.class).links()).anyMatch(link -> link.dialled()));
+                await().untilAsserted(() -> assertThat(
+                                nodes.bean(from, LinkTransport.class).links())
+                        .anyMatch(link -> link.dialled()));
             }
             assertThat(nodes.bean("n1", HaCluster.class).members())
-                    .allSatisfy(node -> assertThat(node.uri().toString()).matches(settings.get(node.id()).address()));
+                    .allSatisfy(node -> assertThat(node.uri().toString())
+                            .matches(settings.get(node.id()).address()));
             String managementPort = nodes.node("n1").getEnvironment().getProperty("local.management.port");
             if (first.equals(MANAGEMENT)) {
                 assertThat(status("http://127.0.0.1:" + managementPort + "/actuator/ha"))

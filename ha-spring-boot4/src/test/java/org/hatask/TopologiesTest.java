@@ -1,12 +1,5 @@
 package org.hatask;
 
-import org.hatask.cluster.ClusterState;
-import org.springframework.boot.availability.ApplicationAvailabilityBean;
-import org.springframework.context.annotation.Import;
-import org.hatask.cluster.Operations;
-import org.junit.jupiter.api.Nested;
-import org.hatask.test.HaTestCluster;
-import org.hatask.test.HaClusterTest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.awaitility.Awaitility.await;
@@ -25,16 +18,23 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
+import org.hatask.cluster.ClusterState;
+import org.hatask.cluster.Operations;
 import org.hatask.cluster.OperatorAction.Kind;
 import org.hatask.cluster.OperatorAction.Result;
+import org.hatask.test.HaClusterTest;
+import org.hatask.test.HaTestCluster;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.availability.ApplicationAvailability;
+import org.springframework.boot.availability.ApplicationAvailabilityBean;
 import org.springframework.boot.availability.ReadinessState;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Import;
 
 /** The architectures, each as a user sets it, with the operator's hand. */
 @Timeout(180)
@@ -117,13 +117,15 @@ class TopologiesTest {
     private static void awaitMaster(HaTestCluster nodes, String id) {
         for (HaNode member : nodes.node(id).bean(HaCluster.class).members()) {
             HaCluster there = nodes.node(member.id()).bean(HaCluster.class);
-            await().untilAsserted(() -> assertThat(there.master().map(HaNode::id)).hasValue(id));
+            await().untilAsserted(
+                            () -> assertThat(there.master().map(HaNode::id)).hasValue(id));
         }
     }
 
     private static void order(HaTestCluster nodes, String at, Kind kind, String node) {
         Operations.Command command = new Operations.Command(kind, node, null, "alice", "test");
-        assertThat(nodes.node(at).bean(Operations.class).order(command).join().result()).isEqualTo(Result.DONE);
+        assertThat(nodes.node(at).bean(Operations.class).order(command).join().result())
+                .isEqualTo(Result.DONE);
     }
 
     private static Set<String> places(Supplier<String> call) {
@@ -141,8 +143,6 @@ class TopologiesTest {
             throw new IllegalStateException(e);
         }
     }
-
-
 
     @Test
     void theSmallestIdLeadsAsSoonAsItIsThere() throws Exception {
@@ -195,95 +195,94 @@ class TopologiesTest {
         assertThat(nodes.mastership(nodes.masterId()).heldEpoch()).isEqualTo(epoch + 3);
     }
 
-
     @Nested
     @HaClusterTest(nodes = 2, classes = InMemory.class, properties = "ha.topology=primary-backup")
     class PrimaryAndBackup {
 
-    @Test
-    void onlyThePrimaryExecutesAndTakesTrafficAndOnlyAnOperatorReplacesIt(HaTestCluster nodes) {
-        awaitMaster(nodes, "n2");
-        for (String caller : List.of("n2", "n1")) {
-            Desk desk = desk(nodes, caller);
-            assertThat(places(desk::any)).containsExactly("n2");
-            assertThat(places(desk::worker)).containsExactly("n2");
-            assertThat(master(desk)).isEqualTo("n2");
+        @Test
+        void onlyThePrimaryExecutesAndTakesTrafficAndOnlyAnOperatorReplacesIt(HaTestCluster nodes) {
+            awaitMaster(nodes, "n2");
+            for (String caller : List.of("n2", "n1")) {
+                Desk desk = desk(nodes, caller);
+                assertThat(places(desk::any)).containsExactly("n2");
+                assertThat(places(desk::worker)).containsExactly("n2");
+                assertThat(master(desk)).isEqualTo("n2");
+            }
+            awaitReadiness(nodes, "n2", ReadinessState.ACCEPTING_TRAFFIC);
+            awaitReadiness(nodes, "n1", ReadinessState.REFUSING_TRAFFIC);
+
+            nodes.stop("n2");
+
+            ClusterState backup = nodes.node("n1").bean(ClusterState.class);
+            await().until(() -> backup.view().masterlessSince() != null);
+            long begin = System.nanoTime();
+            assertThatExceptionOfType(NoMasterException.class)
+                    .isThrownBy(() -> desk(nodes, "n1").any())
+                    .withMessageContaining("n2 of epoch 1 is gone since 20")
+                    .withMessageContaining("{\"action\": \"promote\", \"node\": \"n1\"}");
+            assertThat(Duration.ofNanos(System.nanoTime() - begin))
+                    .as("at once, not after the time of an election")
+                    .isLessThan(Duration.ofSeconds(20));
+
+            order(nodes, "n1", Kind.PROMOTE, "n1");
+
+            assertThat(desk(nodes, "n1").worker()).isEqualTo("n1");
+            awaitReadiness(nodes, "n1", ReadinessState.ACCEPTING_TRAFFIC);
+            nodes.restart("n2");
+            awaitMaster(nodes, "n1");
+            assertThat(places(desk(nodes, "n2")::any)).containsExactly("n1");
+            awaitReadiness(nodes, "n2", ReadinessState.REFUSING_TRAFFIC);
         }
-        awaitReadiness(nodes, "n2", ReadinessState.ACCEPTING_TRAFFIC);
-        awaitReadiness(nodes, "n1", ReadinessState.REFUSING_TRAFFIC);
-
-        nodes.stop("n2");
-
-        ClusterState backup = nodes.node("n1").bean(ClusterState.class);
-        await().until(() -> backup.view().masterlessSince() != null);
-        long begin = System.nanoTime();
-        assertThatExceptionOfType(NoMasterException.class)
-                .isThrownBy(() -> desk(nodes, "n1").any())
-                .withMessageContaining("n2 of epoch 1 is gone since 20")
-                .withMessageContaining("{\"action\": \"promote\", \"node\": \"n1\"}");
-        assertThat(Duration.ofNanos(System.nanoTime() - begin))
-                .as("at once, not after the time of an election")
-                .isLessThan(Duration.ofSeconds(20));
-
-        order(nodes, "n1", Kind.PROMOTE, "n1");
-
-        assertThat(desk(nodes, "n1").worker()).isEqualTo("n1");
-        awaitReadiness(nodes, "n1", ReadinessState.ACCEPTING_TRAFFIC);
-        nodes.restart("n2");
-        awaitMaster(nodes, "n1");
-        assertThat(places(desk(nodes, "n2")::any)).containsExactly("n1");
-        awaitReadiness(nodes, "n2", ReadinessState.REFUSING_TRAFFIC);
-    }
     }
 
     @Nested
     @HaClusterTest(classes = InMemory.class, properties = "ha.topology=master-slave")
     class MasterAndSlaves {
 
-    @Test
-    void slavesGoOnWithoutTheirMasterAndTasksForItFailClearly(HaTestCluster nodes) {
-        awaitMaster(nodes, "n3");
-        assertThat(master(desk(nodes, "n2"))).isEqualTo("n3");
-        assertThat(places(desk(nodes, "n3")::worker)).containsExactly("n1", "n2");
-        assertThat(places(desk(nodes, "n1")::any)).containsExactly("n1", "n2", "n3");
-        awaitReadiness(nodes, "n2", ReadinessState.ACCEPTING_TRAFFIC);
+        @Test
+        void slavesGoOnWithoutTheirMasterAndTasksForItFailClearly(HaTestCluster nodes) {
+            awaitMaster(nodes, "n3");
+            assertThat(master(desk(nodes, "n2"))).isEqualTo("n3");
+            assertThat(places(desk(nodes, "n3")::worker)).containsExactly("n1", "n2");
+            assertThat(places(desk(nodes, "n1")::any)).containsExactly("n1", "n2", "n3");
+            awaitReadiness(nodes, "n2", ReadinessState.ACCEPTING_TRAFFIC);
 
-        nodes.stop("n3");
+            nodes.stop("n3");
 
-        assertThatExceptionOfType(NoMasterException.class)
-                .isThrownBy(() -> desk(nodes, "n1").master())
-                .withMessageContaining("The appointed master n3");
-        assertThat(places(desk(nodes, "n1")::worker)).containsExactly("n1", "n2");
-        assertThat(places(desk(nodes, "n2")::any)).containsExactly("n1", "n2");
+            assertThatExceptionOfType(NoMasterException.class)
+                    .isThrownBy(() -> desk(nodes, "n1").master())
+                    .withMessageContaining("The appointed master n3");
+            assertThat(places(desk(nodes, "n1")::worker)).containsExactly("n1", "n2");
+            assertThat(places(desk(nodes, "n2")::any)).containsExactly("n1", "n2");
 
-        order(nodes, "n2", Kind.PROMOTE, "n1");
+            order(nodes, "n2", Kind.PROMOTE, "n1");
 
-        assertThat(master(desk(nodes, "n2"))).isEqualTo("n1");
-        assertThat(places(desk(nodes, "n2")::worker)).containsExactly("n2");
-    }
+            assertThat(master(desk(nodes, "n2"))).isEqualTo("n1");
+            assertThat(places(desk(nodes, "n2")::worker)).containsExactly("n2");
+        }
     }
 
     @Nested
     @HaClusterTest(classes = InMemory.class)
     class Cluster {
 
-    @Test
-    void aDrainedNodeExecutesNothingButStillCalls(HaTestCluster nodes) {
-        awaitMaster(nodes, "n3");
-        String drained = "n1";
-        String other = "n2";
-        awaitReadiness(nodes, drained, ReadinessState.ACCEPTING_TRAFFIC);
+        @Test
+        void aDrainedNodeExecutesNothingButStillCalls(HaTestCluster nodes) {
+            awaitMaster(nodes, "n3");
+            String drained = "n1";
+            String other = "n2";
+            awaitReadiness(nodes, drained, ReadinessState.ACCEPTING_TRAFFIC);
 
-        order(nodes, other, Kind.DRAIN, drained);
+            order(nodes, other, Kind.DRAIN, drained);
 
-        awaitReadiness(nodes, drained, ReadinessState.REFUSING_TRAFFIC);
-        assertThat(places(desk(nodes, other)::any)).doesNotContain(drained);
-        assertThat(places(desk(nodes, drained)::any)).hasSize(2).doesNotContain(drained);
+            awaitReadiness(nodes, drained, ReadinessState.REFUSING_TRAFFIC);
+            assertThat(places(desk(nodes, other)::any)).doesNotContain(drained);
+            assertThat(places(desk(nodes, drained)::any)).hasSize(2).doesNotContain(drained);
 
-        order(nodes, drained, Kind.RESUME, drained);
+            order(nodes, drained, Kind.RESUME, drained);
 
-        awaitReadiness(nodes, drained, ReadinessState.ACCEPTING_TRAFFIC);
-        await().until(() -> places(desk(nodes, other)::any).contains(drained));
-    }
+            awaitReadiness(nodes, drained, ReadinessState.ACCEPTING_TRAFFIC);
+            await().until(() -> places(desk(nodes, other)::any).contains(drained));
+        }
     }
 }

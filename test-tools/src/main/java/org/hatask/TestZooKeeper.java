@@ -1,17 +1,12 @@
 package org.hatask;
 
-import java.util.stream.Stream;
-import org.hatask.process.FreePorts;
 import java.io.IOException;
-import java.net.BindException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.ThreadLocalRandom;
+import java.util.stream.Stream;
 import org.apache.curator.test.InstanceSpec;
 import org.apache.curator.test.TestingServer;
+import org.hatask.process.FreePorts;
 
 /** A real ZooKeeper server of its own for a test, with ticks short enough for short sessions, which may be long, too. */
 public final class TestZooKeeper {

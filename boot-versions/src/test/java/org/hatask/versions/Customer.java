@@ -1,26 +1,26 @@
 package org.hatask.versions;
 
-import java.util.function.Supplier;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
 import org.hatask.versions.ShopNode.Answer;
 
 /** Calls one node again and again, as long as that is to answer: a load balancer, too, sends nothing to a node that is about to stop. */
 final class Customer implements AutoCloseable {
 
     private final ShopNode node;
-private final Supplier<Duration> pause;
+    private final Supplier<Duration> pause;
     private final CountDownLatch leaving = new CountDownLatch(1);
     private final AtomicInteger served = new AtomicInteger();
     private final List<String> failures = new CopyOnWriteArrayList<>();
     private final Thread thread = new Thread(this::shop, "customer");
 
     Customer(ShopNode node, Supplier<Duration> pause) {
-this.pause = pause;
+        this.pause = pause;
         this.node = node;
         thread.start();
     }

@@ -1,12 +1,12 @@
 package org.hatask.versions;
 
-import java.time.Duration;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.hatask.versions.UserApp.BOOT_3_5;
 import static org.hatask.versions.UserApp.BOOT_4_2;
 
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -40,7 +40,7 @@ class RollingUpgradeIT {
     private ShopNode n3;
     private final Map<ShopNode, Customer> customers = new TreeMap<>((a, b) -> a.id().compareTo(b.id()));
     private final List<Customer> all = new ArrayList<>();
-private volatile boolean oneStarts;
+    private volatile boolean oneStarts;
 
     @BeforeEach
     void startOnSpringBoot3() throws Exception {
@@ -96,7 +96,7 @@ private volatile boolean oneStarts;
         }
 
         // Up to the first that was still waiting when the last old node had gone.
-int next = (int) ((System.nanoTime() - begin) / 1_000_000_000 / SECONDS_BETWEEN_DELIVERIES) + 1;
+        int next = (int) ((System.nanoTime() - begin) / 1_000_000_000 / SECONDS_BETWEEN_DELIVERIES) + 1;
         for (String delivery : waiting.subList(0, next)) {
             assertThat(n3.get("/deliveries/" + delivery).body()).startsWith("1 rice delivered by ");
         }
@@ -108,16 +108,16 @@ int next = (int) ((System.nanoTime() - begin) / 1_000_000_000 / SECONDS_BETWEEN_
     }
 
     /** The customers leave it the processors until it answers. */
-private void startOnSpringBoot4(ShopNode node) throws Exception {
-oneStarts = true;
-node.start(BOOT_4_2);
-node.awaitAnswer();
-oneStarts = false;
-awaitMaster("n1", n1, n2, n3);
-welcome(node);
-}
+    private void startOnSpringBoot4(ShopNode node) throws Exception {
+        oneStarts = true;
+        node.start(BOOT_4_2);
+        node.awaitAnswer();
+        oneStarts = false;
+        awaitMaster("n1", n1, n2, n3);
+        welcome(node);
+    }
 
-private void killTheMaster() throws Exception {
+    private void killTheMaster() throws Exception {
         sendAway(n1);
         n1.kill9();
         awaitMaster("n2", n2, n3);

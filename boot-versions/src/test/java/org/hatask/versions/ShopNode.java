@@ -58,9 +58,12 @@ final class ShopNode implements AutoCloseable {
     }
 
     /** Until its web server answers anything, or it has ended. */
-void awaitAnswer() { await().atMost(PATIENCE).until(() -> !process.isAlive() || get("/actuator/health").status() != 0); }
+    void awaitAnswer() {
+        await().atMost(PATIENCE)
+                .until(() -> !process.isAlive() || get("/actuator/health").status() != 0);
+    }
 
-/** Until it is ready and sees that many nodes and this one as their master. */
+    /** Until it is ready and sees that many nodes and this one as their master. */
     void awaitMaster(String master, int members) throws IOException {
         await().atMost(PATIENCE)
                 .failFast(() -> assertThat(process.isAlive()).as(process.log()).isTrue())

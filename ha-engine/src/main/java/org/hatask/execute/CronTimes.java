@@ -1,12 +1,12 @@
 package org.hatask.execute;
 
-import org.springframework.util.ConcurrentLruCache;
 import java.time.LocalDateTime;
 import java.time.ZoneId;
 import java.time.ZonedDateTime;
 import java.time.zone.ZoneOffsetTransition;
 import org.jspecify.annotations.Nullable;
 import org.springframework.scheduling.support.CronExpression;
+import org.springframework.util.ConcurrentLruCache;
 
 /**
  * The times that a cron expression of Spring means. Where a clock is changed, an expression that names its hours has one time for each

@@ -1,9 +1,9 @@
 package org.hatask.coordination;
 
 import static org.hatask.cluster.NodeBuilder.aNode;
+
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
-import java.net.URI;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -105,7 +105,11 @@ public class ElectionNode implements AutoCloseable {
     }
 
     public static Node node(String id, int port, boolean eligible) {
-        return aNode(id, UUID.randomUUID().toString().substring(0, 8)).at("http://127.0.0.1:" + port).masterEligible(eligible).startedAt(Instant.now()).build();
+        return aNode(id, UUID.randomUUID().toString().substring(0, 8))
+                .at("http://127.0.0.1:" + port)
+                .masterEligible(eligible)
+                .startedAt(Instant.now())
+                .build();
     }
 
     public ElectionNode start() {

@@ -1,6 +1,5 @@
 package org.hatask.coordination;
 
-import java.util.concurrent.locks.LockSupport;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.hatask.cluster.NodeBuilder.aNode;
@@ -15,6 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.LockSupport;
 import org.hatask.cluster.Coordination;
 import org.hatask.cluster.Master;
 import org.hatask.cluster.MasterChange;
@@ -69,8 +69,8 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
     /** As when the store has not heard of the node for too long. */
     protected abstract void endSession(N node) throws Exception;
 
-/** For a strategy under which {@link #endSession} has to keep the node away, lest it be its own successor. */
-protected void letBack() {}
+    /** For a strategy under which {@link #endSession} has to keep the node away, lest it be its own successor. */
+    protected void letBack() {}
 
     /** Takes the mastership from the one, in a way of which it hears before the other can begin. */
     protected abstract void unseat(N master, N other);
@@ -182,7 +182,7 @@ protected void letBack() {}
         long begin = System.nanoTime();
         endSession(n1);
         awaitHeld(n2);
-letBack();
+        letBack();
         System.out.println("take-over after a killed session " + (n2.gainedNanos - begin) / 1_000_000 + " ms");
         assertThat(n2.events.get(0)).isEqualTo("gained 2");
         await().until(() -> n1.events.size() >= 2);
@@ -335,7 +335,11 @@ letBack();
     void aMasterWhosePlaceAmongTheMembersIsTakenByAnotherLeavesItTheMastership() {
         N n1 = startAsMaster("n1");
         Node same = n1.node;
-        Node twin = aNode(same.id(), "twin").at(same.uri()).startedAt(same.startedAt()).build().withState(same.state());
+        Node twin = aNode(same.id(), "twin")
+                .at(same.uri())
+                .startedAt(same.startedAt())
+                .build()
+                .withState(same.state());
 
         N n2 = start(twin);
 
@@ -460,7 +464,7 @@ letBack();
 
         n2.election().masterIsGone(master);
         await().until(() -> List.of("1~n2").equals(n3.names(paths.gone())));
-n2.election().masterIsBack(master);
+        n2.election().masterIsBack(master);
         await().until(() -> List.of().equals(n3.names(paths.gone())));
         n3.election().masterIsGone(master);
 
@@ -497,7 +501,7 @@ n2.election().masterIsBack(master);
         n1.quiet = running;
 
         CompletableFuture<OperatorAction> order = n3.ordering(Kind.PROMOTE, "n2", null);
-await("the hand-over waits").until(() -> running.getNumberOfDependents() > 0);
+        await("the hand-over waits").until(() -> running.getNumberOfDependents() > 0);
 
         await().during(Duration.ofMillis(300)).until(n1::isMaster);
         running.complete(null);
@@ -564,18 +568,18 @@ await("the hand-over waits").until(() -> running.getNumberOfDependents() > 0);
 
     @Test
     void ofTwoPromotionsAtOnceOneIsRefusedAndChangesNothing() {
-N n1 = startAsMaster("n1");
-N n2 = start("n2");
-N n3 = start("n3");
-awaitStanding(n2);
-awaitStanding(n3);
-// Whichever is written first stays under way until the other is answered.
-n1.quiet = new CompletableFuture<>();
+        N n1 = startAsMaster("n1");
+        N n2 = start("n2");
+        N n3 = start("n3");
+        awaitStanding(n2);
+        awaitStanding(n3);
+        // Whichever is written first stays under way until the other is answered.
+        n1.quiet = new CompletableFuture<>();
 
-CompletableFuture<OperatorAction> first = n2.ordering(Kind.PROMOTE, "n2", null);
-CompletableFuture<OperatorAction> second = n3.ordering(Kind.PROMOTE, "n3", null);
-CompletableFuture.anyOf(first, second).join();
-n1.quiet.complete(null);
+        CompletableFuture<OperatorAction> first = n2.ordering(Kind.PROMOTE, "n2", null);
+        CompletableFuture<OperatorAction> second = n3.ordering(Kind.PROMOTE, "n3", null);
+        CompletableFuture.anyOf(first, second).join();
+        n1.quiet.complete(null);
 
         List<OperatorAction> both = List.of(first.join(), second.join());
         assertThat(both).extracting(OperatorAction::result).containsExactlyInAnyOrder(Result.DONE, Result.REFUSED);
@@ -606,7 +610,7 @@ n1.quiet.complete(null);
         assertThat(refusal(n1, Kind.RESUME, "n2", null)).contains("not drained");
         assertThat(n1.order(Kind.DRAIN, "n2").result()).isEqualTo(Result.DONE);
         await().until(() -> n1.stateOf("n2") == NodeState.DRAINED);
-assertThat(refusal(n1, Kind.PROMOTE, "n2", null)).contains("resume it first");
+        assertThat(refusal(n1, Kind.PROMOTE, "n2", null)).contains("resume it first");
         assertThat(refusal(n1, Kind.DRAIN, "n1", null)).contains("no other node could be");
         assertThat(n1.epoch()).isEqualTo(1);
         assertThat(n1.events).containsExactly("gained 1");
@@ -739,20 +743,21 @@ assertThat(refusal(n1, Kind.PROMOTE, "n2", null)).contains("resume it first");
     }
 
     /** Until it would win at once, knows the master, and it and all others know each other: orders are judged by that. */
-protected final void awaitStanding(N node) {
-await().until(() -> node.isWarm()
-&& nodes.stream().allMatch(other -> knows(node, other) && knows(other, node))
-&& nodes.stream().anyMatch(other -> other.isMaster() && node.masterId().equals(other.node.id()))
-&& isCandidate(node));
-}
+    protected final void awaitStanding(N node) {
+        await().until(() -> node.isWarm()
+                && nodes.stream().allMatch(other -> knows(node, other) && knows(other, node))
+                && nodes.stream()
+                        .anyMatch(other -> other.isMaster() && node.masterId().equals(other.node.id()))
+                && isCandidate(node));
+    }
 
-private static boolean knows(ElectionNode one, ElectionNode other) {
-return one.memberIds().contains(other.node.id());
-}
+    private static boolean knows(ElectionNode one, ElectionNode other) {
+        return one.memberIds().contains(other.node.id());
+    }
 
-protected boolean isCandidate(N node) throws Exception {
-String own = node.node.id() + "~" + node.node.incarnation();
-List<String> names = node.names(paths.election());
-return names != null && names.stream().anyMatch(name -> name.startsWith(own));
-}
+    protected boolean isCandidate(N node) throws Exception {
+        String own = node.node.id() + "~" + node.node.incarnation();
+        List<String> names = node.names(paths.election());
+        return names != null && names.stream().anyMatch(name -> name.startsWith(own));
+    }
 }

@@ -3,7 +3,6 @@ package org.hatask.coordination;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.hatask.cluster.NodeBuilder.aNode;
 
-import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
@@ -13,7 +12,6 @@ import java.util.Map;
 import org.hatask.cluster.Master;
 import org.hatask.cluster.MasterChange;
 import org.hatask.cluster.Node;
-import org.hatask.cluster.NodeState;
 import org.hatask.cluster.NodeTasks;
 import org.junit.jupiter.api.Test;
 

@@ -1,7 +1,7 @@
 package org.hatask.coordination;
 
 import static org.hatask.cluster.NodeBuilder.aNode;
-import java.net.URI;
+
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
@@ -100,7 +100,10 @@ final class SimulatedNode implements MastershipListener {
         this.process = new SimulatedProcess(simulation);
         this.way = server.way(process);
         Store store = way.store();
-        this.node = aNode(id, "start-" + start).at("http://" + id + ":8080").startedAt(process.now()).build();
+        this.node = aNode(id, "start-" + start)
+                .at("http://" + id + ":8080")
+                .startedAt(process.now())
+                .build();
         this.state = new ClusterState(node, process, process.clock());
         this.membership = new StoreMembership(store, state);
         this.election = new StoreElection(strategy, store, state, this);

@@ -3,7 +3,6 @@ package org.hatask.coordination;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.hatask.cluster.NodeBuilder.aNode;
 
-import java.net.URI;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -23,7 +22,12 @@ class StandingTest {
     private static final Node N2 = node("n2", NodeState.UP, true);
 
     private static Node node(String id, NodeState state, boolean eligible) {
-        return aNode(id, "i-" + id).at("http://" + id + ":80").masterEligible(eligible).startedAt(NOON).build().withState(state);
+        return aNode(id, "i-" + id)
+                .at("http://" + id + ":80")
+                .masterEligible(eligible)
+                .startedAt(NOON)
+                .build()
+                .withState(state);
     }
 
     private static Standing standing(Node self, List<Node> members, Orders orders, boolean inVain) {
@@ -73,7 +77,8 @@ class StandingTest {
                 .isEqualTo(new Standing(Meaning.DEFERS, "promotion of n2 by alice"));
         assertThat(meaning(N2, List.of(N1, N2), promoted(N2))).isEqualTo(Meaning.APPOINTED);
         assertThat(meaning(N1, List.of(N1), promoted(N2))).isEqualTo(Meaning.ELECTABLE);
-        Node restarted = aNode("n2", "another").at("http://n2:80").startedAt(NOON).build();
+        Node restarted =
+                aNode("n2", "another").at("http://n2:80").startedAt(NOON).build();
         assertThat(meaning(N1, List.of(N1, restarted), promoted(N2))).isEqualTo(Meaning.ELECTABLE);
         Node leaving = N2.withState(NodeState.DRAINING);
         assertThat(meaning(N1, List.of(N1, leaving), promoted(N2))).isEqualTo(Meaning.ELECTABLE);

@@ -1,12 +1,11 @@
 package org.hatask.coordination;
 
-import java.time.Duration;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.hatask.cluster.NodeBuilder.aNode;
 
-import java.net.URI;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,7 +16,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.hatask.cluster.ClusterState;
 import org.hatask.cluster.Node;
-import org.hatask.cluster.NodeState;
 import org.hatask.coordination.Answer.Result;
 import org.hatask.coordination.Store.Copy;
 import org.junit.jupiter.api.AfterEach;
@@ -30,8 +28,8 @@ public abstract class StoreConformanceTest {
 
     private final List<Store> stores = new ArrayList<>();
 
-/** Of the stores made from now on. Long, unless the test waits for it. */
-protected Duration sessionTimeout = Duration.ofSeconds(12);
+    /** Of the stores made from now on. Long, unless the test waits for it. */
+    protected Duration sessionTimeout = Duration.ofSeconds(12);
 
     /** Of one more node of the same cluster, which is empty at the start of a test. Started. */
     protected abstract Store newStore(String nodeId) throws Exception;
@@ -199,18 +197,18 @@ protected Duration sessionTimeout = Duration.ofSeconds(12);
 
     @Test
     void aSessionThatIsHeardOfCertainlyLivesForItsTimeoutAtMost() throws Exception {
-sessionTimeout = Duration.ofSeconds(2);
-Store a = connect("a");
-await().during(a.sessionTimeout().multipliedBy(2)).until(() -> {
-StoreSession session = a.session();
-if (session == null) {
-return false;
-}
-session.write(List.of(Write.exists(a.paths().root()))).get(60, TimeUnit.SECONDS);
-assertThat(session.certain()).isLessThan(session.timeout());
-return session.holds();
-});
-}
+        sessionTimeout = Duration.ofSeconds(2);
+        Store a = connect("a");
+        await().during(a.sessionTimeout().multipliedBy(2)).until(() -> {
+            StoreSession session = a.session();
+            if (session == null) {
+                return false;
+            }
+            session.write(List.of(Write.exists(a.paths().root()))).get(60, TimeUnit.SECONDS);
+            assertThat(session.certain()).isLessThan(session.timeout());
+            return session.holds();
+        });
+    }
 
     @Test
     void whatIsMissingIsMadeByOneOfSeveral() throws Exception {
@@ -265,8 +263,7 @@ return session.holds();
 
     private static ClusterState state() {
         String id = "n" + System.nanoTime();
-        Node node =
-                aNode(id, "x" + id).startedAt(Instant.now()).build();
+        Node node = aNode(id, "x" + id).startedAt(Instant.now()).build();
         return new ClusterState(node, Runnable::run);
     }
 }

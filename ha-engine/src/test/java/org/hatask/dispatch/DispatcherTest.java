@@ -5,9 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.awaitility.Awaitility.await;
 import static org.hatask.cluster.NodeBuilder.aNode;
 
-import java.net.URI;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
@@ -18,7 +16,6 @@ import org.hatask.HaTask;
 import org.hatask.TaskArgumentException;
 import org.hatask.cluster.ClusterState;
 import org.hatask.cluster.Node;
-import org.hatask.cluster.NodeState;
 import org.hatask.cluster.Orders;
 import org.hatask.execute.Attempt;
 import org.hatask.execute.ByValue;
@@ -103,7 +100,8 @@ class DispatcherTest {
                 false,
                 new NodeLoads(() -> self, executor::inFlight, Duration.ofSeconds(1), System::nanoTime),
                 new RetryBudget(1, 1000, System::nanoTime),
-                PATIENCE, callback -> {
+                PATIENCE,
+                callback -> {
                     callbacks.incrementAndGet();
                     callback.run();
                 },

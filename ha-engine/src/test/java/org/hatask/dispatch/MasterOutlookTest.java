@@ -3,7 +3,6 @@ package org.hatask.dispatch;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.hatask.cluster.NodeBuilder.aNode;
 
-import java.net.URI;
 import java.time.Instant;
 import java.util.HashSet;
 import java.util.List;

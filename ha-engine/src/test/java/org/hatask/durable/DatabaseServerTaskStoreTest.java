@@ -1,6 +1,5 @@
 package org.hatask.durable;
 
-import org.awaitility.Awaitility;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.mockito.Mockito.mock;
@@ -10,6 +9,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.awaitility.Awaitility;
 import org.hatask.TaskState;
 import org.hatask.durable.jdbc.JdbcTaskStore;
 import org.hatask.execute.TaskDefinition;
@@ -38,7 +38,7 @@ abstract class DatabaseServerTaskStoreTest extends JdbcTaskStoreConformanceTest 
     void aServerThatHangsKeepsNobodyForEver() throws Exception {
         JdbcTaskStore hasty = new JdbcTaskStore(pool, settings(Duration.ofSeconds(1)));
         TaskRecord task = submit(task("mail").build(newest));
-awaitFound(hasty, task);
+        awaitFound(hasty, task);
         AutoCloseable frozen = server.freeze();
         try {
             assertThatExceptionOfType(StoreUnavailableException.class)
@@ -48,12 +48,13 @@ awaitFound(hasty, task);
             frozen.close();
         }
         awaitFound(hasty, task);
-}
+    }
 
-/** To a hasty store a busy machine is a server that hangs. */
-private static void awaitFound(TaskStore hasty, TaskRecord task) {
-Awaitility.await().ignoreException(StoreUnavailableException.class).until(() -> hasty.find(List.of(task.id())).equals(List.of(task)));
-}
+    /** To a hasty store a busy machine is a server that hangs. */
+    private static void awaitFound(TaskStore hasty, TaskRecord task) {
+        Awaitility.await().ignoreException(StoreUnavailableException.class).until(() -> hasty.find(List.of(task.id()))
+                .equals(List.of(task)));
+    }
 
     @Test
     void anEndWhoseAnswerIsLostWithTheConnectionIsRecognizedAndWrittenOnce() throws Exception {

@@ -102,10 +102,12 @@ abstract class JdbcTaskStoreConformanceTest extends TaskStoreConformanceTest {
     }
 
     /** A new store asks the database; one that counts on is behind by as long as its answer took. */
-@Override
-Instant exactTime() { return sameStore().now(); }
+    @Override
+    Instant exactTime() {
+        return sameStore().now();
+    }
 
-@AfterEach
+    @AfterEach
     void closePool() {
         pool.close();
     }
@@ -720,18 +722,18 @@ Instant exactTime() { return sameStore().now(); }
     void aDatabaseThatKeepsAStatementWaitingIsGivenUp() {
         TaskRecord task = submit(task("mail").build(newest));
         try (HikariDataSource own = newPool(dataSource())) {
-if (database() == Database.H2) {
-own.setConnectionInitSql("SET LOCK_TIMEOUT 1500"); // Nothing else ends its wait for a row.
-}
-JdbcTaskStore hasty = new JdbcTaskStore(own, settings(Duration.ofSeconds(1)));
-        transaction.executeWithoutResult(status -> {
-            jdbc.queryForList("SELECT id FROM ha_task FOR UPDATE");
-            assertThatThrownBy(() -> inOtherThread(() -> hasty.replace(List.of(task.cancel(task.submittedAt())))))
-                    .hasCauseInstanceOf(StoreUnavailableException.class)
-                    .hasMessageContaining("ledger")
-                    .hasMessageContaining("statement-timeout");
-        });
-}
+            if (database() == Database.H2) {
+                own.setConnectionInitSql("SET LOCK_TIMEOUT 1500"); // Nothing else ends its wait for a row.
+            }
+            JdbcTaskStore hasty = new JdbcTaskStore(own, settings(Duration.ofSeconds(1)));
+            transaction.executeWithoutResult(status -> {
+                jdbc.queryForList("SELECT id FROM ha_task FOR UPDATE");
+                assertThatThrownBy(() -> inOtherThread(() -> hasty.replace(List.of(task.cancel(task.submittedAt())))))
+                        .hasCauseInstanceOf(StoreUnavailableException.class)
+                        .hasMessageContaining("ledger")
+                        .hasMessageContaining("statement-timeout");
+            });
+        }
         change(task.cancel(newest.now()));
     }
 
@@ -740,7 +742,7 @@ JdbcTaskStore hasty = new JdbcTaskStore(own, settings(Duration.ofSeconds(1)));
         try (HikariDataSource small = newPool(dataSource())) {
             small.setMaximumPoolSize(1);
             small.setMinimumIdle(1); // Opened with the pool, however long that takes.
-small.setConnectionTimeout(300);
+            small.setConnectionTimeout(300);
             JdbcTaskStore store = new JdbcTaskStore(small, settings());
             store.afterPropertiesSet();
             try (Connection taken = small.getConnection()) {

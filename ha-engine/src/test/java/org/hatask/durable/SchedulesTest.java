@@ -1,12 +1,10 @@
 package org.hatask.durable;
 
-import org.slf4j.LoggerFactory;
-import ch.qos.logback.classic.Level;
-import ch.qos.logback.classic.Logger;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.hatask.cluster.NodeBuilder.aNode;
 
-import java.net.URI;
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -32,8 +30,6 @@ import org.hatask.ScheduleMissedEvent;
 import org.hatask.TaskState;
 import org.hatask.Timing;
 import org.hatask.cluster.ClusterState;
-import org.hatask.cluster.Node;
-import org.hatask.cluster.NodeState;
 import org.hatask.execute.TaskDefinition;
 import org.hatask.execute.TaskRegistry;
 import org.hatask.execute.Tasks;
@@ -41,6 +37,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.slf4j.LoggerFactory;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.scheduling.annotation.Scheduled;
@@ -109,9 +106,8 @@ class SchedulesTest {
         }
     }
 
-    private static final ClusterState CLUSTER = new ClusterState(
-            aNode("n1", "i1").at("http://h:1").build(),
-            Runnable::run);
+    private static final ClusterState CLUSTER =
+            new ClusterState(aNode("n1", "i1").at("http://h:1").build(), Runnable::run);
 
     private static final Duration LEASE = Duration.ofSeconds(15);
 
@@ -488,10 +484,14 @@ class SchedulesTest {
         TaskDefinition task = Tasks.of(Often.class, which.name().toLowerCase(Locale.ROOT));
         Map<String, Integer> seen = new TreeMap<>();
         Logger log = (Logger) LoggerFactory.getLogger(Schedules.class);
-log.setLevel(Level.ERROR); // Thousands of these runs are late.
-try { for (int seed = 0; seed < 2000; seed++) {
-            history(task, new Random(seed), seed, seen);
-        } } finally { log.setLevel(null); }
+        log.setLevel(Level.ERROR); // Thousands of these runs are late.
+        try {
+            for (int seed = 0; seed < 2000; seed++) {
+                history(task, new Random(seed), seed, seen);
+            }
+        } finally {
+            log.setLevel(null);
+        }
         assertThat(seen).containsKeys("succeeded", "failed", "lost", "given back");
     }
 

@@ -48,8 +48,10 @@ abstract class TaskStoreConformanceTest {
     /** Another view of what {@link #newStore} gave last, as another node has it; the same where there can be no other. */
     abstract TaskStore sameStore();
 
-/** Not behind the time by which the store has decided what is due. */
-Instant exactTime() { return store.now(); }
+    /** Not behind the time by which the store has decided what is due. */
+    Instant exactTime() {
+        return store.now();
+    }
 
     @BeforeEach
     void open() {

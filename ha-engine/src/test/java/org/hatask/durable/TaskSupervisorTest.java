@@ -1,14 +1,12 @@
 package org.hatask.durable;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 import static org.hatask.cluster.NodeBuilder.aNode;
 import static org.mockito.Mockito.never;
 import static org.mockito.Mockito.spy;
 import static org.mockito.Mockito.times;
 import static org.mockito.Mockito.verify;
 
-import java.net.URI;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -237,30 +235,32 @@ class TaskSupervisorTest {
 
     @Test
     void leasesAreNotOverSinceTheClockOfTheStoreWasSetAhead() {
-        WorkerLease shorter = new WorkerLease(store, new StoreWatch(clock), "c", Duration.ofSeconds(3), nanos::get, () -> {});
-TaskSupervisor watching = new TaskSupervisor(store, shorter, RETENTION, nanos::get, events::add, changed::incrementAndGet);
-shorter.renew();
-renewForOneLength(shorter);
-store.register(workerOf(OTHER), Duration.ofMinutes(1));
-watching.supervise();
+        WorkerLease shorter =
+                new WorkerLease(store, new StoreWatch(clock), "c", Duration.ofSeconds(3), nanos::get, () -> {});
+        TaskSupervisor watching =
+                new TaskSupervisor(store, shorter, RETENTION, nanos::get, events::add, changed::incrementAndGet);
+        shorter.renew();
+        renewForOneLength(shorter);
+        store.register(workerOf(OTHER), Duration.ofMinutes(1));
+        watching.supervise();
 
-clock.ahead = clock.ahead.plusMinutes(2);
-watching.supervise();
-assertThat(store.workers()).contains(workerOf(OTHER), shorter.worker());
+        clock.ahead = clock.ahead.plusMinutes(2);
+        watching.supervise();
+        assertThat(store.workers()).contains(workerOf(OTHER), shorter.worker());
 
-// Whoever has not renewed his when there was time for it is gone.
-renewForOneLength(shorter);
-watching.supervise();
-assertThat(store.workers()).doesNotContain(workerOf(OTHER)).contains(shorter.worker());
-}
+        // Whoever has not renewed his when there was time for it is gone.
+        renewForOneLength(shorter);
+        watching.supervise();
+        assertThat(store.workers()).doesNotContain(workerOf(OTHER)).contains(shorter.worker());
+    }
 
-private void renewForOneLength(WorkerLease renewed) {
-for (int second = 0; second < renewed.length().toSeconds(); second++) {
-nanos.addAndGet(Duration.ofSeconds(1).toNanos());
-clock.ahead = clock.ahead.plusSeconds(1);
-renewed.renew();
-}
-assertThat(renewed.isSteady()).isTrue();
+    private void renewForOneLength(WorkerLease renewed) {
+        for (int second = 0; second < renewed.length().toSeconds(); second++) {
+            nanos.addAndGet(Duration.ofSeconds(1).toNanos());
+            clock.ahead = clock.ahead.plusSeconds(1);
+            renewed.renew();
+        }
+        assertThat(renewed.isSteady()).isTrue();
     }
 
     /** Tasks that are over for so long. */
@@ -315,7 +315,7 @@ assertThat(renewed.isSteady()).isTrue();
     private static final class SettableClock extends Clock {
 
         private final Instant start = Instant.now();
-private volatile Duration ahead = Duration.ZERO;
+        private volatile Duration ahead = Duration.ZERO;
 
         @Override
         public Instant instant() {

@@ -3,12 +3,9 @@ package org.hatask.durable;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.hatask.cluster.NodeBuilder.aNode;
 
-import java.net.URI;
-import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import org.hatask.cluster.Node;
-import org.hatask.cluster.NodeState;
 import org.hatask.cluster.NodeTasks;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -19,7 +16,9 @@ class UnrunnableTasksTest {
             List.of(new WaitingTasks("mail", "(int)void", 3), new WaitingTasks("bill", "()void", 1));
 
     private static Node node(String id, @Nullable Map<String, String> signatures) {
-        return aNode(id, id + "i").at("http://h:1").build()
+        return aNode(id, id + "i")
+                .at("http://h:1")
+                .build()
                 .withTasks(signatures == null ? null : NodeTasks.of(signatures));
     }
 

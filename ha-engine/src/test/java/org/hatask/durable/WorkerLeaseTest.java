@@ -1,18 +1,14 @@
 package org.hatask.durable;
 
-import static org.mockito.Mockito.doAnswer;
-import static org.mockito.Mockito.spy;
-import java.time.ZoneOffset;
-import java.time.InstantSource;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static org.mockito.Mockito.mock;
-import static org.mockito.Mockito.when;
+import static org.mockito.Mockito.doAnswer;
+import static org.mockito.Mockito.spy;
 
-import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.concurrent.CompletableFuture;
+import java.time.InstantSource;
+import java.time.ZoneOffset;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.hatask.durable.FlakyStore.Line;
@@ -100,7 +96,10 @@ class WorkerLeaseTest {
         flaky.set(Line.CUT);
         renewForOneLength();
         assertThat(lease.isHeld()).isFalse();
-        assertThat(watch.silence()).isNotNull().extracting(StoreSilence::problem).isEqualTo("cut off");
+        assertThat(watch.silence())
+                .isNotNull()
+                .extracting(StoreSilence::problem)
+                .isEqualTo("cut off");
 
         flaky.set(Line.WHOLE);
         lease.renew();
@@ -116,9 +115,11 @@ class WorkerLeaseTest {
         renewForOneLength();
         nanos.addAndGet(LENGTH.toNanos() / 5);
         doAnswer(call -> {
-            nanos.addAndGet(LENGTH.toNanos() / 2);
-            return call.callRealMethod();
-        }).when(store).renew("abc.1", LENGTH);
+                    nanos.addAndGet(LENGTH.toNanos() / 2);
+                    return call.callRealMethod();
+                })
+                .when(store)
+                .renew("abc.1", LENGTH);
 
         lease.renew();
 

@@ -48,7 +48,7 @@ class FairPoolTest {
         // With these all four places are taken.
         for (String task : List.of("a", "b", "c")) {
             pool.execute(task, this::hold);
-await().atMost(LONG).until(() -> pool.waiting() == 0);
+            await().atMost(LONG).until(() -> pool.waiting() == 0);
         }
         for (String number : List.of("1", "2")) {
             List.of("b", "c", "d").forEach(task -> pool.execute(task, () -> done.add(task + number)));

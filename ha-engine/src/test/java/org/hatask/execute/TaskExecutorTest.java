@@ -5,9 +5,7 @@ import static org.awaitility.Awaitility.await;
 import static org.hatask.cluster.NodeBuilder.aNode;
 
 import java.io.IOException;
-import java.net.URI;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -27,7 +25,6 @@ import org.hatask.Role;
 import org.hatask.StaleEpochException;
 import org.hatask.TaskContext;
 import org.hatask.cluster.Node;
-import org.hatask.cluster.NodeState;
 import org.hatask.cluster.Partition;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -87,8 +84,7 @@ class TaskExecutorTest {
     private final Desk desk = new Desk();
     private final AtomicLong heldEpoch = new AtomicLong();
     private final AtomicLong skippedNanos = new AtomicLong();
-    private Node self =
-            aNode("n1", "i1").at("http://localhost:1").build();
+    private Node self = aNode("n1", "i1").at("http://localhost:1").build();
     private final StaticListableBeanFactory beans = new StaticListableBeanFactory();
     private final Recorder recorder = new Recorder();
     private final TaskExecutor executor;
@@ -100,7 +96,8 @@ class TaskExecutorTest {
                 heldEpoch::get,
                 () -> self,
                 new TaskInvoker(beans),
-                this::nanoTime, recorder,
+                this::nanoTime,
+                recorder,
                 CallerContext.NONE);
     }
 
@@ -110,11 +107,15 @@ class TaskExecutorTest {
         executor.close();
     }
 
-    private long nanoTime() { return System.nanoTime() + skippedNanos.get(); }
+    private long nanoTime() {
+        return System.nanoTime() + skippedNanos.get();
+    }
 
-private void pass(Duration time) { skippedNanos.addAndGet(time.toNanos()); }
+    private void pass(Duration time) {
+        skippedNanos.addAndGet(time.toNanos());
+    }
 
-private Attempt attempt(String method) {
+    private Attempt attempt(String method) {
         return attempt(method, LONG, 0);
     }
 
@@ -250,10 +251,10 @@ private Attempt attempt(String method) {
 
     @Test
     void anOverdueTaskIsInterruptedAndItsOutcomeUnknown() throws InterruptedException {
-CompletableFuture<Outcome> outcome = executor.submit(attempt("hold"), () -> new Object[] {"a"});
-desk.entered.await();
+        CompletableFuture<Outcome> outcome = executor.submit(attempt("hold"), () -> new Object[] {"a"});
+        desk.entered.await();
 
-pass(LONG);
+        pass(LONG);
 
         assertThat(outcome).succeedsWithin(LONG).isInstanceOfSatisfying(Outcome.Unknown.class, unknown -> assertThat(
                         unknown.timedOut())
@@ -264,7 +265,7 @@ pass(LONG);
     @Test
     void anInterruptOfATaskNeverReachesItsCallersThread() {
         executor.runInPlace(attempt("hold"), () -> {
-pass(LONG);
+                    pass(LONG);
                     while (!TaskContext.current().isCancelled()) {
                         Thread.onSpinWait();
                     }
@@ -316,8 +317,10 @@ pass(LONG);
         assertThat(slow).succeedsWithin(LONG).isInstanceOf(Outcome.Cancelled.class);
         assertThat(desk.entered.getCount()).isOne();
         assertThat(executor.submit(attempt("hold"), () -> {
-pass(LONG);
-                    while (!Thread.currentThread().isInterrupted()) { LockSupport.park(); }
+                    pass(LONG);
+                    while (!Thread.currentThread().isInterrupted()) {
+                        LockSupport.park();
+                    }
                     throw new IllegalStateException("interrupted");
                 }))
                 .succeedsWithin(LONG)
@@ -360,7 +363,7 @@ pass(LONG);
         desk.entered.await();
         Attempt late = attempt("hold", LONG.dividedBy(2), 0);
         CompletableFuture<Outcome> waiting = executor.submit(late, () -> new Object[] {"b"});
-pass(LONG.dividedBy(2));
+        pass(LONG.dividedBy(2));
 
         // And whoever asked for it is told before there is a thread for it.
         assertRefused(waiting, Refusal.TOO_LATE);
@@ -470,20 +473,20 @@ pass(LONG.dividedBy(2));
     @Test
     void aFutureThatCannotBeCancelledHoldsUpNobodyElsesTimeout() {
         AtomicBoolean tried = new AtomicBoolean();
-CompletableFuture<Object> stubborn = new CompletableFuture<>() {
+        CompletableFuture<Object> stubborn = new CompletableFuture<>() {
             @Override
             public boolean cancel(boolean mayInterrupt) {
                 tried.set(true);
-throw new UnsupportedOperationException("not this one");
+                throw new UnsupportedOperationException("not this one");
             }
         };
         executor.runInPlace(attempt("later"), () -> stubborn);
-pass(LONG);
-await().untilTrue(tried);
+        pass(LONG);
+        await().untilTrue(tried);
         CompletableFuture<Object> future = new CompletableFuture<>();
 
         executor.runInPlace(attempt("later"), () -> future);
-pass(LONG);
+        pass(LONG);
 
         await().atMost(LONG).until(future::isCancelled);
     }
@@ -567,9 +570,9 @@ pass(LONG);
                 .isFalse();
 
         executor.cancel("t1", 1, "test");
-pass(Duration.ofSeconds(2));
+        pass(Duration.ofSeconds(2));
 
-assertThat(executor.masterTasksEnded(Partition.CLUSTER, LONG))
+        assertThat(executor.masterTasksEnded(Partition.CLUSTER, LONG))
                 .succeedsWithin(LONG)
                 .isEqualTo(true);
         assertThat(deaf).isNotDone();

@@ -1,8 +1,8 @@
 package org.hatask.failure;
 
 import static org.hatask.cluster.NodeBuilder.aNode;
+
 import io.github.resilience4j.circuitbreaker.CircuitBreakerRegistry;
-import java.net.URI;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -18,7 +18,6 @@ import org.hatask.HaTask;
 import org.hatask.NodeHealthChangedEvent.Status;
 import org.hatask.cluster.ClusterView;
 import org.hatask.cluster.Node;
-import org.hatask.cluster.NodeState;
 import org.hatask.cluster.Orders;
 import org.hatask.execute.Attempt;
 import org.hatask.execute.Outcome;

@@ -4,9 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.hatask.cluster.NodeBuilder.aNode;
 
-import java.net.URI;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -15,7 +13,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.hatask.HaTask;
 import org.hatask.cluster.Node;
-import org.hatask.cluster.NodeState;
 import org.hatask.execute.Attempt;
 import org.hatask.execute.CallerContext;
 import org.hatask.execute.ExecutorSettings;

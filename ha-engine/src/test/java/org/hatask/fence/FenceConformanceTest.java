@@ -371,9 +371,9 @@ abstract class FenceConformanceTest {
         before.awaitPassed();
         Writer after = new Writer(newNode(), 2).start();
         after.assertWaits();
-if (refusesTheOneThatWaited(isolation)) {
-awaitBlocked();
-}
+        if (refusesTheOneThatWaited(isolation)) {
+            awaitBlocked();
+        }
         before.commit();
         boolean refused = false;
         try {
@@ -453,12 +453,14 @@ awaitBlocked();
     abstract String afterAReadBefore(int isolation);
 
     /** Until PostgreSQL or H2 says that somebody waits for a lock: who has not passed may just be slow. */
-private void awaitBlocked() {
-String blocked = database() == Database.H2 ? "information_schema.sessions WHERE blocker_id IS NOT NULL" : "pg_locks WHERE NOT granted";
-Awaitility.await().until(() -> jdbc.queryForObject("SELECT COUNT(*) FROM " + blocked, Long.class) > 0);
-}
+    private void awaitBlocked() {
+        String blocked = database() == Database.H2
+                ? "information_schema.sessions WHERE blocker_id IS NOT NULL"
+                : "pg_locks WHERE NOT granted";
+        Awaitility.await().until(() -> jdbc.queryForObject("SELECT COUNT(*) FROM " + blocked, Long.class) > 0);
+    }
 
-private boolean readsLock(int isolation) {
+    private boolean readsLock(int isolation) {
         return database() == Database.MYSQL && isolation == Connection.TRANSACTION_SERIALIZABLE;
     }
 

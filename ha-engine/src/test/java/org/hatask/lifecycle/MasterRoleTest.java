@@ -3,9 +3,7 @@ package org.hatask.lifecycle;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.hatask.cluster.NodeBuilder.aNode;
 
-import java.net.URI;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
@@ -23,7 +21,6 @@ import org.hatask.cluster.MasterElection;
 import org.hatask.cluster.Mastership;
 import org.hatask.cluster.MastershipListener;
 import org.hatask.cluster.Node;
-import org.hatask.cluster.NodeState;
 import org.hatask.cluster.Operations;
 import org.hatask.cluster.OperatorAction;
 import org.hatask.execute.Attempt;
@@ -67,8 +64,7 @@ class MasterRoleTest {
     private final List<String> happened = new ArrayList<>();
     private final Queue<Runnable> dutiesThread = new ConcurrentLinkedQueue<>();
     private final AtomicLong held = new AtomicLong();
-    private final Node self =
-            aNode("n1", "i1").at("http://localhost:1").build();
+    private final Node self = aNode("n1", "i1").at("http://localhost:1").build();
     private final TaskExecutor executor = new TaskExecutor(
             new ExecutorSettings(2, 2),
             held::get,

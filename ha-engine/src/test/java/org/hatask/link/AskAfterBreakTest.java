@@ -177,9 +177,9 @@ class AskAfterBreakTest {
         awaitExecuted(1);
 
         String done = "done".repeat(1500);
-endAndLoseTheAnswer(new Outcome.Succeeded(done));
+        endAndLoseTheAnswer(new Outcome.Succeeded(done));
 
-assertThat(result).succeedsWithin(SOON).isEqualTo(done);
+        assertThat(result).succeedsWithin(SOON).isEqualTo(done);
         assertThat(b.tasks.executed).hasSize(1);
     }
 

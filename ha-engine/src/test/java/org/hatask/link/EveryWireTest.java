@@ -67,7 +67,8 @@ class EveryWireTest {
                 "b",
                 "test",
                 ClusterKeys.of(key),
-                TestNode.PATIENT, new TestTasks(),
+                TestNode.PATIENT,
+                new TestTasks(),
                 transport -> new TestNetty(transport, home)));
     }
 
@@ -77,9 +78,11 @@ class EveryWireTest {
     }
 
     /** A process that only calls: nobody listens at its address. */
-    private LinkTransport caller(TestTasks tasks) { return caller(tasks, TestNode.PATIENT); }
+    private LinkTransport caller(TestTasks tasks) {
+        return caller(tasks, TestNode.PATIENT);
+    }
 
-private LinkTransport caller(TestTasks tasks, LinkSettings settings) {
+    private LinkTransport caller(TestTasks tasks, LinkSettings settings) {
         Node self = TestNode.node("a", 1);
         LinkTransport transport = new LinkTransport(
                 "test",
@@ -139,7 +142,7 @@ private LinkTransport caller(TestTasks tasks, LinkSettings settings) {
     }
 
     private static void connect(LinkTransport from, TestNode to) {
-assertThat(call(from, to.node(), "hello")).isInstanceOf(Outcome.Succeeded.class);
+        assertThat(call(from, to.node(), "hello")).isInstanceOf(Outcome.Succeeded.class);
     }
 
     @ParameterizedTest
@@ -256,7 +259,7 @@ assertThat(call(from, to.node(), "hello")).isInstanceOf(Outcome.Succeeded.class)
     void whatDoesNotAnswerIsGivenUp() throws IOException {
         try (ServerSocket silent = new ServerSocket(0)) {
             LinkTransport hasty = caller(new TestTasks(), TestNode.patient(Duration.ofMillis(500)));
-assertThat(call(hasty, TestNode.node("c", silent.getLocalPort()), "x"))
+            assertThat(call(hasty, TestNode.node("c", silent.getLocalPort()), "x"))
                     .isInstanceOfSatisfying(Outcome.NotSent.class, outcome -> assertThat(outcome.reason())
                             .containsAnyOf("no answer", "does not answer"));
         }

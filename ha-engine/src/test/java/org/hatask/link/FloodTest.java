@@ -4,10 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.hatask.cluster.NodeBuilder.aNode;
 
-import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
@@ -17,7 +15,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.hatask.Proof;
 import org.hatask.cluster.Node;
-import org.hatask.cluster.NodeState;
 import org.hatask.execute.Attempt;
 import org.hatask.execute.Outcome;
 import org.hatask.execute.Refusal;
@@ -58,7 +55,9 @@ class FloodTest {
                 .redirectError(ProcessBuilder.Redirect.INHERIT)
                 .start();
         String[] said = process.inputReader().readLine().split(" ");
-        small = aNode("small", said[1]).at("http://localhost:" + said[0] + "/app").build();
+        small = aNode("small", said[1])
+                .at("http://localhost:" + said[0] + "/app")
+                .build();
     }
 
     @AfterEach

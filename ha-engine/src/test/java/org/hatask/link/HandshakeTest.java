@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.hatask.cluster.NodeBuilder.aNode;
 
-import java.net.URI;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -198,7 +197,9 @@ class HandshakeTest {
     // --- under TLS
 
     private static Node secured(Node node) {
-        return aNode(node.id(), node.incarnation()).at("https://localhost:2/app").build();
+        return aNode(node.id(), node.incarnation())
+                .at("https://localhost:2/app")
+                .build();
     }
 
     @Test

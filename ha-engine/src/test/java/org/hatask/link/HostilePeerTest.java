@@ -330,8 +330,8 @@ class HostilePeerTest {
 
     @Test
     void pingsDoNotProlongAHandshake() throws Exception {
-server.close();
-server = start(TestNode.patient(Duration.ofSeconds(3)));
+        server.close();
+        server = start(TestNode.patient(Duration.ofSeconds(3)));
         client = dial(greeting(TestNode.KEY, "test", self, server.node()));
         long begin = System.nanoTime();
         while (!client.closed.isDone()) {

@@ -1,6 +1,5 @@
 package org.hatask.link;
 
-import java.util.Collections;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -15,6 +14,7 @@ import java.net.URL;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -40,7 +40,7 @@ class LinkTransportTest {
 
     @AfterEach
     void closeAll() throws Exception {
-Collections.reverse(opened); // Proxies first: a node that closes would wait for a frozen one.
+        Collections.reverse(opened); // Proxies first: a node that closes would wait for a frozen one.
         for (AutoCloseable closeable : opened) {
             closeable.close();
         }
@@ -325,10 +325,10 @@ Collections.reverse(opened); // Proxies first: a node that closes would wait for
         await().until(() -> b.tasks.executed.size() == 1);
 
         // Asked at once: it is avoided for a second only.
-CompletableFuture<Boolean> reachable = sent.thenApply(outcome -> a.transport.isReachable(behindProxy));
-String large = "x".repeat(12 * 1024 * 1024);
+        CompletableFuture<Boolean> reachable = sent.thenApply(outcome -> a.transport.isReachable(behindProxy));
+        String large = "x".repeat(12 * 1024 * 1024);
 
-proxy.freeze();
+        proxy.freeze();
         CompletableFuture<Outcome> halfSent = a.call(behindProxy, large);
         CompletableFuture<Outcome> queued = a.call(behindProxy, large);
 
@@ -336,7 +336,7 @@ proxy.freeze();
         assertThat(TestTasks.get(halfSent)).isInstanceOf(Outcome.Unknown.class);
         assertThat(TestTasks.get(queued)).isEqualTo(new Outcome.NotSent("no sign of life from b for 3 s"));
         assertThat(reachable.join()).isFalse();
-assertThat(b.tasks.executed).hasSize(1);
+        assertThat(b.tasks.executed).hasSize(1);
     }
 
     @Test
@@ -355,8 +355,8 @@ assertThat(b.tasks.executed).hasSize(1);
         });
 
         // A member is tried again and again, and so avoided for longer than one pause.
-a.transport.retainOnly(List.of(behindProxy));
-toA.freeze();
+        a.transport.retainOnly(List.of(behindProxy));
+        toA.freeze();
         toB.freeze();
 
         // Well before the patience with an accepted link ends, which is four times as long.
@@ -391,7 +391,7 @@ toA.freeze();
         TestTasks.get(a.call(behindProxy, "x"));
         proxy.freeze();
         await().until(() -> a.transport.links().isEmpty());
-await().until(() -> a.transport.isReachable(behindProxy));
+        await().until(() -> a.transport.isReachable(behindProxy));
 
         CompletableFuture<Outcome> again = a.call(behindProxy, "y");
 
@@ -492,7 +492,7 @@ await().until(() -> a.transport.isReachable(behindProxy));
 
         CompletableFuture<Outcome> first = a.call(silent, "x");
         CompletableFuture<Outcome> second = a.call(silent, "x");
-CompletableFuture<Boolean> reachable = second.thenApply(outcome -> a.transport.isReachable(silent));
+        CompletableFuture<Boolean> reachable = second.thenApply(outcome -> a.transport.isReachable(silent));
 
         assertThat(first).succeedsWithin(Duration.ofSeconds(20)).isInstanceOf(Outcome.NotSent.class);
         assertThat(second).succeedsWithin(Duration.ofSeconds(20)).isInstanceOf(Outcome.NotSent.class);
@@ -558,8 +558,8 @@ CompletableFuture<Boolean> reachable = second.thenApply(outcome -> a.transport.i
         byte[] otherKey = "another key of at least thirty-two bytes".getBytes(StandardCharsets.US_ASCII);
         TestNode wrongKey =
                 keep(TestNode.start("b", "test", ClusterKeys.of(otherKey), TestNode.PATIENT, new TestTasks()));
-        TestNode wrongCluster = keep(
-                TestNode.start("c", "else", ClusterKeys.of(TestNode.KEY), TestNode.PATIENT, new TestTasks()));
+        TestNode wrongCluster =
+                keep(TestNode.start("c", "else", ClusterKeys.of(TestNode.KEY), TestNode.PATIENT, new TestTasks()));
         Node formerSelf = TestNode.node("a", start("e").port());
 
         for (Node target : List.of(wrongKey.node(), wrongCluster.node(), formerSelf)) {
@@ -705,7 +705,7 @@ CompletableFuture<Boolean> reachable = second.thenApply(outcome -> a.transport.i
                 .startsWith("HTTP/1.1 429")
                 .contains("Connection: close");
         a.transport.tick(System.nanoTime() + TestNode.LONG.toNanos()); // Their time is over.
-assertThat(request(a, "GET", upgrade + greeted(a))).startsWith("HTTP/1.1 101");
+        assertThat(request(a, "GET", upgrade + greeted(a))).startsWith("HTTP/1.1 101");
     }
 
     private static String request(TestNode node, String method, String headers) throws IOException {

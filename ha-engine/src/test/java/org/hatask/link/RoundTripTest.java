@@ -124,7 +124,7 @@ class RoundTripTest {
 
     @Test
     void bothEndsOfARealLinkMeasureIt() {
-LinkSettings settings = TestNode.patient(TestNode.LONG, Duration.ofMillis(50), 10, Duration.ofSeconds(1));
+        LinkSettings settings = TestNode.patient(TestNode.LONG, Duration.ofMillis(50), 10, Duration.ofSeconds(1));
         try (TestNode a = TestNode.start("a", settings);
                 TestNode b = TestNode.start("b", settings)) {
             List<String> heard = new CopyOnWriteArrayList<>();

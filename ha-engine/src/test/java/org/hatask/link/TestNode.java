@@ -1,17 +1,15 @@
 package org.hatask.link;
 
 import static org.hatask.cluster.NodeBuilder.aNode;
-import java.net.URI;
+
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.hatask.cluster.Node;
-import org.hatask.cluster.NodeState;
 import org.hatask.execute.Outcome;
 
 /** A node with a real web server below the context path {@code /app}: a Tomcat unless said otherwise. */
@@ -20,12 +18,12 @@ final class TestNode implements AutoCloseable {
     static final byte[] KEY = "a key of at least thirty-two bytes!".getBytes(StandardCharsets.US_ASCII);
 
     /** Longer than any machine stands still. */
-static final Duration LONG = Duration.ofSeconds(30);
+    static final Duration LONG = Duration.ofSeconds(30);
 
-/** For tests that are not about a link's timeouts. */
-static final LinkSettings PATIENT = patient(LONG);
+    /** For tests that are not about a link's timeouts. */
+    static final LinkSettings PATIENT = patient(LONG);
 
-final TestTasks tasks;
+    final TestTasks tasks;
     final LinkTransport transport;
     private final TestServer server;
     private volatile Node node;
@@ -76,17 +74,27 @@ final TestTasks tasks;
     }
 
     static LinkSettings patient(Duration connectTimeout) {
-LinkSettings usual = LinkSettings.defaults();
-return patient(connectTimeout, usual.heartbeatInterval(), usual.maxHandshakes(), usual.flushTimeout());
-}
+        LinkSettings usual = LinkSettings.defaults();
+        return patient(connectTimeout, usual.heartbeatInterval(), usual.maxHandshakes(), usual.flushTimeout());
+    }
 
-/** Otherwise the defaults, but a peer may be silent for {@link #LONG}. */
-static LinkSettings patient(Duration connectTimeout, Duration heartbeat, int maxHandshakes, Duration flushTimeout) {
-LinkSettings usual = LinkSettings.defaults();
-return new LinkSettings(connectTimeout, heartbeat, (int) LONG.dividedBy(heartbeat), usual.maxMessageSize(), usual.sendQueueSize(), usual.maxWaiting(), usual.departedIdle(), maxHandshakes, usual.maxServed(), flushTimeout);
-}
+    /** Otherwise the defaults, but a peer may be silent for {@link #LONG}. */
+    static LinkSettings patient(Duration connectTimeout, Duration heartbeat, int maxHandshakes, Duration flushTimeout) {
+        LinkSettings usual = LinkSettings.defaults();
+        return new LinkSettings(
+                connectTimeout,
+                heartbeat,
+                (int) LONG.dividedBy(heartbeat),
+                usual.maxMessageSize(),
+                usual.sendQueueSize(),
+                usual.maxWaiting(),
+                usual.departedIdle(),
+                maxHandshakes,
+                usual.maxServed(),
+                flushTimeout);
+    }
 
-static LinkSettings settings(Duration heartbeat, int maxHandshakes) {
+    static LinkSettings settings(Duration heartbeat, int maxHandshakes) {
         return new LinkSettings(
                 Duration.ofSeconds(3),
                 heartbeat,
@@ -101,12 +109,16 @@ static LinkSettings settings(Duration heartbeat, int maxHandshakes) {
     }
 
     static Node node(String id, int port) {
-        return aNode(id, UUID.randomUUID().toString()).at("http://localhost:" + port + "/app").build();
+        return aNode(id, UUID.randomUUID().toString())
+                .at("http://localhost:" + port + "/app")
+                .build();
     }
 
     /** The same process at another port. */
     static Node node(Node process, int port) {
-        return aNode(process.id(), process.incarnation()).at("http://localhost:" + port + "/app").build();
+        return aNode(process.id(), process.incarnation())
+                .at("http://localhost:" + port + "/app")
+                .build();
     }
 
     /** Others reach it through something at this port from now on: the node as they know it then. */

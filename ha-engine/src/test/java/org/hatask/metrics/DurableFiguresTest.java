@@ -30,11 +30,13 @@ class DurableFiguresTest {
     private volatile boolean down;
     private final DurableFigures figures = new DurableFigures(this::ask, KEEP, this::execute, nanos::get);
 
-/** A store that does not hang answers within a scrape's patience, however busy the machine is. */
-private void execute(Runnable question) {
-asking.execute(question);
-if (hanging.getCount() == 0) { awaitAnswer(); }
-}
+    /** A store that does not hang answers within a scrape's patience, however busy the machine is. */
+    private void execute(Runnable question) {
+        asking.execute(question);
+        if (hanging.getCount() == 0) {
+            awaitAnswer();
+        }
+    }
 
     private TaskCounts ask() {
         int number = asked.incrementAndGet();
@@ -95,8 +97,9 @@ if (hanging.getCount() == 0) { awaitAnswer(); }
         }
 
         // A single patience, and no other question while the first is not answered.
-        assertThat(Duration.ofNanos(System.nanoTime() - start)).isBetween(DurableFigures.PATIENCE, Duration.ofSeconds(10));
-await().untilAsserted(() -> assertThat(asked).hasValue(2));
+        assertThat(Duration.ofNanos(System.nanoTime() - start))
+                .isBetween(DurableFigures.PATIENCE, Duration.ofSeconds(10));
+        await().untilAsserted(() -> assertThat(asked).hasValue(2));
         assertThat(figures.age()).isEqualTo(KEEP.multipliedBy(2));
         hanging.countDown();
         await().until(() -> pending() == 3);

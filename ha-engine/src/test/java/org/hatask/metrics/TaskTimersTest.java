@@ -5,13 +5,10 @@ import static org.hatask.cluster.NodeBuilder.aNode;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import java.net.URI;
-import java.time.Instant;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.hatask.HaTask;
 import org.hatask.cluster.Node;
-import org.hatask.cluster.NodeState;
 import org.hatask.execute.Attempt;
 import org.hatask.execute.Outcome;
 import org.hatask.execute.TaskDefinition;
@@ -27,8 +24,7 @@ class TaskTimersTest {
         public void task() {}
     }
 
-    private static final Node NODE =
-            aNode("n1", "i1").build();
+    private static final Node NODE = aNode("n1", "i1").build();
 
     private final MeterRegistry registry = new SimpleMeterRegistry();
     private final AtomicInteger lookups = new AtomicInteger();

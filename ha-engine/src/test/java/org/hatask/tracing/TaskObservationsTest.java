@@ -7,14 +7,11 @@ import io.micrometer.observation.Observation;
 import io.micrometer.observation.ObservationHandler;
 import io.micrometer.observation.ObservationRegistry;
 import io.micrometer.observation.transport.SenderContext;
-import java.net.URI;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.hatask.HaTask;
 import org.hatask.cluster.Node;
-import org.hatask.cluster.NodeState;
 import org.hatask.execute.Attempt;
 import org.hatask.execute.Outcome;
 import org.hatask.execute.TaskDefinition;
@@ -36,8 +33,7 @@ class TaskObservationsTest {
 
     private static final TaskDefinition TASK = Tasks.of(Desk.class, "price");
     private static final Outcome DONE = new Outcome.Succeeded(null);
-    private static final Node NODE =
-            aNode("n1", "i1").at("http://localhost:1").build();
+    private static final Node NODE = aNode("n1", "i1").at("http://localhost:1").build();
 
     private final ObservationRegistry registry = ObservationRegistry.create();
     private final TaskObservations observations = new TaskObservations(() -> registry, () -> "n1");

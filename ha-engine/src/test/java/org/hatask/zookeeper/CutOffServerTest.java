@@ -191,7 +191,7 @@ class CutOffServerTest {
     }
 
     /** Returns the epoch of the next one. */
-private static long stopsBeforeTheNextOneStarts(TestNode master, TestNode next, ZooKeeper reader, String server)
+    private static long stopsBeforeTheNextOneStarts(TestNode master, TestNode next, ZooKeeper reader, String server)
             throws Exception {
         long epoch = master.state.view().lastEpoch(); // Its lease may be over already.
         long cut = System.nanoTime();
@@ -199,7 +199,7 @@ private static long stopsBeforeTheNextOneStarts(TestNode master, TestNode next, 
         long stopped = 0;
         long taken = 0;
         long answered = 0;
-long nextEpoch = 0;
+        long nextEpoch = 0;
         while (taken == 0 && System.nanoTime() - cut < LONG.toNanos()) {
             // In this order: what is held here was held when the next one is asked, or the line below tells.
             long before = System.nanoTime();
@@ -211,7 +211,7 @@ long nextEpoch = 0;
                 answered = epochOf(reader);
             }
             nextEpoch = next.epoch();
-if (nextEpoch != 0) {
+            if (nextEpoch != 0) {
                 assertThat(master.epoch()).as("held by both").isZero();
                 // Else this thread was held up since it asked the master: that has stopped, as the next round sees.
                 taken = stopped == 0 ? 0 : System.nanoTime();
@@ -227,7 +227,7 @@ if (nextEpoch != 0) {
                 "FIGURE master's server cut off, %s: held for %d ms more, the next one %d ms after it had stopped; its server"
                         + " still answered with epoch %d%n",
                 server, (held - cut) / 1_000_000, (taken - stopped) / 1_000_000, epoch);
-return nextEpoch;
+        return nextEpoch;
     }
 
     /** The server knows of nothing: not that the session has ended, not that there is another master. */

@@ -69,7 +69,7 @@ class EmbeddedServersTest {
 
         first.close();
         await().atMost(LONG).until(second::isHosting);
-await().atMost(LONG).until(() -> n1.write(Op.check(n1.store.paths().root(), -1)) == Code.OK);
+        await().atMost(LONG).until(() -> n1.write(Op.check(n1.store.paths().root(), -1)) == Code.OK);
         await().atMost(LONG).until(n1::isMaster);
         await().atMost(LONG).until(() -> n1.state.view().isJoined());
         assertThat(n1.handle().getSessionId()).isEqualTo(session);
@@ -79,7 +79,8 @@ await().atMost(LONG).until(() -> n1.write(Op.check(n1.store.paths().root(), -1))
     @Test
     void aPortTakenByAnotherProgramMakesThisNodeAClient() throws Exception {
         DevelopmentServer server;
-        try (ServerSocket other = new ServerSocket(TestZooKeeper.freePorts(1).get(0), 1, InetAddress.getByName("127.0.0.1"))) {
+        try (ServerSocket other =
+                new ServerSocket(TestZooKeeper.freePorts(1).get(0), 1, InetAddress.getByName("127.0.0.1"))) {
             server = open(new DevelopmentServer(other.getLocalPort(), directory, TestNode.TICK));
             server.start();
             await().during(Duration.ofSeconds(1)).atMost(LONG).until(() -> !server.isHosting());
@@ -183,10 +184,10 @@ await().atMost(LONG).until(() -> n1.write(Op.check(n1.store.paths().root(), -1))
     }
 
     private static long awaitEpoch(TestNode n1, TestNode n2) {
-return await().atMost(LONG).until(() -> Math.max(n1.epoch(), n2.epoch()), epoch -> epoch != 0);
-}
+        return await().atMost(LONG).until(() -> Math.max(n1.epoch(), n2.epoch()), epoch -> epoch != 0);
+    }
 
-private EnsembleSettings ensemble() throws IOException {
+    private EnsembleSettings ensemble() throws IOException {
         List<Integer> ports = TestZooKeeper.freePorts(9);
         List<String> texts = new ArrayList<>();
         for (int i = 0; i < 3; i++) {

@@ -25,8 +25,8 @@ class LatchElectionTest extends ZooKeeperElectionTest {
 
     @Override
     protected boolean isCandidate(TestNode node) throws Exception {
-return latchNodeOf(node) != null;
-}
+        return latchNodeOf(node) != null;
+    }
 
     @Test
     void aMasterWhoseLatchNodeIsDeletedIsDeposedAtOnceAndStandsAnew() throws Exception {
@@ -73,7 +73,8 @@ return latchNodeOf(node) != null;
     @Test
     void aMasterWhoseWritesAreNotAnsweredStopsWithItsLeaseWhileItsConnectionStands() {
         try (LossyZooKeeper way = new LossyZooKeeper(server.getPort(), "")) {
-            TestNode n1 = add(new TestNode(TestNode.node("n1", 1, true), "127.0.0.1:" + way.port(), null, session(), strategy()))
+            TestNode n1 = add(new TestNode(
+                            TestNode.node("n1", 1, true), "127.0.0.1:" + way.port(), null, session(), strategy()))
                     .start();
             awaitHeld(n1);
             List<Coordination.State> states = new CopyOnWriteArrayList<>();

@@ -1,15 +1,12 @@
 package org.hatask.zookeeper;
 
-import org.apache.zookeeper.server.quorum.auth.SaslQuorumAuthServer;
-import org.slf4j.LoggerFactory;
-import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.Level;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.AppenderBase;
-import java.util.concurrent.CountDownLatch;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.AppenderBase;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -20,11 +17,13 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Properties;
+import java.util.concurrent.CountDownLatch;
 import javax.security.auth.login.Configuration;
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.KeeperException;
 import org.apache.zookeeper.ZooDefs;
 import org.apache.zookeeper.ZooKeeper;
+import org.apache.zookeeper.server.quorum.auth.SaslQuorumAuthServer;
 import org.hatask.TestZooKeeper;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -32,6 +31,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
 
 /** Who reaches the ports of the embedded quorum and joins it as an observer, to be given everything that stands in it. */
 @Timeout(240)
@@ -118,28 +118,28 @@ class QuorumStrangersTest {
     }
 
     private void isGivenNothing(@Nullable QuorumLogin login) throws Exception {
-CountDownLatch refusals = new CountDownLatch(8); // Four attempts at both servers.
-AppenderBase<ILoggingEvent> counter = new AppenderBase<>() {
-@Override
-protected void append(ILoggingEvent line) {
-// A server that lets the stranger in all the same only warns.
-if (line.getLevel().equals(Level.ERROR) && line.getMessage().startsWith("Failed to authenticate")) {
-refusals.countDown();
-}
-}
-};
-counter.start();
-Logger log = (Logger) LoggerFactory.getLogger(SaslQuorumAuthServer.class);
-log.addAppender(counter);
-opened.add(() -> log.detachAppender(counter));
+        CountDownLatch refusals = new CountDownLatch(8); // Four attempts at both servers.
+        AppenderBase<ILoggingEvent> counter = new AppenderBase<>() {
+            @Override
+            protected void append(ILoggingEvent line) {
+                // A server that lets the stranger in all the same only warns.
+                if (line.getLevel().equals(Level.ERROR) && line.getMessage().startsWith("Failed to authenticate")) {
+                    refusals.countDown();
+                }
+            }
+        };
+        counter.start();
+        Logger log = (Logger) LoggerFactory.getLogger(SaslQuorumAuthServer.class);
+        log.addAppender(counter);
+        opened.add(() -> log.detachAppender(counter));
 
-ZooKeeper observer = observe(login);
+        ZooKeeper observer = observe(login);
 
-await().atMost(LONG).until(() -> refusals.getCount() == 0);
-assertThat(hasTheData(observer)).isFalse();
-}
+        await().atMost(LONG).until(() -> refusals.getCount() == 0);
+        assertThat(hasTheData(observer)).isFalse();
+    }
 
-private ZooKeeper observe(@Nullable QuorumLogin login) throws Exception {
+    private ZooKeeper observe(@Nullable QuorumLogin login) throws Exception {
         Path home = directory.resolve("observer");
         Files.createDirectories(home.resolve("data"));
         Files.writeString(home.resolve("data").resolve("myid"), "9");

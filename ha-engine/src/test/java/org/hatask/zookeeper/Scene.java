@@ -113,7 +113,7 @@ final class Scene implements AutoCloseable {
         nodes.put(id, node);
         observed = List.copyOf(nodes.values());
         node.state.addObserver(this::lookForTwoMasters); // Also in the very moment in which it becomes master.
-node.start();
+        node.start();
     }
 
     /** Starts them one after the other, so that the first is master. */
@@ -161,7 +161,7 @@ node.start();
         ZooKeeper twin = new ZooKeeper(serverAddress, 10_000, event -> {}, session.id(), session.password());
         try {
             // It may have ended by itself meanwhile.
-await().atMost(BOUND).until(twin::getState, state -> state.isConnected() || !state.isAlive());
+            await().atMost(BOUND).until(twin::getState, state -> state.isConnected() || !state.isAlive());
         } finally {
             twin.close();
         }
@@ -286,12 +286,12 @@ await().atMost(BOUND).until(twin::getState, state -> state.isConnected() || !sta
 
     private String lackingCandidates(Set<String> candidates) throws Exception {
         Map<Long, String> sessions = new LinkedHashMap<>();
-for (String id : candidates) {
-Session session = node(id).store.session();
-if (session != null) {
-sessions.put(session.id(), id);
-}
-}
+        for (String id : candidates) {
+            Session session = node(id).store.session();
+            if (session != null) {
+                sessions.put(session.id(), id);
+            }
+        }
         List<String> found = new ArrayList<>();
         for (String child : eye.getChildren(paths.election(), false)) {
             Stat stat = eye.exists(paths.election() + "/" + child, false);
@@ -328,35 +328,34 @@ sessions.put(session.id(), id);
 
     private void observe() {
         while (!closed) {
-lookForTwoMasters();
-LockSupport.parkNanos(SAMPLE_NANOS);
-}
-}
+            lookForTwoMasters();
+            LockSupport.parkNanos(SAMPLE_NANOS);
+        }
+    }
 
-private void lookForTwoMasters() {
-            List<TestNode> all = observed;
-            for (int i = 0; i < all.size(); i++) {
-                TestNode one = all.get(i);
-                long epoch = one.epoch();
-                if (epoch == 0) {
-                    continue;
-                }
-                String owner = owners.putIfAbsent(epoch, one.node.id());
-                if (owner != null && !owner.equals(one.node.id())) {
-                    wrong.compareAndSet(null, "epoch " + epoch + " had two masters");
-                }
-                for (int k = 0; k < all.size(); k++) {
-                    long other = k == i ? 0 : all.get(k).epoch();
-                    // In this order, there was an instant at which both held it.
-                    if (other != 0 && one.epoch() == epoch && !overlapAllowed) {
-                        wrong.compareAndSet(
-                                null,
-                                one.node.id() + " in epoch " + epoch + " and "
-                                        + all.get(k).node.id() + " in " + other);
-                    }
+    private void lookForTwoMasters() {
+        List<TestNode> all = observed;
+        for (int i = 0; i < all.size(); i++) {
+            TestNode one = all.get(i);
+            long epoch = one.epoch();
+            if (epoch == 0) {
+                continue;
+            }
+            String owner = owners.putIfAbsent(epoch, one.node.id());
+            if (owner != null && !owner.equals(one.node.id())) {
+                wrong.compareAndSet(null, "epoch " + epoch + " had two masters");
+            }
+            for (int k = 0; k < all.size(); k++) {
+                long other = k == i ? 0 : all.get(k).epoch();
+                // In this order, there was an instant at which both held it.
+                if (other != 0 && one.epoch() == epoch && !overlapAllowed) {
+                    wrong.compareAndSet(
+                            null,
+                            one.node.id() + " in epoch " + epoch + " and "
+                                    + all.get(k).node.id() + " in " + other);
                 }
             }
-            
+        }
     }
 
     @Override

@@ -1,7 +1,5 @@
 package org.hatask.zookeeper;
 
-import org.hatask.coordination.Records;
-import org.apache.zookeeper.ZooKeeper;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -9,18 +7,18 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.apache.curator.test.TestingServer;
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.KeeperException.Code;
 import org.apache.zookeeper.Op;
 import org.apache.zookeeper.ZooDefs;
+import org.apache.zookeeper.ZooKeeper;
 import org.hatask.TestZooKeeper;
 import org.hatask.cluster.Coordination;
-import org.hatask.cluster.Node;
 import org.hatask.cluster.NodeState;
 import org.hatask.coordination.Paths;
+import org.hatask.coordination.Records;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -32,10 +30,10 @@ class ZooKeeperMembershipTest {
 
     private static final Duration SESSION = TestNode.STEADY_SESSION;
 
-/** Who is missing is forgotten a session after the connection is back. */
-private static final Duration BEYOND_GRACE = SESSION.plusSeconds(1);
+    /** Who is missing is forgotten a session after the connection is back. */
+    private static final Duration BEYOND_GRACE = SESSION.plusSeconds(1);
 
-private final Paths paths = new Paths("test");
+    private final Paths paths = new Paths("test");
     private final List<TestNode> nodes = new ArrayList<>();
     private TestingServer server;
 
@@ -73,8 +71,10 @@ private final Paths paths = new Paths("test");
             awaitJoined(node);
 
             long begin = System.nanoTime();
-node.membership.leave();
-assertThat(Duration.ofNanos(System.nanoTime() - begin)).as("less than it waits in vain").isLessThan(Duration.ofSeconds(3));
+            node.membership.leave();
+            assertThat(Duration.ofNanos(System.nanoTime() - begin))
+                    .as("less than it waits in vain")
+                    .isLessThan(Duration.ofSeconds(3));
         }
     }
 
@@ -128,22 +128,23 @@ assertThat(Duration.ofNanos(System.nanoTime() - begin)).as("less than it waits i
 
         first.close();
         awaitJoined(second);
-await().until(() -> second.store.status().problem() == null);
+        await().until(() -> second.store.status().problem() == null);
     }
 
     @Test
     void aNodeJoinsAgainAfterItsSessionWasKilled() throws Exception {
-TestNode n1 = start("n1", 1);
-try (LossyZooKeeper way = new LossyZooKeeper(server.getPort(), ""); TestNode n2 = start("n2", 2, "127.0.0.1:" + way.port())) {
-awaitMembers(n1, "n1", "n2");
-ZooKeeper victim = n2.handle();
-way.stayAway();
-TestNode.kill(victim, server.getConnectString());
-awaitMembers(n1, "n1");
-way.comeBack();
-awaitMembers(n1, "n1", "n2");
-awaitMembers(n2, "n1", "n2");
-}
+        TestNode n1 = start("n1", 1);
+        try (LossyZooKeeper way = new LossyZooKeeper(server.getPort(), "");
+                TestNode n2 = start("n2", 2, "127.0.0.1:" + way.port())) {
+            awaitMembers(n1, "n1", "n2");
+            ZooKeeper victim = n2.handle();
+            way.stayAway();
+            TestNode.kill(victim, server.getConnectString());
+            awaitMembers(n1, "n1");
+            way.comeBack();
+            awaitMembers(n1, "n1", "n2");
+            awaitMembers(n2, "n1", "n2");
+        }
     }
 
     @Test
@@ -152,11 +153,14 @@ awaitMembers(n2, "n1", "n2");
         TestNode n2 = start("n2", 2);
         awaitMembers(n1, "n1", "n2");
         assertThat(n1.write(Op.delete(paths.member("n2"), -1))).isEqualTo(Code.OK);
-await().until(() -> n1.read(paths.member("n2")) != null);
+        await().until(() -> n1.read(paths.member("n2")) != null);
         awaitMembers(n1, "n1", "n2");
         byte[] junk = "junk".getBytes(StandardCharsets.UTF_8);
         assertThat(n1.write(Op.setData(paths.member("n2"), junk, -1))).isEqualTo(Code.OK);
-await().until(() -> n1.read(paths.member("n2")), stored -> stored != null && Records.readNode(stored.value()).isPresent());
+        await().until(
+                        () -> n1.read(paths.member("n2")),
+                        stored -> stored != null
+                                && Records.readNode(stored.value()).isPresent());
         await().until(() -> n1.state.view().member("n2").isPresent());
     }
 
@@ -176,16 +180,15 @@ await().until(() -> n1.read(paths.member("n2")), stored -> stored != null && Rec
         TestNode n1 = start("n1", 1);
         TestNode n2 = start("n2", 2);
         awaitMembers(n1, "n1", "n2");
-awaitMembers(n2, "n1", "n2");
-List<List<String>> seen = recordMembers(n1);
+        awaitMembers(n2, "n1", "n2");
+        List<List<String>> seen = recordMembers(n1);
 
         server.stop();
         await().until(() -> n1.store.status().state() == Coordination.State.LOST); // Longer than a session.
         assertThat(n1.memberIds()).containsExactly("n1", "n2");
         server.restart();
         await().until(() -> n1.store.status().state() == Coordination.State.CONNECTED);
-        await().during(BEYOND_GRACE)
-                .until(() -> n1.memberIds().equals(List.of("n1", "n2")));
+        await().during(BEYOND_GRACE).until(() -> n1.memberIds().equals(List.of("n1", "n2")));
         assertThat(seen).allMatch(ids -> ids.equals(List.of("n1", "n2")));
         assertThat(n2.memberIds()).containsExactly("n1", "n2");
     }
@@ -214,8 +217,7 @@ List<List<String>> seen = recordMembers(n1);
         server = TestZooKeeper.start(100, port);
         await().until(() -> n1.store.status().state() == Coordination.State.CONNECTED
                 && n1.write(Op.check(paths.member("n1"), -1), Op.check(paths.member("n2"), -1)) == Code.OK);
-        await().during(BEYOND_GRACE)
-                .until(() -> n1.memberIds().equals(List.of("n1", "n2")));
+        await().during(BEYOND_GRACE).until(() -> n1.memberIds().equals(List.of("n1", "n2")));
         assertThat(seen).allMatch(ids -> ids.equals(List.of("n1", "n2")));
     }
 
@@ -241,8 +243,7 @@ List<List<String>> seen = recordMembers(n1);
             way.comeBack();
 
             await().until(() -> n1.write(Op.check(paths.member("n2"), -1)) == Code.OK);
-            await().during(SESSION).until(() -> n1.memberIds()
-                    .equals(List.of("n1", "n2")));
+            await().during(SESSION).until(() -> n1.memberIds().equals(List.of("n1", "n2")));
             assertThat(seen).allMatch(ids -> ids.equals(List.of("n1", "n2")));
         }
     }
@@ -273,16 +274,16 @@ List<List<String>> seen = recordMembers(n1);
     private List<List<String>> recordMembers(TestNode node) {
         List<List<String>> seen = new CopyOnWriteArrayList<>();
         // A listener might still be told of earlier changes.
-node.state.addObserver(() -> seen.add(node.memberIds()));
+        node.state.addObserver(() -> seen.add(node.memberIds()));
         return seen;
     }
 
     private TestNode start(String id, int port) {
         return start(id, port, server.getConnectString());
-}
+    }
 
-private TestNode start(String id, int port, String servers) {
-TestNode node = new TestNode(TestNode.node(id, port, true), servers, null, SESSION, null).start();
+    private TestNode start(String id, int port, String servers) {
+        TestNode node = new TestNode(TestNode.node(id, port, true), servers, null, SESSION, null).start();
         nodes.add(node);
         return node;
     }

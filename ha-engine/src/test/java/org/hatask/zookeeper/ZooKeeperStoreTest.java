@@ -20,7 +20,7 @@ class ZooKeeperStoreTest extends StoreConformanceTest {
     @AfterEach
     void stopServer() throws Exception {
         closeAll(); // Without the server each would wait for it.
-server.close();
+        server.close();
     }
 
     @Override

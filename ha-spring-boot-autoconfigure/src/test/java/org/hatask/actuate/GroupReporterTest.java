@@ -3,7 +3,6 @@ package org.hatask.actuate;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.hatask.cluster.NodeBuilder.aNode;
 
-import java.net.URI;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -17,7 +16,6 @@ import org.hatask.cluster.Assignment.Leader;
 import org.hatask.cluster.Assignment.State;
 import org.hatask.cluster.ClusterState;
 import org.hatask.cluster.Node;
-import org.hatask.cluster.NodeState;
 import org.hatask.cluster.Orders;
 import org.junit.jupiter.api.Test;
 

@@ -4,9 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.hatask.cluster.NodeBuilder.aNode;
 
-import java.net.URI;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import java.util.stream.Stream;
 import org.hatask.Balance;
@@ -19,7 +17,6 @@ import org.hatask.TestNodes;
 import org.hatask.actuate.HaHealth;
 import org.hatask.cluster.Coordination;
 import org.hatask.cluster.Node;
-import org.hatask.cluster.NodeState;
 import org.hatask.dispatch.CandidateRequest;
 import org.hatask.dispatch.Dispatcher;
 import org.hatask.dispatch.NodeChooser;

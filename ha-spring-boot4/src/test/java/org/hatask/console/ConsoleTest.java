@@ -1,8 +1,5 @@
 package org.hatask.console;
 
-import org.junit.jupiter.api.Order;
-import org.junit.jupiter.api.MethodOrderer;
-import org.junit.jupiter.api.TestMethodOrder;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
@@ -48,7 +45,10 @@ import org.hatask.cluster.Partition;
 import org.hatask.durable.TaskManager;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -179,7 +179,6 @@ class ConsoleTest {
                         Application.class,
                         "ha.console.enabled=true",
                         "ha.groups.accounts.partitions=12",
-                        
                         "ha.durable.poll-interval=50ms",
                         "spring.application.version=7.4.1",
                         "management.endpoint.ha.access=unrestricted")
@@ -457,7 +456,7 @@ class ConsoleTest {
 
     private static void order(String action, String task) {
         String button = "[data-key=\"" + action + "-" + task + "\"]";
-        
+
         browser.click(button);
         browser.click("#confirm-yes");
         browser.awaitTrue("document.getElementById('notice').textContent.startsWith('" + action + "')");

@@ -81,7 +81,8 @@ class MasterAbsenceTest {
         assertThat(scrape("n1").sum("ha_node_role", "role=master")
                         + scrape("n2").sum("ha_node_role", "role=master"))
                 .isZero();
-        await().untilAsserted(() -> assertThat(scrape("n2").sum("ha_tasks_runnable", "tasks=master")).isZero());
+        await().untilAsserted(() -> assertThat(scrape("n2").sum("ha_tasks_runnable", "tasks=master"))
+                .isZero());
         nodes.order("n1", OperatorAction.Kind.PROMOTE, "n2");
 
         await().untilAsserted(() -> {

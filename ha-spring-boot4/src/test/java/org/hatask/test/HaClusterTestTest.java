@@ -1,6 +1,5 @@
 package org.hatask.test;
 
-import org.hatask.EngineAlone;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -10,6 +9,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import org.hatask.Delivery;
+import org.hatask.EngineAlone;
 import org.hatask.HaCluster;
 import org.hatask.HaTask;
 import org.hatask.Retry;
@@ -17,16 +17,10 @@ import org.hatask.Role;
 import org.hatask.StaleEpochException;
 import org.hatask.TaskContext;
 import org.hatask.TaskOutcomeUnknownException;
-import org.hatask.autoconfigure.HaAutoConfiguration;
-import org.hatask.autoconfigure.HaCoordinationAutoConfiguration;
-import org.hatask.autoconfigure.HaLinkAutoConfiguration;
 import org.hatask.test.HaTestCluster.Run;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.springframework.beans.factory.annotation.Value;
-import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
-import org.springframework.cloud.commons.util.UtilAutoConfiguration;
-import org.springframework.cloud.loadbalancer.config.LoadBalancerAutoConfiguration;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.scheduling.annotation.EnableScheduling;
@@ -79,7 +73,6 @@ class HaClusterTestTest {
         public void tidy() {}
     }
 
-    
     @Configuration(proxyBeanMethods = false)
     @EngineAlone
     @EnableScheduling
@@ -122,7 +115,7 @@ class HaClusterTestTest {
         }
 
         var quick = cluster.node("n1").call(Reports.class, reports -> reports.quick(new java.util.ArrayList<>()));
-        
+
         // n1 may have been the one itself, with its caller.
         assertThat(quick.handle((value, error) -> true)).succeedsWithin(SOON);
         cluster.restart(cluster.runsOf("reports.quick").get(0).node());

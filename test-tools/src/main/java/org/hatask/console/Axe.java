@@ -22,7 +22,7 @@ final class Axe {
             browser.evaluate(SCRIPT + "; true");
         }
         JsonNode found = browser.evaluate("axe.run(document, {resultTypes: ['violations']})"
- + ".then(result => result.violations.map(rule => ({id: rule.id,"
+                + ".then(result => result.violations.map(rule => ({id: rule.id,"
                 + " impact: rule.impact, help: rule.help, nodes: rule.nodes.slice(0, 3).map(node => node.html"
                 + " + ' ' + node.failureSummary)})))");
         List<String> serious = new ArrayList<>();

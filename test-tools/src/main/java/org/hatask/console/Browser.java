@@ -122,7 +122,8 @@ public final class Browser implements AutoCloseable {
 
     public void awaitTrue(String expression) {
         try {
-            await().pollDelay(Duration.ofMillis(20)).pollInterval(Duration.ofMillis(50))
+            await().pollDelay(Duration.ofMillis(20))
+                    .pollInterval(Duration.ofMillis(50))
                     .atMost(PATIENCE)
                     .until(() -> evaluate("Boolean(" + expression + ")").asBoolean());
         } catch (ConditionTimeoutException e) {
@@ -200,8 +201,9 @@ public final class Browser implements AutoCloseable {
                 size.path("height").asInt(),
                 "scale",
                 1);
-        JsonNode picture =
-                command("Page.captureScreenshot", Map.of("format", "png", "optimizeForSpeed", true, "captureBeyondViewport", true, "clip", clip));
+        JsonNode picture = command(
+                "Page.captureScreenshot",
+                Map.of("format", "png", "optimizeForSpeed", true, "captureBeyondViewport", true, "clip", clip));
         Files.createDirectories(file.getParent());
         Files.write(file, Base64.getDecoder().decode(picture.path("data").asText()));
     }

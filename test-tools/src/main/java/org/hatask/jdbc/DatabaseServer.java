@@ -1,12 +1,10 @@
 package org.hatask.jdbc;
 
-import org.hatask.process.FreePorts;
 import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
-import java.net.InetAddress;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,6 +15,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
+import org.hatask.process.FreePorts;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.util.FileSystemUtils;
 
@@ -150,8 +149,11 @@ public final class DatabaseServer implements AutoCloseable {
                 "--innodb-redo-log-capacity=8M",
                 "--innodb-flush-log-at-trx-commit=0",
                 "--disable-log-bin",
-// Tests make their tables anew: with these that takes a quarter of the time.
-"--innodb-flush-method=nosync", "--innodb-doublewrite=OFF", "--innodb-file-per-table=OFF", "--performance-schema=OFF",
+                // Tests make their tables anew: with these that takes a quarter of the time.
+                "--innodb-flush-method=nosync",
+                "--innodb-doublewrite=OFF",
+                "--innodb-file-per-table=OFF",
+                "--performance-schema=OFF",
                 // Without certificates it talks in clear, so that a relay can read what passes.
                 "--auto-generate-certs=OFF");
         Path first = Files.writeString(directory.resolve("first.sql"), "CREATE DATABASE test;");
@@ -241,8 +243,8 @@ public final class DatabaseServer implements AutoCloseable {
             String stat = Files.readString(thread.resolve("stat"));
             int name = stat.lastIndexOf(')');
             return stat.substring(name + 2, name + 3);
-} catch (IOException e) {
-return "Z"; // It has ended since it was listed.
+        } catch (IOException e) {
+            return "Z"; // It has ended since it was listed.
         }
     }
 

@@ -75,21 +75,21 @@ public final class FreezableProxy implements AutoCloseable {
     /** Resets all connections, on both sides. New ones are taken as before. */
     public void cut() {
         List<Socket> behind = takeAll(targets);
-cutCallers();
-behind.forEach(FreezableProxy::reset);
+        cutCallers();
+        behind.forEach(FreezableProxy::reset);
     }
 
     /** Resets all connections on the side of who opened them; the other side hears nothing of it. */
     public void cutCallers() {
         takeAll(callers).forEach(FreezableProxy::reset);
-}
+    }
 
-/** Before any is reset: who is cut comes back at once, and his new connection is neither to be cut nor forgotten. */
-private static List<Socket> takeAll(List<Socket> sockets) {
-List<Socket> taken = List.copyOf(sockets);
-sockets.removeAll(taken);
-return taken;
-}
+    /** Before any is reset: who is cut comes back at once, and his new connection is neither to be cut nor forgotten. */
+    private static List<Socket> takeAll(List<Socket> sockets) {
+        List<Socket> taken = List.copyOf(sockets);
+        sockets.removeAll(taken);
+        return taken;
+    }
 
     private static void reset(Socket socket) {
         try {

@@ -37,7 +37,7 @@ public final class JavaProcess implements AutoCloseable {
                 "-Xmx256m",
                 "-Djava.io.tmpdir=" + log.toAbsolutePath().getParent(),
                 "-Duser.home=" + log.toAbsolutePath().getParent(),
-"-cp",
+                "-cp",
                 classPath.stream().map(Path::toString).collect(Collectors.joining(File.pathSeparator))));
         command.addAll(arguments);
         process = new ProcessBuilder(command)

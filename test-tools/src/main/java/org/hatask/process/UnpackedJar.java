@@ -1,14 +1,13 @@
 package org.hatask.process;
 
-import org.springframework.util.FileSystemUtils;
-import org.springframework.util.DigestUtils;
 import java.io.IOException;
-import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.springframework.util.DigestUtils;
+import org.springframework.util.FileSystemUtils;
 
 /**
  * An application's fat jar, unpacked and with an archive of its classes. Tests with processes start nodes by the dozen, and from
@@ -34,18 +33,20 @@ public final class UnpackedJar {
             return;
         }
         Path directory = Path.of(jar).resolveSibling("unpacked");
-// The same sources give the same jar, so what an earlier build has made may still be good.
-Path stamp = directory.resolve("made-of");
-String source = DigestUtils.md5DigestAsHex(Files.readAllBytes(Path.of(jar))) + " " + Runtime.version() + " " + jar;
-if (!Files.exists(stamp) || !Files.readString(stamp).equals(source)) {
-FileSystemUtils.deleteRecursively(directory);
-unpack(jar, directory, mainClass, arguments);
-Files.writeString(stamp, source);
-}
-System.setProperty(name + ".unpacked", directory.toString());
-}
+        // The same sources give the same jar, so what an earlier build has made may still be good.
+        Path stamp = directory.resolve("made-of");
+        String source =
+                DigestUtils.md5DigestAsHex(Files.readAllBytes(Path.of(jar))) + " " + Runtime.version() + " " + jar;
+        if (!Files.exists(stamp) || !Files.readString(stamp).equals(source)) {
+            FileSystemUtils.deleteRecursively(directory);
+            unpack(jar, directory, mainClass, arguments);
+            Files.writeString(stamp, source);
+        }
+        System.setProperty(name + ".unpacked", directory.toString());
+    }
 
-private static void unpack(String jar, Path directory, String mainClass, String... arguments) throws IOException, InterruptedException {
+    private static void unpack(String jar, Path directory, String mainClass, String... arguments)
+            throws IOException, InterruptedException {
         run("-Djarmode=tools", "-jar", jar, "extract", "--force", "--destination", directory.toString());
         List<String> node = new ArrayList<>(List.of(
                 "-XX:+UseSerialGC",
@@ -68,8 +69,8 @@ private static void unpack(String jar, Path directory, String mainClass, String.
         List<String> command = new ArrayList<>();
         command.add(ProcessHandle.current().info().command().orElse("java"));
         command.add("-XX:TieredStopAtLevel=1");
-command.add("-Djava.io.tmpdir=" + System.getProperty("java.io.tmpdir"));
-command.addAll(List.of(arguments));
+        command.add("-Djava.io.tmpdir=" + System.getProperty("java.io.tmpdir"));
+        command.addAll(List.of(arguments));
         Path log = Files.createTempFile("unpack", ".log");
         Process process = new ProcessBuilder(command)
                 .redirectErrorStream(true)

@@ -171,8 +171,8 @@ public final class LossyZooKeeper implements AutoCloseable {
                 gate.await();
                 behind = new Socket(InetAddress.getLoopbackAddress(), target);
                 sockets.add(behind);
-client.setTcpNoDelay(true);
-behind.setTcpNoDelay(true);
+                client.setTcpNoDelay(true);
+                behind.setTcpNoDelay(true);
                 start(this::answers);
                 requests();
             } catch (IOException | InterruptedException e) {

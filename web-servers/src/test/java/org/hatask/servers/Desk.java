@@ -11,7 +11,7 @@ class Desk {
 
     static final String WAITS = "a call waits here";
 
-private final HaCluster cluster;
+    private final HaCluster cluster;
 
     Desk(HaCluster cluster) {
         this.cluster = cluster;
@@ -37,7 +37,7 @@ private final HaCluster cluster;
     @HaTask
     public CompletableFuture<Void> forEver() {
         System.out.println(WAITS);
-return new CompletableFuture<>();
+        return new CompletableFuture<>();
     }
 
     private String here(String argument) {

@@ -1,7 +1,5 @@
 package org.hatask.servers;
 
-import java.util.stream.IntStream;
-import java.util.Collections;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -17,12 +15,14 @@ import java.security.KeyStore;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 import org.apache.curator.test.InstanceSpec;
@@ -251,10 +251,10 @@ class EveryServerTest {
     void whenOneIsKilledItsCallEndsAndTheOthersGoOn() throws Exception {
         NodeProcess caller = nodes.get(Kind.NOTHING);
         while (waitingCalls().anyMatch(calls -> calls == 0)) {
-int before = waitingCalls().sum();
-caller.order("wait");
-await().atMost(PATIENCE).until(() -> waitingCalls().sum() > before);
-}
+            int before = waitingCalls().sum();
+            caller.order("wait");
+            await().atMost(PATIENCE).until(() -> waitingCalls().sum() > before);
+        }
         List<String> alive = new ArrayList<>(EXECUTORS.stream().sorted().toList());
 
         for (Kind victim : SERVERS) {
@@ -267,14 +267,16 @@ await().atMost(PATIENCE).until(() -> waitingCalls().sum() > before);
                 assertThat(answers(caller, "where", expected)).containsExactlyInAnyOrderElementsOf(expected);
             }
         }
-        await().atMost(PATIENCE).untilAsserted(() -> assertThat(caller.ended()).hasSize(waitingCalls().sum()));
-assertThat(caller.order("where")).contains("NoNodeAvailableException");
-}
+        await().atMost(PATIENCE).untilAsserted(() -> assertThat(caller.ended())
+                .hasSize(waitingCalls().sum()));
+        assertThat(caller.order("where")).contains("NoNodeAvailableException");
+    }
 
-/** How many have arrived at each server. */
-private static IntStream waitingCalls() {
-return SERVERS.stream().mapToInt(kind -> Collections.frequency(nodes.get(kind).log(), Desk.WAITS));
-}
+    /** How many have arrived at each server. */
+    private static IntStream waitingCalls() {
+        return SERVERS.stream()
+                .mapToInt(kind -> Collections.frequency(nodes.get(kind).log(), Desk.WAITS));
+    }
 
     @Test
     @Order(6)

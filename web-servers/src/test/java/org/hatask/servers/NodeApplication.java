@@ -6,7 +6,6 @@ import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.concurrent.Callable;
-import java.util.concurrent.CompletableFuture;
 import org.hatask.HaCluster;
 import org.hatask.HaNode;
 import org.hatask.TaskOutcomeUnknownException;
@@ -60,9 +59,9 @@ class NodeApplication {
     }
 
     /** A call that does not end while its node lives, and tells of its death. */
-private static String waitSomewhere(Desk desk) {
-desk.forEver().whenComplete((nothing, error) -> answer("call ended: " + lastWords(error)));
-return "called";
+    private static String waitSomewhere(Desk desk) {
+        desk.forEver().whenComplete((nothing, error) -> answer("call ended: " + lastWords(error)));
+        return "called";
     }
 
     private static String lastWords(Throwable error) {

@@ -59,8 +59,8 @@ final class NodeProcess implements AutoCloseable {
                 "--ha.node.id=" + kind.id(),
                 "--ha.security.key=" + KEY,
                 "--ha.console.enabled=true",
-// Else a node whose code is cold may get no calls for half a minute.
-"--ha.failure-detection.slow-after=30s",
+                // Else a node whose code is cold may get no calls for half a minute.
+                "--ha.failure-detection.slow-after=30s",
                 // How long a call waits for somebody where nobody is left, which is waited for once.
                 "--ha.election.wait=7s",
                 "--ha.zookeeper.connect-string=" + zooKeeper));

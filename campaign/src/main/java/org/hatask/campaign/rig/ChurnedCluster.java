@@ -1,6 +1,5 @@
 package org.hatask.campaign.rig;
 
-import org.hatask.process.FreePorts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -14,6 +13,7 @@ import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.hatask.process.FreePorts;
 
 /**
  * Steady nodes, a node that is killed or stopped and restarted all the time, and a process that starts and stops nodes within

@@ -1,6 +1,5 @@
 package org.hatask.campaign.rig;
 
-import org.hatask.process.FreePorts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
@@ -26,6 +25,7 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.hatask.campaign.check.History;
+import org.hatask.process.FreePorts;
 
 /**
  * A database, ZooKeeper servers and some nodes that reach each other over the lines of a {@link Network}; each a process of its

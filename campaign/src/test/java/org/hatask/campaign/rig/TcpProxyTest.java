@@ -1,6 +1,5 @@
 package org.hatask.campaign.rig;
 
-import org.hatask.process.FreePorts;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -13,6 +12,7 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.time.Duration;
+import org.hatask.process.FreePorts;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -120,9 +120,9 @@ class TcpProxyTest {
     @Test
     void theDoorClosesWhenTheTargetRefuses() throws IOException {
         server.close();
-there.cut(); // Else the reset may come before the dialling has returned.
-try (Socket client = dial()) {
-there.heal();
+        there.cut(); // Else the reset may come before the dialling has returned.
+        try (Socket client = dial()) {
+            there.heal();
             assertThatThrownBy(() -> {
                         if (read(client, SOON_MILLIS) == -1) {
                             throw new IOException("closed");

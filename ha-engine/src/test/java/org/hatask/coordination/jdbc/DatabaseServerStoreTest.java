@@ -31,13 +31,13 @@ abstract class DatabaseServerStoreTest extends JdbcStoreConformanceTest {
     @Test
     void aServerThatHangsEndsWhatIsHeldAndIsFoundAgain() throws Exception {
         sessionTimeout = SHORT_SESSION;
-JdbcStore a = (JdbcStore) connect("a");
+        JdbcStore a = (JdbcStore) connect("a");
         StoreSession session = session(a);
         assertThat(session.holds()).isTrue();
         AutoCloseable frozen = server.freeze();
         try {
             await().pollDelay(SHORT_SESSION).until(() -> true);
-assertThat(session.holds()).isFalse();
+            assertThat(session.holds()).isFalse();
             await().untilAsserted(() -> assertThat(a.status().problem()).contains("ledger"));
         } finally {
             frozen.close();

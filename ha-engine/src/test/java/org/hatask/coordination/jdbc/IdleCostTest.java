@@ -1,13 +1,10 @@
 package org.hatask.coordination.jdbc;
 
-import org.junit.jupiter.api.parallel.ExecutionMode;
-import org.junit.jupiter.api.parallel.Execution;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.hatask.cluster.NodeBuilder.aNode;
 
 import com.zaxxer.hikari.HikariDataSource;
-import java.net.URI;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -22,7 +19,6 @@ import org.hatask.Proof;
 import org.hatask.cluster.ClusterState;
 import org.hatask.cluster.MastershipListener;
 import org.hatask.cluster.Node;
-import org.hatask.cluster.NodeState;
 import org.hatask.coordination.StoreElection;
 import org.hatask.coordination.StoreMembership;
 import org.hatask.jdbc.Database;
@@ -30,6 +26,8 @@ import org.hatask.jdbc.DatabaseKind;
 import org.hatask.jdbc.DatabaseServer;
 import org.hatask.jdbc.NeedsDatabase;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -75,11 +73,11 @@ class IdleCostTest {
     }
 
     @Execution(ExecutionMode.CONCURRENT)
-@ParameterizedTest
+    @ParameterizedTest
     @CsvSource({"2, 12", "3, 18", "30, 90"})
     void aQuietClusterAsksLittle(int nodes, int mostPerSecond) throws Exception {
         String table = "ha_idle_" + nodes;
-try (HikariDataSource pool = new HikariDataSource()) {
+        try (HikariDataSource pool = new HikariDataSource()) {
             pool.setDataSource(server.dataSource(""));
             pool.setMaximumPoolSize(nodes);
             try (Connection connection = pool.getConnection()) {
@@ -97,8 +95,7 @@ try (HikariDataSource pool = new HikariDataSource()) {
             await().pollDelay(MEASURED).until(() -> true);
             double perSecond = (statements.get() - before) * 1e9 / (System.nanoTime() - begin);
 
-            String size = new JdbcTemplate(pool)
-                    .queryForObject("SELECT length(records) FROM " + table, String.class);
+            String size = new JdbcTemplate(pool).queryForObject("SELECT length(records) FROM " + table, String.class);
             System.out.printf(
                     Locale.ROOT,
                     "FIGURE %d idle nodes over a database: %.1f statements a second; the records have %s characters%n",
@@ -119,8 +116,8 @@ try (HikariDataSource pool = new HikariDataSource()) {
     private Member start(String id, Counting dataSource, String table) {
         Node node = aNode(id, "start-" + id).startedAt(Instant.now()).build();
         ClusterState state = new ClusterState(node, notifier);
-        JdbcStore store = JdbcStore.over(
-                dataSource, new JdbcCoordinationSettings("idle", id, "test", "test", table, SESSION));
+        JdbcStore store =
+                JdbcStore.over(dataSource, new JdbcCoordinationSettings("idle", id, "test", "test", table, SESSION));
         StoreMembership membership = new StoreMembership(store, state);
         StoreElection election =
                 new StoreElection(StoreElection.Strategy.OLDEST, store, state, new MastershipListener() {

@@ -29,7 +29,7 @@ class JdbcElectionTest extends MasterElectionConformanceTest<ElectionNode> {
 
     private final String table = "ha_election_" + TABLES.incrementAndGet();
     private volatile boolean down;
-private volatile String keptAway;
+    private volatile String keptAway;
     private HikariDataSource pool;
     private JdbcTemplate jdbc;
 
@@ -50,9 +50,9 @@ private volatile String keptAway;
 
         private final String nodeId;
 
-Reached(String nodeId) {
-super(pool);
-this.nodeId = nodeId;
+        Reached(String nodeId) {
+            super(pool);
+            this.nodeId = nodeId;
         }
 
         @Override
@@ -72,7 +72,8 @@ this.nodeId = nodeId;
     @Override
     protected ElectionNode newNode(Node node, Duration session, ElectionNode.Strategy strategy) {
         JdbcStore store = JdbcStore.over(
-                new Reached(node.id()), new JdbcCoordinationSettings("test", node.id(), "test", "test", table, session));
+                new Reached(node.id()),
+                new JdbcCoordinationSettings("test", node.id(), "test", "test", table, session));
         return new ElectionNode(node, store, strategy, false);
     }
 
@@ -108,12 +109,12 @@ this.nodeId = nodeId;
 
     @Override
     protected void letBack() {
-keptAway = null;
-}
+        keptAway = null;
+    }
 
-@Override
-protected void endSession(ElectionNode node) {
-keptAway = node.node.id();
+    @Override
+    protected void endSession(ElectionNode node) {
+        keptAway = node.node.id();
         jdbc.update("DELETE FROM " + table + "_session WHERE node_id = ?", node.node.id());
     }
 

@@ -30,7 +30,7 @@ import org.springframework.jdbc.datasource.DelegatingDataSource;
 abstract class JdbcStoreConformanceTest extends StoreConformanceTest {
 
     /** Where its end is waited for. */
-static final Duration SHORT_SESSION = Duration.ofSeconds(4);
+    static final Duration SHORT_SESSION = Duration.ofSeconds(4);
 
     final String cluster = "c" + UUID.randomUUID();
     private final List<HikariDataSource> pools = new ArrayList<>();
@@ -124,7 +124,7 @@ static final Duration SHORT_SESSION = Duration.ofSeconds(4);
     void whoGetsNoConnectionKnowsThatHisSessionIsOverBeforeTheOthersDoAndSaysWhy() throws Exception {
         Store b = connect("b");
         sessionTimeout = SHORT_SESSION;
-Gate gate = new Gate(newPool(dataSource()));
+        Gate gate = new Gate(newPool(dataSource()));
         JdbcStore a = newStore("a", gate);
         await().until(() -> a.session() != null);
         StoreSession session = session(a);

@@ -37,10 +37,10 @@ public final class SimulatedDatabase implements SimulatedStore, Tables {
     private Instant signedAt = Instant.EPOCH;
     private boolean up = true;
 
-/** What was last made a text, and what came back: once for all who read it. */
-private @Nullable Contents written;
+    /** What was last made a text, and what came back: once for all who read it. */
+    private @Nullable Contents written;
 
-private @Nullable Contents readBack;
+    private @Nullable Contents readBack;
 
     /** What each way takes at least. */
     private Duration least = Duration.ofNanos(50_000);
@@ -79,10 +79,10 @@ private @Nullable Contents readBack;
     @Override
     public Optional<Contents> contents() {
         if (written != contents) {
-written = contents;
-readBack = contents == null ? null : RecordsAsText.read(contents.revision(), RecordsAsText.write(contents));
-}
-return Optional.ofNullable(readBack);
+            written = contents;
+            readBack = contents == null ? null : RecordsAsText.read(contents.revision(), RecordsAsText.write(contents));
+        }
+        return Optional.ofNullable(readBack);
     }
 
     @Override

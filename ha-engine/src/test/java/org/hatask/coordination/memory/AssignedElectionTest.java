@@ -52,7 +52,9 @@ class AssignedElectionTest {
         n1 = start("n1");
         awaitHeld(n1);
         n2 = start("n2");
-        await().until(() -> n1.memberIds().size() == 2 && n2.memberIds().size() == 2 && n2.masterId().equals("n1"));
+        await().until(() -> n1.memberIds().size() == 2
+                && n2.memberIds().size() == 2
+                && n2.masterId().equals("n1"));
     }
 
     @Test
@@ -87,7 +89,7 @@ class AssignedElectionTest {
         n1.quiet = running;
 
         CompletableFuture<OperatorAction> order = n2.ordering(Kind.PROMOTE, "n2", null);
-await("the hand-over waits").until(() -> running.getNumberOfDependents() > 0);
+        await("the hand-over waits").until(() -> running.getNumberOfDependents() > 0);
 
         await().during(Duration.ofMillis(300)).until(n1::isMaster);
         assertThat(order).isNotDone();
@@ -126,7 +128,7 @@ await("the hand-over waits").until(() -> running.getNumberOfDependents() > 0);
         assertThat(n1.isMaster()).isFalse();
         await().during(Duration.ofMillis(600)).until(() -> !n1.isMaster() && !n2.isMaster());
         await().until(() -> n1.masterId().equals("nobody"));
-assertThat(n1.order(Kind.PROMOTE, "n1").result()).isEqualTo(Result.DONE);
+        assertThat(n1.order(Kind.PROMOTE, "n1").result()).isEqualTo(Result.DONE);
         assertThat(n1.epoch()).isEqualTo(2);
     }
 
@@ -160,7 +162,7 @@ assertThat(n1.order(Kind.PROMOTE, "n1").result()).isEqualTo(Result.DONE);
         await().during(Duration.ofMillis(800)).until(() -> n1.events.size() == 2);
         n1.failing = null;
         await().until(() -> n1.masterId().equals("nobody"));
-assertThat(n1.order(Kind.PROMOTE, "n1").result()).isEqualTo(Result.DONE);
+        assertThat(n1.order(Kind.PROMOTE, "n1").result()).isEqualTo(Result.DONE);
         assertThat(n1.isMaster()).isTrue();
     }
 

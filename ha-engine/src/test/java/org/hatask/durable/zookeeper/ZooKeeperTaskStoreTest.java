@@ -44,7 +44,6 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -75,10 +74,12 @@ class ZooKeeperTaskStoreTest {
     }
 
     /** The nodes before their way: without it each would take a second to close, and leave its session behind. */
-@AfterEach
-void empty() throws Exception {
-try (LossyZooKeeper closedLast = way) { scene.empty(); }
-}
+    @AfterEach
+    void empty() throws Exception {
+        try (LossyZooKeeper closedLast = way) {
+            scene.empty();
+        }
+    }
 
     // Workers
 
@@ -290,7 +291,7 @@ try (LossyZooKeeper closedLast = way) { scene.empty(); }
         TaskRecord goes = changed(store, submit(store, "mail", null).cancel(store.now()));
         store.register(W1.worker(), LEASE);
         await().until(() -> other.find(List.of(goes.id())).contains(goes));
-way().stayAway();
+        way().stayAway();
         TaskRecord cancelled = changed(other, changes.cancel(other.now()));
         other.prune(other.now().plusSeconds(60), 10);
         TaskRecord comes = submit(other, "mail", null);
@@ -325,7 +326,7 @@ way().stayAway();
     void aStoreWithoutZooKeeperSaysSoWithinItsPatience() throws Exception {
         CuratorFramework client = lossyClient();
         TaskStore store = awaitOpen(scene.store(client, impatient()));
-TaskRecord known = submit(store, "mail", null);
+        TaskRecord known = submit(store, "mail", null);
         way().stayAway();
         await().atMost(StoreScene.BOUND).untilAsserted(() -> assertThatExceptionOfType(StoreUnavailableException.class)
                 .isThrownBy(() -> store.claim(request(W1)))
@@ -346,7 +347,7 @@ TaskRecord known = submit(store, "mail", null);
     void aSubmissionOfWhichNobodyKnowsSaysSoAndCanBeLookedUp() throws Exception {
         CuratorFramework client = lossyClient();
         TaskStore store = awaitOpen(scene.store(client, impatient()));
-submit(store, "mail", null);
+        submit(store, "mail", null);
         TaskRecord task = task(store, "mail", null);
         way().lose(Lost.ANSWER, does -> does.contains("create " + LAYOUT.task(task.id())), true);
         assertThatExceptionOfType(StoreUnavailableException.class)
@@ -389,22 +390,24 @@ submit(store, "mail", null);
 
     @Test
     void nothingIsWrittenWhileNothingHappens() throws Exception {
-// The end of a session that another test has left behind would be a write, too.
-try (StoreScene own = new StoreScene()) {
-TaskStore store = own.patientStore();
-TaskStore other = own.patientStore();
-submit(store, "mail", null);
-await().until(() -> pending(other).size() == 1);
-await().untilAsserted(() -> assertThat(write(own) - write(own)).isEqualTo(-1));
-long before = write(own);
-await().pollDelay(Duration.ofSeconds(2)).until(() -> pending(store).size() == 1 && pending(other).size() == 1);
-store.expire(store.now().plusSeconds(60));
-assertThat(write(own)).isEqualTo(before + 1);
-}
+        // The end of a session that another test has left behind would be a write, too.
+        try (StoreScene own = new StoreScene()) {
+            TaskStore store = own.patientStore();
+            TaskStore other = own.patientStore();
+            submit(store, "mail", null);
+            await().until(() -> pending(other).size() == 1);
+            await().untilAsserted(() -> assertThat(write(own) - write(own)).isEqualTo(-1));
+            long before = write(own);
+            await().pollDelay(Duration.ofSeconds(2))
+                    .until(() -> pending(store).size() == 1 && pending(other).size() == 1);
+            store.expire(store.now().plusSeconds(60));
+            assertThat(write(own)).isEqualTo(before + 1);
+        }
     }
 
     /** The number of this transaction. */
-    private static long write(StoreScene where) throws Exception { return where.eye().setData().forPath(StoreScene.ROOT, new byte[0]).getMzxid();
+    private static long write(StoreScene where) throws Exception {
+        return where.eye().setData().forPath(StoreScene.ROOT, new byte[0]).getMzxid();
     }
 
     // What is not as it should be
@@ -712,12 +715,12 @@ assertThat(write(own)).isEqualTo(before + 1);
     }
 
     /** To connect and read everything may take longer than an impatient store waits. */
-private static TaskStore awaitOpen(TaskStore store) {
-await().ignoreException(StoreUnavailableException.class).until(() -> store.counts() != null);
-return store;
-}
+    private static TaskStore awaitOpen(TaskStore store) {
+        await().ignoreException(StoreUnavailableException.class).until(() -> store.counts() != null);
+        return store;
+    }
 
-/** A client whose way can be cut. */
+    /** A client whose way can be cut. */
     private CuratorFramework lossyClient() {
         way = new LossyZooKeeper(scene.server().getPort(), "");
         String address = "127.0.0.1:" + way.port();

@@ -1,7 +1,6 @@
 package org.hatask.sample.cluster;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import java.util.IntSummaryStatistics;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.sql.Connection;
@@ -10,6 +9,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.IntSummaryStatistics;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
@@ -56,7 +56,8 @@ final class Drill {
         Contracts contracts = new Contracts();
         Timeline timeline = new Timeline(out);
         try (MasterWatch watch = new MasterWatch(
-                        cluster.targets(), Duration.ofMillis(100),
+                        cluster.targets(),
+                        Duration.ofMillis(100),
                         seen -> timeline.add(
                                 seen.at(),
                                 seen.master() + " is master of epoch " + seen.epoch() + ", first seen by "
@@ -79,8 +80,10 @@ final class Drill {
         timeline.add(pricers + " callers value " + contracts + " contracts, " + bookers
                 + " book trades, each for one account");
         DeskClient client = new DeskClient(PATIENCE);
-Waiting.until(PATIENCE, () -> client.ha(cluster.node(old.master()).uri()).filter(Drill::isSpread).isPresent());
-Waiting.pause(CALM);
+        Waiting.until(PATIENCE, () -> client.ha(cluster.node(old.master()).uri())
+                .filter(Drill::isSpread)
+                .isPresent());
+        Waiting.pause(CALM);
 
         NodeProcess victim = cluster.node(awaitAgreement(watch).master());
         long oldEpoch = watch.first().lastKey();
@@ -124,14 +127,18 @@ Waiting.pause(CALM);
     }
 
     /** Until each node has its share of the accounts, these move without any death. */
-private static boolean isSpread(JsonNode report) {
-IntSummaryStatistics shares = report.at("/groups/0/masters").findValues("partitions").stream().mapToInt(JsonNode::asInt).summaryStatistics();
-return shares.getCount() == Ports.NODES && shares.getMax() - shares.getMin() <= 1;
-}
+    private static boolean isSpread(JsonNode report) {
+        IntSummaryStatistics shares = report.at("/groups/0/masters").findValues("partitions").stream()
+                .mapToInt(JsonNode::asInt)
+                .summaryStatistics();
+        return shares.getCount() == Ports.NODES && shares.getMax() - shares.getMin() <= 1;
+    }
 
-private Sighting awaitAgreement(MasterWatch watch) {
-        return watch.awaitAgreement(ids(), 0, PATIENCE).orElseThrow(() -> new ClusterFailure("The nodes do not agree on a master within " + PATIENCE.toSeconds()
-                    + " s: see their /actuator/ha and their logs in " + cluster.directory()));
+    private Sighting awaitAgreement(MasterWatch watch) {
+        return watch.awaitAgreement(ids(), 0, PATIENCE)
+                .orElseThrow(
+                        () -> new ClusterFailure("The nodes do not agree on a master within " + PATIENCE.toSeconds()
+                                + " s: see their /actuator/ha and their logs in " + cluster.directory()));
     }
 
     private void printMasters(MasterWatch watch, long oldEpoch, Instant killed) {
@@ -181,7 +188,8 @@ private Sighting awaitAgreement(MasterWatch watch) {
 
     /** A WORKER task, for once: it must not run on the master. */
     private void judgeReport(MasterWatch watch, TradeAudit audit, Verdict verdict) {
-        String master = watch.awaitAgreement(ids(), 0, PATIENCE).map(Sighting::master).orElse("");
+        String master =
+                watch.awaitAgreement(ids(), 0, PATIENCE).map(Sighting::master).orElse("");
         for (NodeProcess node : cluster.nodes()) {
             try {
                 DeskClient.Answer answer = new DeskClient(Duration.ofSeconds(20)).report(node.uri());

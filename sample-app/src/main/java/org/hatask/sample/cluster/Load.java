@@ -88,7 +88,7 @@ final class Load implements AutoCloseable {
     private final Map<String, Long> acknowledged = new ConcurrentHashMap<>();
     private final Map<String, Integer> refusals = new ConcurrentHashMap<>();
     private volatile boolean stopped;
-private volatile Duration rest = Duration.ZERO;
+    private volatile Duration rest = Duration.ZERO;
 
     Load(Rotation rotation, DeskClient client, List<String> contracts) {
         this.rotation = rotation;
@@ -133,9 +133,11 @@ private volatile Duration rest = Duration.ZERO;
     }
 
     /** From now on every caller pauses so much longer between two calls. */
-void rest(Duration longer) { rest = longer; }
+    void rest(Duration longer) {
+        rest = longer;
+    }
 
-/** Lets every caller finish its call. */
+    /** Lets every caller finish its call. */
     @Override
     public void close() {
         stopped = true;

@@ -19,8 +19,6 @@ import org.hatask.sample.cluster.Rotation.Target;
 /** Asks every node again and again who is master, and remembers who was ever named for which epoch. Thread-safe. */
 final class MasterWatch implements AutoCloseable {
 
-    
-
     /**
      * Who was named master of an epoch, and when and by whom first.
      *
@@ -51,13 +49,13 @@ final class MasterWatch implements AutoCloseable {
     }
 
     /** Waits until all these nodes, asked from now on, agree on the master of a newer epoch than that. */
-Optional<Sighting> awaitAgreement(Set<String> nodes, long epoch, Duration patience) {
-Instant now = Instant.now();
-return Waiting.untilPresent(patience, () -> agreed(nodes, now).filter(seen -> seen.epoch > epoch));
-}
+    Optional<Sighting> awaitAgreement(Set<String> nodes, long epoch, Duration patience) {
+        Instant now = Instant.now();
+        return Waiting.untilPresent(patience, () -> agreed(nodes, now).filter(seen -> seen.epoch > epoch));
+    }
 
-/** The master on which all these nodes agree, if each was asked since then. */
-Optional<Sighting> agreed(Set<String> nodes, Instant since) {
+    /** The master on which all these nodes agree, if each was asked since then. */
+    Optional<Sighting> agreed(Set<String> nodes, Instant since) {
         Sighting agreed = null;
         for (String node : nodes) {
             View view = views.get(node);
@@ -109,7 +107,7 @@ Optional<Sighting> agreed(Set<String> nodes, Instant since) {
     private void watch(Target target, Duration period) {
         while (!Thread.currentThread().isInterrupted()) {
             Instant asked = Instant.now();
-client.ha(target.uri()).ifPresent(body -> see(target.id(), asked, body));
+            client.ha(target.uri()).ifPresent(body -> see(target.id(), asked, body));
             Waiting.pause(period);
         }
     }
@@ -132,7 +130,7 @@ client.ha(target.uri()).ifPresent(body -> see(target.id(), asked, body));
         } else if (!contradicts) {
             contradicting.remove(by);
         }
-views.put(by, new View(asked, now, master, body));
+        views.put(by, new View(asked, now, master, body));
     }
 
     private static Optional<Sighting> sighting(JsonNode named, String idField, Instant at, String by) {

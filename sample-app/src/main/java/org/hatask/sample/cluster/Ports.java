@@ -62,8 +62,6 @@ record Ports(int base) {
         all.sorted().forEach(this::requireFree);
     }
 
-    
-
     private void requireFree(int port) {
         try (ServerSocket socket = new ServerSocket()) {
             socket.setReuseAddress(true);

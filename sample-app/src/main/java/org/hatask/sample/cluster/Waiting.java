@@ -1,11 +1,11 @@
 package org.hatask.sample.cluster;
 
-import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.Supplier;
-import java.util.Optional;
 import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 
 /** Waits on processes, which tell nobody when they have changed. */
 final class Waiting {
@@ -25,13 +25,16 @@ final class Waiting {
     }
 
     /** Waits until something is there, and returns what it saw then: a second look may find it gone. */
-static <T> Optional<T> untilPresent(Duration patience, Supplier<Optional<T>> look) {
-AtomicReference<Optional<T>> seen = new AtomicReference<>();
-until(patience, () -> { seen.set(look.get()); return seen.get().isPresent(); });
-return seen.get();
-}
+    static <T> Optional<T> untilPresent(Duration patience, Supplier<Optional<T>> look) {
+        AtomicReference<Optional<T>> seen = new AtomicReference<>();
+        until(patience, () -> {
+            seen.set(look.get());
+            return seen.get().isPresent();
+        });
+        return seen.get();
+    }
 
-/** Waits that long, less only when the thread is interrupted. */
+    /** Waits that long, less only when the thread is interrupted. */
     static void pause(Duration time) {
         long end = System.nanoTime() + time.toNanos();
         for (long left = time.toNanos();

@@ -25,7 +25,7 @@ final class ZooKeeperProcess extends ChildProcess {
                 List.of(
                         "-Xmx256m",
                         "-Dzookeeper.admin.enableServer=false",
-"-Dzookeeper.forceSync=no",
+                        "-Dzookeeper.forceSync=no",
                         "-Dlogback.configurationFile=cluster/logback-quiet.xml"),
                 "org.apache.zookeeper.server.ZooKeeperServerMain",
                 List.of(directory.resolve("zoo.cfg").toString()));

@@ -45,7 +45,13 @@ class ClusterToolTest {
     @Test
     void databaseThatDoesNotAnswerIsNamedBeforeAnyNodeStarts() throws IOException {
         String url = "jdbc:postgresql://127.0.0.1:1/desk";
-        assertThat(refusal(Map.of("BASE_PORT", Integer.toString(ProcessTest.freePorts().base()), "DESK_DB_URL", url), "drill"))
+        assertThat(refusal(
+                        Map.of(
+                                "BASE_PORT",
+                                Integer.toString(ProcessTest.freePorts().base()),
+                                "DESK_DB_URL",
+                                url),
+                        "drill"))
                 .contains("The database " + url + " cannot be used")
                 .contains("DESK_DB_URL");
     }

@@ -19,7 +19,7 @@ class ClusterUpIT {
 
     private final DeskClient client = new DeskClient(PATIENCE);
 
-@Test
+    @Test
     void upShowsAClusterThatWorksAndASignalEndsAllOfItWithoutTraces() throws Exception {
         Path directory = Path.of("target/process-tests/up").toAbsolutePath();
         DeskCluster.delete(directory);
@@ -69,7 +69,7 @@ class ClusterUpIT {
     }
 
     private boolean isHealthy(int port) {
-return client.isHealthy(URI.create("http://127.0.0.1:" + port));
+        return client.isHealthy(URI.create("http://127.0.0.1:" + port));
     }
 
     private static String read(ChildProcess process) {

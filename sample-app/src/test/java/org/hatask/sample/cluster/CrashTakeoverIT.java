@@ -1,6 +1,5 @@
 package org.hatask.sample.cluster;
 
-import java.util.Set;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -8,6 +7,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import org.hatask.Proof;
 import org.hatask.sample.cluster.MasterAttempts.Begun;
 import org.hatask.sample.cluster.MasterWatch.Sighting;
@@ -76,9 +76,9 @@ class CrashTakeoverIT extends ProcessTest {
         Load.Call booked = awaitBooking(old.epoch() + 1, killed);
         kills.add(new Kill(old.epoch(), killed, booked.end()));
         Set<String> others = ids();
-others.remove(victim.id());
-assertThat(watch.awaitAgreement(others, old.epoch(), PATIENCE)).isPresent();
-assertThat(String.join(" ", watch.history())).doesNotContain("lost its session");
+        others.remove(victim.id());
+        assertThat(watch.awaitAgreement(others, old.epoch(), PATIENCE)).isPresent();
+        assertThat(String.join(" ", watch.history())).doesNotContain("lost its session");
         restart(victim);
     }
 
@@ -99,8 +99,6 @@ assertThat(String.join(" ", watch.history())).doesNotContain("lost its session")
                 SESSION.toSeconds(), gap.toMillis());
         assertThat(gap).as("a paused process refuses no connection").isGreaterThan(SESSION.dividedBy(2));
     }
-
-    
 
     private void judge(String where) {
         List<Begun> attempts = MasterAttempts.of(cluster);

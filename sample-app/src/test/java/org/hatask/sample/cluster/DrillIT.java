@@ -26,8 +26,8 @@ class DrillIT {
                 "-Dsample.run-directory=" + directory.resolve("run")));
         if (System.getProperty("sample.jar") != null) {
             // Nodes from the fat jar are what ClusterUpIT starts.
-ProcessTest.unpack();
-options.add("-Dsample.unpacked=" + System.getProperty("sample.unpacked"));
+            ProcessTest.unpack();
+            options.add("-Dsample.unpacked=" + System.getProperty("sample.unpacked"));
         }
         try (ChildProcess drill = new ChildProcess(
                 "drill", directory.resolve("drill.log"), options, ClusterTool.class.getName(), List.of("drill"))) {

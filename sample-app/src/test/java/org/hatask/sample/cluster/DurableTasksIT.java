@@ -191,9 +191,9 @@ class DurableTasksIT extends ProcessTest {
 
     /** Each planned time has one run, or was over when one began that made up for it. */
     private void judgeSchedules() {
-// The rarest may not have been due yet; and a run that begins while the files are read would look like a gap.
-Waiting.until(PATIENCE, () -> ProofRuns.in(runs).schedules().size() == 30);
-cluster.nodes().forEach(NodeProcess::kill9);
+        // The rarest may not have been due yet; and a run that begins while the files are read would look like a gap.
+        Waiting.until(PATIENCE, () -> ProofRuns.in(runs).schedules().size() == 30);
+        cluster.nodes().forEach(NodeProcess::kill9);
         Map<String, TreeMap<Instant, ScheduledRun>> schedules =
                 ProofRuns.in(runs).schedules();
         int planned = 0;

@@ -1,6 +1,5 @@
 package org.hatask.sample.cluster;
 
-import org.hatask.process.FreePorts;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
@@ -10,7 +9,7 @@ import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.atomic.AtomicInteger;
+import org.hatask.process.FreePorts;
 import org.hatask.sample.cluster.Rotation.Target;
 
 /** A node that answers what it is told to. */
@@ -43,8 +42,6 @@ final class FakeNode implements AutoCloseable {
         ha = json;
         return this;
     }
-
-    
 
     Target target() {
         return new Target(

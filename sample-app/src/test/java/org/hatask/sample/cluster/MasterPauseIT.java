@@ -53,11 +53,11 @@ class MasterPauseIT extends ProcessTest {
     private Pause pause(Sighting master, int round) {
         NodeProcess process = cluster.node(master.master());
         process.pause();
-Instant paused = Instant.now();
-Waiting.pause(SESSION.multipliedBy(2));
-Sighting next = awaitMasterAfter(master.epoch());
-Instant resumed = Instant.now();
-process.resume();
+        Instant paused = Instant.now();
+        Waiting.pause(SESSION.multipliedBy(2));
+        Sighting next = awaitMasterAfter(master.epoch());
+        Instant resumed = Instant.now();
+        process.resume();
         say(
                 "round %d: %s paused in epoch %d, %s seen as master after %s",
                 round, master.master(), master.epoch(), next.master(), millis(paused, next.at()));

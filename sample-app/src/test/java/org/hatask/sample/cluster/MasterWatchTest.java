@@ -52,7 +52,7 @@ class MasterWatchTest {
         first.sayingOfTheCluster(view("n1", "MASTER", "n1", 3));
         second.sayingOfTheCluster(view("n2", "WORKER", "n1", 3));
         await(() -> watch.agreed(Set.of("n1", "n2"), Instant.MIN).isPresent() && told.size() == 1);
-second.sayingOfTheCluster(view("n2", "MASTER", "n2", 4));
+        second.sayingOfTheCluster(view("n2", "MASTER", "n2", 4));
         await(() -> watch.after(3).isPresent() && told.size() == 2);
         assertThat(told).extracting(Sighting::epoch).containsExactly(3L, 4L);
         assertThat(watch.after(4)).isEmpty();

@@ -1,10 +1,9 @@
 package org.hatask.sample.cluster;
 
-import java.net.Socket;
-import org.hatask.process.FreePorts;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.net.Socket;
 import java.net.URISyntaxException;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -22,6 +21,7 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.hatask.console.Browser;
+import org.hatask.process.FreePorts;
 import org.hatask.process.UnpackedJar;
 import org.hatask.sample.PricingDeskApplication;
 import org.hatask.sample.cluster.MasterWatch.Sighting;
@@ -147,9 +147,12 @@ abstract class ProcessTest {
     private Ports emptyDirectory() {
         DeskCluster.delete(directory);
         open(() -> DeskCluster.delete(directory));
-        return freePorts(); }
+        return freePorts();
+    }
 
-static Ports freePorts() { return new Ports(FreePorts.inARow(new Ports(0).zooKeeper() + 1)); }
+    static Ports freePorts() {
+        return new Ports(FreePorts.inARow(new Ports(0).zooKeeper() + 1));
+    }
 
     private static List<String> properties(Duration session, Stream<String> more) {
         return Stream.concat(
@@ -167,12 +170,12 @@ static Ports freePorts() { return new Ports(FreePorts.inARow(new Ports(0).zooKee
 
     private void startNodes(Duration callPatience) {
         // Nobody looks at how they end, and in order that takes up to 20 s.
-open(() -> cluster.nodes().forEach(NodeProcess::close));
-cluster.start();
+        open(() -> cluster.nodes().forEach(NodeProcess::close));
+        cluster.start();
         watch = open(new MasterWatch(
                 cluster.targets(),
-// A report is dear, and its history has the masters between two of them.
-Duration.ofMillis(500),
+                // A report is dear, and its history has the masters between two of them.
+                Duration.ofMillis(500),
                 seen -> say("%s is master of epoch %d, seen by %s", seen.master(), seen.epoch(), seen.seenBy())));
         rotation = open(new Rotation(cluster.targets()));
         load = open(new Load(
@@ -182,23 +185,25 @@ Duration.ofMillis(500),
     }
 
     /** The callers leave it the processors until it listens, which is just before it joins. */
-void restart(NodeProcess node) {
-load.rest(Duration.ofMillis(400));
-node.start();
-node.await("listened", PATIENCE, () -> listens(node));
-load.rest(Duration.ZERO);
-node.awaitReady(PATIENCE);
-node.await("was in rotation", PATIENCE, () -> rotation.isIn(node.id()));
-}
+    void restart(NodeProcess node) {
+        load.rest(Duration.ofMillis(400));
+        node.start();
+        node.await("listened", PATIENCE, () -> listens(node));
+        load.rest(Duration.ZERO);
+        node.awaitReady(PATIENCE);
+        node.await("was in rotation", PATIENCE, () -> rotation.isIn(node.id()));
+    }
 
-private static boolean listens(NodeProcess node) {
-try {
-new Socket(node.uri().getHost(), node.uri().getPort()).close();
-return true;
-} catch (IOException e) { return false; }
-}
+    private static boolean listens(NodeProcess node) {
+        try {
+            new Socket(node.uri().getHost(), node.uri().getPort()).close();
+            return true;
+        } catch (IOException e) {
+            return false;
+        }
+    }
 
-@AfterEach
+    @AfterEach
     void closeAll() throws Exception {
         for (int i = opened.size() - 1; i >= 0; i--) {
             opened.get(i).close();
@@ -206,13 +211,17 @@ return true;
         opened.clear();
     }
 
-    Sighting awaitAgreement() { return awaitAgreementAfter(0); }
+    Sighting awaitAgreement() {
+        return awaitAgreementAfter(0);
+    }
 
-Sighting awaitAgreementAfter(long epoch) {
-return watch.awaitAgreement(ids(), epoch, PATIENCE).orElseThrow(() -> new AssertionError("the nodes agree on no master after epoch " + epoch + "; seen so far: " + watch.first()));
-}
+    Sighting awaitAgreementAfter(long epoch) {
+        return watch.awaitAgreement(ids(), epoch, PATIENCE)
+                .orElseThrow(() -> new AssertionError(
+                        "the nodes agree on no master after epoch " + epoch + "; seen so far: " + watch.first()));
+    }
 
-Sighting awaitMasterAfter(long epoch) {
+    Sighting awaitMasterAfter(long epoch) {
         assertThat(Waiting.until(PATIENCE, () -> watch.after(epoch).isPresent()))
                 .as("there is a master after epoch " + epoch)
                 .isTrue();
@@ -248,7 +257,7 @@ Sighting awaitMasterAfter(long epoch) {
     TradeAudit stopLoadAndJudge() {
         load.close();
         TradeAudit audit = TradeAudit.of(cluster.database());
-audit.writers().keySet().forEach(epoch -> awaitMasterAfter(epoch - 1));
+        audit.writers().keySet().forEach(epoch -> awaitMasterAfter(epoch - 1));
         Verdict verdict = new Verdict();
         audit.judge(load.acknowledged(), load.sent().keySet(), verdict);
         ConfirmationAudit.whenDone(cluster.database(), PATIENCE).judge(verdict);

@@ -1,6 +1,5 @@
 package org.hatask.sample.cluster;
 
-import java.util.stream.Stream;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -10,6 +9,7 @@ import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.hatask.Proof;
 import org.hatask.sample.cluster.Load.Call;
 import org.hatask.sample.cluster.Rotation.Target;
@@ -141,9 +141,11 @@ class SickNodeIT extends ProcessTest {
                 CALLERS, millis(start, caught), met.size(), longest(met), millis(resumed, share));
         assertThat(callers.calls()).noneMatch(Call::failed);
         // A single moment tells little of a busy machine: this is about callers that would hang for all of the pause.
-        assertThat(Stream.of(4, 3, 2, 1).map(resumed::minusSeconds).map(from -> throughputOfJudges(from, from.plusSeconds(1))))
-.as("throughput of the others in the last seconds of the pause, " + usual + " before it")
-.anyMatch(throughput -> throughput > 0.5 * usual);
+        assertThat(Stream.of(4, 3, 2, 1)
+                        .map(resumed::minusSeconds)
+                        .map(from -> throughputOfJudges(from, from.plusSeconds(1))))
+                .as("throughput of the others in the last seconds of the pause, " + usual + " before it")
+                .anyMatch(throughput -> throughput > 0.5 * usual);
     }
 
     private double throughputOfJudges(Instant from, Instant to) {
@@ -191,7 +193,9 @@ class SickNodeIT extends ProcessTest {
     }
 
     private String status(Target judge) {
-        for (JsonNode member : Waiting.untilPresent(PATIENCE, () -> client.ha(judge.uri())).orElseThrow().path("members")) {
+        for (JsonNode member : Waiting.untilPresent(PATIENCE, () -> client.ha(judge.uri()))
+                .orElseThrow()
+                .path("members")) {
             if (member.path("id").asText().equals(sick.id())) {
                 return member.path("health").path("status").asText();
             }

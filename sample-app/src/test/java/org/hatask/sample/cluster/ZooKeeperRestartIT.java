@@ -46,7 +46,7 @@ class ZooKeeperRestartIT extends ProcessTest {
                 .orElseThrow();
 
         zooKeeper.kill9();
-Instant gone = Instant.now();
+        Instant gone = Instant.now();
         Waiting.pause(SESSION);
         Instant killed = Instant.now();
         victim.kill9();
@@ -77,7 +77,7 @@ Instant gone = Instant.now();
                 millis(gone, returned), valued.size(), reports, slowest(valued, killed));
 
         zooKeeper.kill9();
-Instant goneAgain = Instant.now();
+        Instant goneAgain = Instant.now();
         zooKeeper.wipe();
         Waiting.pause(SHORT_OUTAGE);
         Instant empty = Instant.now();
