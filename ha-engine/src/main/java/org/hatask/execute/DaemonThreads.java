@@ -29,6 +29,14 @@ public final class DaemonThreads implements ThreadFactory {
                 0, 1, 10, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), new DaemonThreads(prefix));
     }
 
+    /** Executes on up to so many threads, each of which ends after ten idle seconds. */
+    public static ThreadPoolExecutor whileNeeded(int threads, String prefix) {
+        ThreadPoolExecutor pool = new ThreadPoolExecutor(
+                threads, threads, 10, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), new DaemonThreads(prefix));
+        pool.allowCoreThreadTimeOut(true);
+        return pool;
+    }
+
     @Override
     public Thread newThread(Runnable work) {
         Thread thread = new Thread(null, work, prefix + count.incrementAndGet(), 0, false);

@@ -12,7 +12,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.SynchronousQueue;
@@ -223,10 +222,10 @@ public final class LinkTransport implements TaskTransport {
         this.tls = tls;
         this.admission = new Admission(settings.maxHandshakes());
         this.backlog = new Backlog(settings.maxWaiting());
-        this.dialers = pool(MAX_DIALS, "ha-link-dial-");
+        this.dialers = DaemonThreads.whileNeeded(MAX_DIALS, "ha-link-dial-");
         this.connector = connector;
         this.dialers.execute(connector::prepare);
-        this.closers = pool(MAX_CLOSES, "ha-link-close-");
+        this.closers = DaemonThreads.whileNeeded(MAX_CLOSES, "ha-link-close-");
         this.writers = new ThreadPoolExecutor(
                 0,
                 Integer.MAX_VALUE,
@@ -239,13 +238,6 @@ public final class LinkTransport implements TaskTransport {
         this.heartbeats = new Heartbeats(settings.heartbeatInterval(), System.nanoTime());
         long period = heartbeats.periodNanos();
         this.timer.scheduleWithFixedDelay(() -> tick(System.nanoTime()), period, period, TimeUnit.NANOSECONDS);
-    }
-
-    private static ThreadPoolExecutor pool(int size, String prefix) {
-        ThreadPoolExecutor pool = new ThreadPoolExecutor(
-                size, size, 10, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), new DaemonThreads(prefix));
-        pool.allowCoreThreadTimeOut(true);
-        return pool;
     }
 
     // --- calls

@@ -1,9 +1,6 @@
 package org.hatask.autoconfigure;
 
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import org.hatask.execute.DaemonThreads;
 
 /**
@@ -18,16 +15,11 @@ record HaThreads(ExecutorService events, ExecutorService duties, ExecutorService
     private static final int CALLBACKS = Math.max(4, 2 * Runtime.getRuntime().availableProcessors());
 
     static HaThreads start() {
-        ThreadPoolExecutor callbacks = new ThreadPoolExecutor(
-                CALLBACKS,
-                CALLBACKS,
-                60,
-                TimeUnit.SECONDS,
-                new LinkedBlockingQueue<>(),
-                new DaemonThreads("ha-callback-"));
-        callbacks.allowCoreThreadTimeOut(true);
+
         return new HaThreads(
-                DaemonThreads.oneWhileNeeded("ha-events-"), DaemonThreads.oneWhileNeeded("ha-duties-"), callbacks);
+                DaemonThreads.oneWhileNeeded("ha-events-"),
+                DaemonThreads.oneWhileNeeded("ha-duties-"),
+                DaemonThreads.whileNeeded(CALLBACKS, "ha-callback-"));
     }
 
     @Override
