@@ -35,7 +35,7 @@ final class Changes {
                 .sorted(Comparator.comparing(i -> changed.get(i).id()))
                 .toList();
         List<TaskRecord> sorted = order.stream().map(changed::get).toList();
-        boolean[] done = connections.returnsWhatItChanged() && areOfDifferentTasks(sorted)
+        boolean[] done = connections.database().returnsWhatItChanged() && areOfDifferentTasks(sorted)
                 ? replaceTogether(sorted)
                 : sorted.size() == 1
                         ? connections.statement(statements -> replaceOpen(statements, sorted))

@@ -33,7 +33,7 @@ final class Claim {
     }
 
     TaskRows run(Connections connections) {
-        return connections.returnsWhatItChanged()
+        return connections.database().returnsWhatItChanged()
                 ? connections.statement(this::inOneStatement)
                 : connections.transaction(this::inTwoStatements);
     }

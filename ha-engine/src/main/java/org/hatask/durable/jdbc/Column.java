@@ -4,6 +4,7 @@ import java.sql.SQLException;
 import java.time.Instant;
 import java.util.List;
 import java.util.function.Function;
+import java.util.function.IntFunction;
 import java.util.stream.Stream;
 import org.hatask.durable.Lease;
 import org.hatask.durable.TaskJson;
@@ -39,7 +40,9 @@ record Column(String name, Kind kind, Function<TaskRecord, @Nullable Object> val
             new Column("cancel_requested", Kind.FLAG, TaskRecord::cancelRequested),
             text("last_node_id", TaskRecord::lastNode),
             number("ended_at", task -> millis(task.endedAt())),
-            text("attempts", task -> TaskJson.writeAttempts(task.attempts())),
+            text(
+                    "attempts",
+                    task -> task.attempts().isEmpty() ? TaskRows.NO_ATTEMPTS : TaskJson.writeAttempts(task.attempts())),
             text("progress", TaskRecord::progress),
             text("checkpoint", TaskRecord::checkpoint),
             text("result", TaskRecord::result),
@@ -53,15 +56,19 @@ record Column(String name, Kind kind, Function<TaskRecord, @Nullable Object> val
 
     /** What is in a column; an INTEGER takes a number, too. */
     enum Kind {
-        TEXT("text"),
-        NUMBER("int8"),
-        FLAG("bool");
+        TEXT("text", String[]::new),
+        NUMBER("int8", Long[]::new),
+        FLAG("bool", Boolean[]::new);
 
         /** In PostgreSQL. */
         final String type;
 
-        Kind(String type) {
+        /** Its driver sends an array of the very type in binary, and any other as text that must be parsed. */
+        final IntFunction<Object[]> array;
+
+        Kind(String type, IntFunction<Object[]> array) {
             this.type = type;
+            this.array = array;
         }
     }
 

@@ -74,7 +74,7 @@ final class Connections {
         return target == null ? given : target;
     }
 
-    /** A statement that only reads, or that changes one row by its key. */
+    /** A statement that only reads, inserts, or changes one row by its key. */
     <T> T once(Work<T> work) {
         return run(Kind.ONCE, usualLimit, work);
     }
@@ -101,7 +101,7 @@ final class Connections {
                 return tryOnce(kind, limit, work);
             } catch (SQLException e) {
                 if (!SqlErrors.isRolledBack(e) || attempt == TRIES) {
-                    throw errors.of(e, database());
+                    throw errors.of(e, knownDatabase());
                 }
                 log.info(
                         "The database gave a transaction of durable tasks up in favour of another; it is tried again: {}",
@@ -171,16 +171,16 @@ final class Connections {
         }
     }
 
-    private @Nullable Database database() {
+    private @Nullable Database knownDatabase() {
         Pool known = pool;
         return known == null ? null : known.sql().database;
     }
 
-    boolean returnsWhatItChanged() {
+    Database database() {
         try {
-            return pool().sql().database.returnsWhatItChanged();
+            return pool().sql().database;
         } catch (SQLException e) {
-            throw errors.of(e, database());
+            throw errors.of(e, knownDatabase());
         }
     }
 
@@ -206,7 +206,7 @@ final class Connections {
                 DataSourceUtils.releaseConnection(connection, dataSource);
             }
         } catch (SQLException e) {
-            throw errors.of(e, database());
+            throw errors.of(e, knownDatabase());
         } catch (CannotGetJdbcConnectionException e) {
             throw e.getCause() instanceof SQLException said ? errors.unavailable(said) : e;
         }
@@ -218,7 +218,7 @@ final class Connections {
         try {
             return work.in(new Statements(connection, pool().sql(), usualLimit.statementSeconds()));
         } catch (SQLException e) {
-            RuntimeException failure = errors.of(e, database());
+            RuntimeException failure = errors.of(e, knownDatabase());
             neverCommit(failure);
             throw failure;
         } catch (RuntimeException e) {

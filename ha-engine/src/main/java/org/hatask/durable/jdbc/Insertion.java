@@ -34,8 +34,8 @@ final class Insertion {
         }
     }
 
-    boolean isOneStatement() {
-        return tasks.size() == 1 && firstByKey.isEmpty();
+    boolean isOneStatement(boolean takesArrays) {
+        return firstByKey.isEmpty() && tasks.size() <= (takesArrays ? Sql.MAX_LIST : 1);
     }
 
     /** @return for every task the one that is kept: itself, or that which has its key */

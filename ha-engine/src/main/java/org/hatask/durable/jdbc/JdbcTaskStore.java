@@ -48,6 +48,7 @@ public final class JdbcTaskStore implements TaskStore, InitializingBean {
     private final History history;
     private final Operators operators;
     private final SetAside setAside;
+    private final GroupCommit groupCommit = new GroupCommit(this::insert);
 
     /** @param dataSource of the transactions in which tasks are submitted */
     public JdbcTaskStore(DataSource dataSource, JdbcStoreSettings settings) {
@@ -129,16 +130,22 @@ public final class JdbcTaskStore implements TaskStore, InitializingBean {
                         null);
             }
         }
-        boolean joins = joinsTransaction();
-        // Only somebody else's transaction can be too old to see what its locks show, and only then a second connection
-        // is due.
-        Function<Collection<String>, List<TaskRecord>> elsewhere = joins ? this::find : ids -> List.of();
-        Insertion insertion = new Insertion(tasks, elsewhere);
-        return joins
-                ? connections.join(insertion::write)
-                : insertion.isOneStatement()
-                        ? connections.once(insertion::write)
-                        : connections.transaction(insertion::write);
+        if (joinsTransaction()) {
+            // Only the application's transaction can be too old to see what its locks show.
+            return connections.join(new Insertion(tasks, this::find)::write);
+        }
+        // A task with a key may wait for another's transaction, and would hold up all of its group.
+        boolean mayShare = tasks.size() == 1
+                && tasks.get(0).key() == null
+                && connections.database().takesArrays();
+        return mayShare ? List.of(groupCommit.submit(tasks.get(0))) : insert(tasks);
+    }
+
+    private List<TaskRecord> insert(List<TaskRecord> tasks) {
+        Insertion insertion = new Insertion(tasks, ids -> List.of());
+        return insertion.isOneStatement(connections.database().takesArrays())
+                ? connections.once(insertion::write)
+                : connections.transaction(insertion::write);
     }
 
     @Override

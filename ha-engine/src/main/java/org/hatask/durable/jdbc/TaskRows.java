@@ -177,7 +177,10 @@ final class TaskRows {
     private static void bindArrays(Parameters parameters, List<Column> columns, List<TaskRecord> tasks)
             throws SQLException {
         for (Column column : columns) {
-            parameters.array(column.kind(), tasks.stream().map(column.value()));
+            // Half of the columns are empty, and unnest fills short arrays up with nulls.
+            boolean isEmpty = tasks.stream().map(column.value()).allMatch(Objects::isNull);
+            parameters.array(
+                    column.kind(), isEmpty ? Stream.empty() : tasks.stream().map(column.value()));
         }
     }
 }

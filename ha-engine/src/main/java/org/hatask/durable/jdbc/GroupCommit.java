@@ -1,0 +1,85 @@
+package org.hatask.durable.jdbc;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.UnaryOperator;
+import org.hatask.TaskStoreException;
+import org.hatask.durable.StoreUnavailableException;
+import org.hatask.durable.TaskRecord;
+import org.hatask.execute.DaemonThreads;
+
+/**
+ * Writes the tasks that many threads submit at the same time with one statement and one commit. Nobody waits for company, and nobody
+ * returns before the commit: what dies with the node in here was promised to no one.
+ *
+ * <p>Thread-safe. A submission belongs to the thread that takes it from the queue. That is one of this class, so that the interrupt of
+ * one submitter does not fail the others.
+ */
+final class GroupCommit {
+
+    /** Statements at a time. With fewer, submitters would wait long for each other where the database is far away. */
+    static final int WRITERS = 3;
+
+    /** Characters of arguments above which a commit is not what a task costs. */
+    private static final int SMALL = 8192;
+
+    private final UnaryOperator<List<TaskRecord>> insert;
+    private final AtomicInteger submitters = new AtomicInteger();
+    private final BlockingQueue<Submission> waiting = new LinkedBlockingQueue<>();
+    private final Executor writers = DaemonThreads.whileNeeded(WRITERS, "ha-durable-submit-");
+
+    private record Submission(TaskRecord task, CompletableFuture<TaskRecord> kept) {}
+
+    /** @param insert writes all or none, in bounded time, and returns them as they are kept */
+    GroupCommit(UnaryOperator<List<TaskRecord>> insert) {
+        this.insert = insert;
+    }
+
+    /** Returns the task as it is kept, or throws what it would have met alone. An interrupt does not end the wait, as in JDBC. */
+    TaskRecord submit(TaskRecord task) {
+        try {
+            if (submitters.incrementAndGet() <= WRITERS || task.arguments().length() > SMALL) {
+                return insert.apply(List.of(task)).get(0);
+            }
+            Submission submission = new Submission(task, new CompletableFuture<>());
+            waiting.add(submission);
+            writers.execute(this::writeWaiting);
+            return submission.kept().join();
+        } catch (CompletionException e) {
+            throw e.getCause() instanceof RuntimeException cause ? cause : e;
+        } finally {
+            submitters.decrementAndGet();
+        }
+    }
+
+    private void writeWaiting() {
+        List<Submission> group = new ArrayList<>();
+        if (waiting.drainTo(group, Sql.MAX_LIST) > 0) {
+            write(group);
+        }
+    }
+
+    private void write(List<Submission> group) {
+        try {
+            List<TaskRecord> kept =
+                    insert.apply(group.stream().map(Submission::task).toList());
+            for (int i = 0; i < group.size(); i++) {
+                group.get(i).kept().complete(kept.get(i));
+            }
+        } catch (RuntimeException | Error e) {
+            boolean refused = e instanceof TaskStoreException && !(e instanceof StoreUnavailableException);
+            if (refused && group.size() > 1) {
+                // Nothing was written, perhaps for the fault of one.
+                group.forEach(alone -> write(List.of(alone)));
+            } else {
+                group.forEach(submission -> submission.kept().completeExceptionally(e));
+            }
+        }
+    }
+}
