@@ -259,13 +259,13 @@ public final class DurableTasks implements HaTasks, DurableCalls {
             Transaction.afterwards(
                     () -> {
                         store.submit(records);
-                        manager.wake();
+                        manager.submitted(records);
                     },
                     () -> {});
             return known.stream().map(TaskRecord::view).toList();
         }
         List<TaskRecord> kept = store.submit(records);
-        store.afterTransaction(manager::wake, () -> {});
+        store.afterTransaction(() -> manager.submitted(records), () -> {});
         return kept.stream().map(TaskRecord::view).toList();
     }
 

@@ -178,6 +178,14 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable {
                 + Long.toString(lastId.incrementAndGet(), Character.MAX_RADIX);
     }
 
+    /** The store has these now. To look for work is not worth it for those that are paused: it would go through all that wait. */
+    void submitted(List<TaskRecord> tasks) {
+        Running current = running;
+        if (current != null && !tasks.stream().map(TaskRecord::task).allMatch(current.waiting()::isPaused)) {
+            current.worker().wake();
+        }
+    }
+
     /** There may be something to do. */
     void wake() {
         Running current = running;

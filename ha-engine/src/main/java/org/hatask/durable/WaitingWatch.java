@@ -23,6 +23,7 @@ final class WaitingWatch {
     private final ClusterState cluster;
     private final Mastership mastership;
     private final Set<Kind> told = new HashSet<>();
+    private volatile Set<String> pausedNames = Set.of();
     private volatile Map<String, Long> paused = Map.of();
     private volatile List<UnrunnableTasks> unrunnable = List.of();
     private volatile Set<String> names = Set.of();
@@ -45,6 +46,11 @@ final class WaitingWatch {
         return paused;
     }
 
+    /** Whether the name was paused at the last look. */
+    boolean isPaused(String task) {
+        return pausedNames.contains(task);
+    }
+
     /** Empty on a node that is not master. */
     List<UnrunnableTasks> unrunnable() {
         return unrunnable;
@@ -58,6 +64,7 @@ final class WaitingWatch {
     synchronized void look() {
         boolean leads = mastership.isHeld();
         Set<String> held = store.paused();
+        pausedNames = held;
         // To count a long backlog is work: not for every node without a reason.
         List<WaitingTasks> waiting = leads || !held.isEmpty() ? store.waiting() : List.of();
         paused = waiting.stream()
