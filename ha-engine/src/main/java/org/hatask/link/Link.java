@@ -65,6 +65,9 @@ final class Link {
     private final AtomicBoolean closed = new AtomicBoolean();
     private final AtomicBoolean polled = new AtomicBoolean();
 
+    /** Calls that are not served any more, and whose answer is not in the outbox yet. */
+    private final AtomicInteger answering = new AtomicInteger();
+
     /** The large frame that is coming; belongs to the thread that reads. */
     private @Nullable LargeFrame coming;
 
@@ -446,11 +449,13 @@ final class Link {
 
     /** Sends the answer of a call of the peer; comes from the executor's threads. */
     private void answer(long id, byte[] frame) {
+        answering.incrementAndGet();
         serving.remove(id);
         lastUsedNanos = nanoTime.getAsLong();
         if (send(frame, true) == Outbox.Offer.CLOSED) {
             log.debug("The answer to {} is dropped: its link is closed", peer.nodeId());
         }
+        answering.decrementAndGet();
     }
 
     private boolean isTooLarge(byte[] frame) {
@@ -558,7 +563,7 @@ final class Link {
 
     /** Whether the peer has said that no call follows, and all before are answered. */
     boolean isDrained() {
-        return callsNoMore && serving.isEmpty();
+        return callsNoMore && serving.isEmpty() && answering.get() == 0;
     }
 
     /** Completes when nothing waits to be sent. */

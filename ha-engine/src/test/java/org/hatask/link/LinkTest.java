@@ -34,6 +34,8 @@ class LinkTest {
     /** Of messages that the socket has not taken yet; null where it takes them at once. */
     private @Nullable Queue<Consumer<@Nullable Throwable>> underWay;
 
+    private Runnable atEachLookAtTheClock = () -> {};
+
     private Link link() {
         Wire wire = new Wire() {
             @Override
@@ -73,7 +75,10 @@ class LinkTest {
                 tasks.receiver,
                 new ServedCalls(),
                 nobody,
-                System::nanoTime);
+                () -> {
+                    atEachLookAtTheClock.run();
+                    return System.nanoTime();
+                });
     }
 
     private List<Frame> open(ByteBuffer message) throws Exception {
@@ -176,6 +181,21 @@ class LinkTest {
         assertThat(tasks.executed).hasSize(2);
         assertThat(link.isOpen()).isTrue();
         assertThat(nothingWaits()).isTrue();
+    }
+
+    @Test
+    void itIsNotDrainedBeforeItsLastAnswerIsOnItsWay() {
+        CompletableFuture<Outcome> running = new CompletableFuture<>();
+        tasks.behaviours.put("echo", (attempt, argument) -> running);
+        Link link = link();
+        link.received(List.of(call(1, 1), new Frame.GoAwayAck()));
+        List<Boolean> tooEarly = new ArrayList<>();
+        atEachLookAtTheClock = () -> tooEarly.add(link.isDrained() && sent.isEmpty());
+
+        running.complete(new Outcome.Cancelled());
+
+        assertThat(tooEarly).containsOnly(false);
+        assertThat(link.isDrained()).isTrue();
     }
 
     @Test
