@@ -31,6 +31,9 @@ final class Deposition {
     private static final Logger log = LoggerFactory.getLogger(Deposition.class);
     private static final int ENOUGH = 2;
 
+    /** The first of a removal, of epoch and master; the records of those that follow may have gone by themselves. */
+    private static final int ESSENTIAL_WRITES = 2;
+
     /** So many witness at once; the others only if it takes longer, each time twice as many. */
     private static final int FIRST_WITNESSES = 4;
 
@@ -88,16 +91,29 @@ final class Deposition {
                 store.cluster(),
                 master.nodeId(),
                 master.epoch());
-        ClusterView view = state.view();
-        long before = view.members().stream()
-                .map(Node::id)
-                .filter(id -> id.compareTo(view.self().id()) < 0 && !id.equals(master.nodeId()))
-                .count();
-        Duration turn = turn(before);
+        Duration turn = ownTurn(master);
         if (turn.isZero()) {
             witness(master);
         } else {
             loop.schedule(turn, this::resume);
+        }
+    }
+
+    private Duration ownTurn(Master master) {
+        ClusterView view = state.view();
+        return turn(view.members().stream()
+                .map(Node::id)
+                .filter(id -> id.compareTo(view.self().id()) < 0 && !id.equals(master.nodeId()))
+                .count());
+    }
+
+    /** Reads and works out what a deposition does, and writes nothing: the first time is slow, and calls would wait for it. */
+    void rehearse() {
+        Master master = state.view().master();
+        if (master != null) {
+            ownTurn(master);
+            isEnough(List.of(), master);
+            count(master);
         }
     }
 
@@ -166,8 +182,12 @@ final class Deposition {
                 .thenAcceptBothAsync(
                         names,
                         (left, found) -> {
-                            if (found != null && master.equals(suspect) && isEnough(found, master)) {
-                                depose(session, master, left);
+                            List<Write> writes = removal(master, left);
+                            if (found != null
+                                    && master.equals(suspect)
+                                    && isEnough(found, master)
+                                    && !writes.isEmpty()) {
+                                depose(session, master, writes);
                             }
                         },
                         loop);
@@ -196,16 +216,15 @@ final class Deposition {
         return witnesses;
     }
 
-    private void depose(StoreSession session, Master master, Answer left) {
+    private List<Write> removal(Master master, Answer left) {
         Entry record = left.entry(0);
         Entry lease = left.entry(1);
         if (record == null || lease == null || !isOf(record, master)) {
-            return; // Another one was quicker.
+            return List.of(); // Another one was quicker.
         }
         List<Write> writes = new ArrayList<>();
         writes.add(Write.check(paths.epoch(), (int) master.epoch()));
         writes.add(Write.delete(paths.master(), record.version()));
-        int needed = writes.size();
         Records.readLease(lease.value())
                 .filter(found -> found.epoch() == master.epoch())
                 .map(Records.Lease::candidate)
@@ -219,7 +238,7 @@ final class Deposition {
                 .filter(leader -> leader.nodeId().equals(master.nodeId())
                         && leader.incarnation().equals(master.incarnation()))
                 .forEach(leader -> writes.add(Write.delete(paths.leader(leader), Write.ANY)));
-        depose(session, master, writes, needed);
+        return writes;
     }
 
     private static boolean isOf(Entry record, Master master) {
@@ -229,10 +248,7 @@ final class Deposition {
                 .isPresent();
     }
 
-    /**
-     * @param needed how many of the writes are the deposition; each of those that follow may have gone by itself
-     */
-    private void depose(StoreSession session, Master master, List<Write> writes, int needed) {
+    private void depose(StoreSession session, Master master, List<Write> writes) {
         session.write(writes)
                 .thenAcceptAsync(
                         answer -> {
@@ -242,9 +258,10 @@ final class Deposition {
                                         store.cluster(),
                                         master.nodeId(),
                                         master.epoch());
-                            } else if (answer.result() == Answer.Result.MISSING && answer.failed() >= needed) {
+                            } else if (answer.result() == Answer.Result.MISSING
+                                    && answer.failed() >= ESSENTIAL_WRITES) {
                                 writes.remove(answer.failed());
-                                depose(session, master, writes, needed);
+                                depose(session, master, writes);
                             } else {
                                 log.debug(
                                         "[{}] {} was deposed by another: {}",

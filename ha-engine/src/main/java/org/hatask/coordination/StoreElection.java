@@ -25,6 +25,9 @@ public final class StoreElection implements MasterElection {
     private static final Duration RESIGN_WAIT = Duration.ofSeconds(4);
     private static final Duration CLOSE_WAIT = Duration.ofSeconds(1);
 
+    /** After which a node that has started usually knows the master. */
+    private static final Duration SETTLED = Duration.ofSeconds(3);
+
     private final Loop loop;
     private final ClusterState state;
     private final MastershipHolder holder;
@@ -59,6 +62,7 @@ public final class StoreElection implements MasterElection {
     @Override
     public void start() {
         loop.execute(() -> holder.start(candidacy));
+        loop.schedule(SETTLED, deposition::rehearse);
     }
 
     @Override

@@ -1,12 +1,14 @@
 package org.hatask.lifecycle;
 
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.hatask.cluster.Assignment;
 import org.hatask.cluster.ClusterState;
 import org.hatask.cluster.ClusterView;
@@ -30,6 +32,9 @@ import org.slf4j.LoggerFactory;
 public final class CrashTakeover implements LinkTransport.Attendant {
 
     private static final Logger log = LoggerFactory.getLogger(CrashTakeover.class);
+
+    /** All of a cluster of three; in a large one the links stay few. */
+    private static final int SUCCESSORS = 2;
 
     private final ClusterState cluster;
     private final MasterElection election;
@@ -76,7 +81,8 @@ public final class CrashTakeover implements LinkTransport.Attendant {
 
     private synchronized void look() {
         ClusterView view = cluster.view();
-        List<Node> targets = targets(view);
+        List<Node> targets =
+                Stream.concat(masters(view).stream(), successors(view)).toList();
         Set<String> incarnations = targets.stream().map(Node::incarnation).collect(Collectors.toSet());
         reached.retainAll(incarnations);
         complained.retainAll(incarnations);
@@ -84,7 +90,16 @@ public final class CrashTakeover implements LinkTransport.Attendant {
         links.attend(targets, this);
     }
 
-    private List<Node> targets(ClusterView view) {
+    /** Who will probably lead next: to open a link only then would take as long as the election, and calls wait for both. */
+    private static Stream<Node> successors(ClusterView view) {
+        return view.members().stream()
+                .filter(node -> node.mayLead() && node.listens() && !view.isMaster(node))
+                .sorted(Comparator.comparing(Node::startedAt))
+                .limit(SUCCESSORS)
+                .filter(node -> !node.isSameProcessAs(view.self()));
+    }
+
+    private List<Node> masters(ClusterView view) {
         Master current = view.master();
         if (current == null) {
             return master == null ? List.of() : List.of(master);
@@ -105,6 +120,9 @@ public final class CrashTakeover implements LinkTransport.Attendant {
     public void gone(Node target) {
         boolean known;
         synchronized (this) {
+            if (masters(cluster.view()).stream().noneMatch(target::isSameProcessAs)) {
+                return;
+            }
             known = reached.contains(target.incarnation());
             if (!known && !complained.add(target.incarnation())) {
                 return;
