@@ -16,6 +16,7 @@ import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
@@ -34,7 +35,7 @@ public final class StateFormat {
     static final int MAX_NAME_LENGTH = 50_000;
 
     private final Shapes shapes = new Shapes();
-    private final Map<Class<?>, Boolean> immutable = new ConcurrentHashMap<>();
+    private final Map<Class<?>, Optional<Shape>> immutableShapes = new ConcurrentHashMap<>();
     private final JsonFactory factory;
     private final Collection<String> packages;
     private final int maxLength;
@@ -80,16 +81,21 @@ public final class StateFormat {
         if (value == null) {
             return true;
         }
-        boolean isImmutable = immutable.computeIfAbsent(
-                value.getClass(), type -> Immutability.isDeep(new DeclaredType(type, List.of())));
-        return isImmutable && mostLength(value) <= maxLength;
+        Optional<Shape> shape = immutableShapes.computeIfAbsent(value.getClass(), this::immutableShape);
+        try {
+            return shape.isPresent() && shape.get().mostLength(value) <= maxLength;
+        } catch (NotPortableException e) {
+            return false;
+        }
     }
 
-    private long mostLength(Object value) {
+    private Optional<Shape> immutableShape(Class<?> type) {
         try {
-            return shapes.place(value.getClass()).shape(value.getClass()).mostLength(value);
+            return Immutability.isDeep(new DeclaredType(type, List.of()))
+                    ? Optional.of(shapes.place(type).shape(type))
+                    : Optional.empty();
         } catch (NotPortableException e) {
-            return Long.MAX_VALUE;
+            return Optional.empty();
         }
     }
 
