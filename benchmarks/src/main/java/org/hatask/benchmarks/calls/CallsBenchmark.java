@@ -1,7 +1,6 @@
 package org.hatask.benchmarks.calls;
 
 import java.lang.management.ManagementFactory;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
@@ -64,12 +63,10 @@ public final class CallsBenchmark {
                 load(),
                 options.rounds(),
                 options.millis());
-        List<Team> teams = new ArrayList<>();
-        try {
+        try (Teams teams = new Teams()) {
             for (Contenders contender : options.contenders()) {
-                Team team = new Team(contender, options.javaOptions());
-                teams.add(team);
-                team.start();
+                Team team = teams.start(contender, options.javaOptions());
+
                 team.warmUp(options.bytes(), options.warmUpCalls(), options.warmUpSeconds());
             }
             for (int round = 1; round <= options.rounds(); round++) {
@@ -81,10 +78,6 @@ public final class CallsBenchmark {
                         }
                     }
                 }
-            }
-        } finally {
-            for (Team team : teams) {
-                team.close();
             }
         }
         print();

@@ -2,13 +2,17 @@ package org.hatask.benchmarks.calls;
 
 import java.time.Duration;
 import java.util.List;
+import javax.sql.DataSource;
 import org.hatask.HaCluster;
 import org.hatask.HaTask;
 import org.hatask.Retry;
 import org.hatask.Role;
+import org.hatask.benchmarks.PostgreSql;
 import org.springframework.beans.factory.annotation.Value;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
 import org.springframework.stereotype.Component;
@@ -16,12 +20,22 @@ import org.springframework.stereotype.Component;
 /** Calls of an annotated method of a bean, with everything on that a user has. The caller itself takes no tasks. */
 final class HaTaskCalls implements Contender {
 
+    /** The system property with the address of a database that coordinates instead of ZooKeeper. */
+    static final String DATABASE = "database";
+
     private static final Duration PATIENCE = Duration.ofSeconds(30);
 
     @Configuration(proxyBeanMethods = false)
     @EnableAutoConfiguration
     @Import(Desk.class)
-    static class Application {}
+    static class Application {
+
+        @Bean
+        @ConditionalOnProperty(DATABASE)
+        DataSource dataSource() {
+            return PostgreSql.pool(System.getProperty(DATABASE));
+        }
+    }
 
     @Component("desk")
     static class Desk {
@@ -93,6 +107,8 @@ final class HaTaskCalls implements Contender {
                         "index=" + place.index(),
                         "ha.node.id=node-" + place.index(),
                         "ha.node.accepts-tasks=" + !place.isCaller(),
-                        "ha.zookeeper.connect-string=127.0.0.1:" + place.zooKeeperPort()));
+                        System.getProperty(DATABASE) != null
+                                ? "ha.coordination.type=jdbc"
+                                : "ha.zookeeper.connect-string=127.0.0.1:" + place.zooKeeperPort()));
     }
 }

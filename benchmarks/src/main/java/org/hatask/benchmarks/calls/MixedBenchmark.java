@@ -42,12 +42,10 @@ public final class MixedBenchmark {
     private void run(
             int rounds, List<Contenders> contenders, List<Load.Mix> mixes, int warmUpSeconds, List<String> javaOptions)
             throws Exception {
-        List<Team> teams = new ArrayList<>();
-        try {
+        try (Teams teams = new Teams()) {
             for (Contenders contender : contenders) {
-                Team team = new Team(contender, javaOptions);
-                teams.add(team);
-                team.start();
+                Team team = teams.start(contender, javaOptions);
+
                 team.warmUp(List.of(10), Integer.MAX_VALUE, warmUpSeconds);
                 team.caller().ask("mixed " + mixes.get(mixes.size() - 1));
             }
@@ -58,10 +56,6 @@ public final class MixedBenchmark {
                         measure(team, mix);
                     }
                 }
-            }
-        } finally {
-            for (Team team : teams) {
-                team.close();
             }
         }
         print();

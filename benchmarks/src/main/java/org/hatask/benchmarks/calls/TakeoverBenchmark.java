@@ -1,11 +1,17 @@
 package org.hatask.benchmarks.calls;
 
+import com.zaxxer.hikari.HikariDataSource;
+import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;
 import org.hatask.benchmarks.Arguments;
+import org.hatask.benchmarks.PostgreSql;
 import org.hatask.benchmarks.Rounds;
+import org.hatask.coordination.jdbc.JdbcStore;
+import org.springframework.core.io.ClassPathResource;
+import org.springframework.jdbc.datasource.init.ResourceDatabasePopulator;
 
 /** The longest time in which no call of a {@code MASTER} task was answered when the master ended in one way or another. */
 public final class TakeoverBenchmark {
@@ -14,9 +20,9 @@ public final class TakeoverBenchmark {
     private static final int LEAD_MILLIS = 1000;
 
     private enum End {
-        KILLED("killed", 3000),
+        KILLED("killed", 2000),
         FROZEN("frozen", 12_000),
-        STOPPED("stopped in order", 4000);
+        STOPPED("stopped in order", 2000);
 
         private final String title;
         private final int watchedMillis;
@@ -41,7 +47,8 @@ public final class TakeoverBenchmark {
         int callers = arguments.number("callers", 12, 1);
         int warmUpSeconds = arguments.number("warm-up-seconds", 30, 1);
         List<Contenders> contenders = Contenders.of(arguments.text("only", "ha-task"));
-        List<String> javaOptions = Arguments.words(arguments.text("java-options", ""));
+        List<String> javaOptions = new ArrayList<>(Arguments.words(arguments.text("java-options", "")));
+        int databaseSession = arguments.number("database-session-seconds", 0, 0);
         List<End> ends = Stream.of(arguments
                         .text("ends", "killed,frozen,stopped")
                         .toUpperCase(Locale.ROOT)
@@ -49,17 +56,32 @@ public final class TakeoverBenchmark {
                 .map(End::valueOf)
                 .toList();
         arguments.nothingElse();
-        new TakeoverBenchmark(callers, ends).run(rounds, contenders, warmUpSeconds, javaOptions);
+        if (databaseSession > 0 && contenders.size() > 1) {
+            throw new IllegalArgumentException("Contenders would meet in the database: name one with --only.");
+        }
+        try (PostgreSql server = databaseSession > 0 ? PostgreSql.start() : null) {
+            if (server != null) {
+                javaOptions.add("-D" + HaTaskCalls.DATABASE + "=" + newDatabase(server));
+                javaOptions.add("-Dha.coordination.session-timeout=" + databaseSession + "s");
+            }
+            new TakeoverBenchmark(callers, ends).run(rounds, contenders, warmUpSeconds, javaOptions);
+        }
+    }
+
+    private static String newDatabase(PostgreSql server) throws SQLException {
+        try (HikariDataSource pool = server.newDatabase(1)) {
+            new ResourceDatabasePopulator(new ClassPathResource("schema-postgresql.sql", JdbcStore.class))
+                    .execute(pool);
+            return pool.getJdbcUrl();
+        }
     }
 
     private void run(int rounds, List<Contenders> contenders, int warmUpSeconds, List<String> javaOptions)
             throws Exception {
-        List<Team> teams = new ArrayList<>();
-        try {
+        try (Teams teams = new Teams()) {
             for (Contenders contender : contenders) {
-                Team team = new Team(contender, javaOptions);
-                teams.add(team);
-                team.start();
+                Team team = teams.start(contender, javaOptions);
+
                 team.warmUp(List.of(10), Integer.MAX_VALUE, warmUpSeconds);
             }
             for (int round = 1; round <= rounds; round++) {
@@ -70,10 +92,6 @@ public final class TakeoverBenchmark {
                     }
                 }
             }
-        } finally {
-            for (Team team : teams) {
-                team.close();
-            }
         }
         List<String> columns = ends.stream().map(end -> end.title).toList();
         Rounds.print("median, ms", "%.0f", gaps.subjects(), columns, gaps::median);
@@ -83,6 +101,9 @@ public final class TakeoverBenchmark {
 
     private void measure(Team team, End end) throws Exception {
         Child caller = team.caller();
+        // The way of a call to the master is not new to an application either.
+        caller.ask("watch-master " + callers + " " + LEAD_MILLIS);
+        team.settle();
         int index = Integer.parseInt(caller.ask("master"));
         if (index < 0) {
             throw new IllegalStateException("There is no master");

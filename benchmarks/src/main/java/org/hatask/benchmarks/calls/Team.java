@@ -15,6 +15,8 @@ final class Team implements AutoCloseable {
 
     private static final int WARM_UP_CALLERS = 64;
     private static final int WARM_UP_MILLIS = 500;
+    private static final Duration LOOK = Duration.ofMillis(100);
+    private static final int MAX_LOOKS = 100;
 
     private final Contenders contender;
     private final List<Child> children = new ArrayList<>();
@@ -86,7 +88,7 @@ final class Team implements AutoCloseable {
     }
 
     /** While nobody else of the benchmark does anything, as compilers need the processors now. Ends with whichever is first. */
-    void warmUp(List<Integer> bytes, int enoughCalls, int enoughSeconds) throws IOException {
+    void warmUp(List<Integer> bytes, int enoughCalls, int enoughSeconds) throws IOException, InterruptedException {
         long start = System.nanoTime();
         long calls = 0;
         double perSecond = 0;
@@ -96,8 +98,21 @@ final class Team implements AutoCloseable {
                 calls += last.calls();
                 perSecond = last.perSecond();
             }
+            settle();
         }
         System.out.printf(Locale.ROOT, "%s warmed up by %d calls, now %.0f/s%n", contender.title(), calls, perSecond);
+    }
+
+    /** Waits while compilers work off what the last calls have given them: beside callers, two cores take minutes for that. */
+    void settle() throws InterruptedException {
+        for (int i = 0; i < MAX_LOOKS; i++) {
+            Cpu before = cpu();
+            Thread.sleep(LOOK.toMillis());
+            Cpu used = cpu().minus(before);
+            if (used.caller().plus(used.servers()).compareTo(LOOK.dividedBy(2)) < 0) {
+                return;
+            }
+        }
     }
 
     Load.Measured load(int callers, int bytes, int millis) throws IOException {

@@ -12,7 +12,8 @@ import org.apache.zookeeper.server.ZooKeeperServer;
 /** A server in this process, for nodes in others. */
 public final class ZooKeeper implements AutoCloseable {
 
-    private static final int TICK_MILLIS = 2000;
+    /** That of ZooKeeper's sample configuration, unless the property says otherwise. */
+    static final int TICK_MILLIS = Integer.getInteger("tick", 2000);
 
     private final ServerCnxnFactory connections;
 

@@ -1,0 +1,31 @@
+package org.hatask.benchmarks.calls;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+
+/** The teams that are measured side by side. */
+final class Teams implements Iterable<Team>, AutoCloseable {
+
+    private final List<Team> teams = new ArrayList<>();
+
+    Team start(Contenders contender, List<String> javaOptions) throws IOException, InterruptedException {
+        Team team = new Team(contender, javaOptions);
+        teams.add(team);
+        team.start();
+        return team;
+    }
+
+    @Override
+    public Iterator<Team> iterator() {
+        return teams.iterator();
+    }
+
+    @Override
+    public void close() throws Exception {
+        for (Team team : teams) {
+            team.close();
+        }
+    }
+}
