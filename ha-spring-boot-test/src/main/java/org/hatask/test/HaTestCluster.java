@@ -81,6 +81,10 @@ public final class HaTestCluster {
             until("a node leads", () -> leader() != null);
         }
         awaitAgreement();
+        until("all nodes know who leads", () -> lastFirst.stream().allMatch(node -> node.bean(HaCluster.class)
+                .master()
+                .filter(master -> node(master.id()).isMaster())
+                .isPresent()));
     }
 
     /** Nodes share what a cluster has, and the database that Spring Boot makes for tests: the first one sets it up. */
