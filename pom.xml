@@ -46,7 +46,7 @@
          No disk is waited for by the ZooKeeper servers of tests, which only processes survive. -->
     <test.jvm.options>"-Djava.io.tmpdir=${project.build.directory}" -Dzookeeper.forceSync=no</test.jvm.options>
     <!-- Tests start much and repeat little: the compiler for what is repeated takes two fifths of all processor time. -->
-    <test.jvm.compiler>-XX:TieredStopAtLevel=1</test.jvm.compiler>
+    <test.jvm.compiler>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:ReservedCodeCacheSize=128m</test.jvm.compiler>
 
     <!-- What is marked with @Proof waits for: mvn verify -Pproof -->
     <excludedGroups>proof</excludedGroups>

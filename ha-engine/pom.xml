@@ -188,7 +188,7 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
           <!-- Many of these tests wait most of their time, for sessions and leases to end. -->
-          <forkCount>4</forkCount>
+          <forkCount>5</forkCount>
         </configuration>
       </plugin>
       <plugin>
