@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -230,6 +231,23 @@ abstract class TaskStoreConformanceTest {
         TaskRecord first = submit(task("mail").key("k").build(store));
         TaskRecord cancelled = change(first.cancel(store.now()));
         assertThat(submit(task("mail").key("k").build(store))).isEqualTo(cancelled);
+    }
+
+    @Test
+    void eachOfManyWhoSubmitAtOnceGetsHisOwnTaskAsItIsKept() {
+        List<TaskRecord> tasks = IntStream.range(0, 24)
+                .mapToObj(i -> (i % 2 == 0 ? task("mail") : task("bill").timeToLive(Duration.ofHours(i))).build(store))
+                .toList();
+
+        List<CompletableFuture<TaskRecord>> kept = tasks.stream()
+                .map(task -> CompletableFuture.supplyAsync(() -> submit(task), work -> new Thread(work).start()))
+                .toList();
+
+        assertThat(kept)
+                .map(CompletableFuture::join)
+                .allMatch(task -> task.equals(find(task.id())))
+                .map(task -> task.withVersion(0))
+                .isEqualTo(tasks);
     }
 
     @Test

@@ -52,6 +52,10 @@ final class GroupCommit {
             writers.execute(this::writeWaiting);
             return submission.kept().join();
         } catch (CompletionException e) {
+            if (e.getCause() instanceof TaskStoreException refusal && !(refusal instanceof StoreUnavailableException)) {
+                // Nothing was written, perhaps for the fault of another.
+                return insert.apply(List.of(task)).get(0);
+            }
             throw e.getCause() instanceof RuntimeException cause ? cause : e;
         } finally {
             submitters.decrementAndGet();
@@ -60,12 +64,9 @@ final class GroupCommit {
 
     private void writeWaiting() {
         List<Submission> group = new ArrayList<>();
-        if (waiting.drainTo(group, Sql.MAX_LIST) > 0) {
-            write(group);
+        if (waiting.drainTo(group, Sql.MAX_LIST) == 0) {
+            return;
         }
-    }
-
-    private void write(List<Submission> group) {
         try {
             List<TaskRecord> kept =
                     insert.apply(group.stream().map(Submission::task).toList());
@@ -73,13 +74,7 @@ final class GroupCommit {
                 group.get(i).kept().complete(kept.get(i));
             }
         } catch (RuntimeException | Error e) {
-            boolean refused = e instanceof TaskStoreException && !(e instanceof StoreUnavailableException);
-            if (refused && group.size() > 1) {
-                // Nothing was written, perhaps for the fault of one.
-                group.forEach(alone -> write(List.of(alone)));
-            } else {
-                group.forEach(submission -> submission.kept().completeExceptionally(e));
-            }
+            group.forEach(submission -> submission.kept().completeExceptionally(e));
         }
     }
 }
