@@ -121,6 +121,7 @@ public final class CrashTakeover implements LinkTransport.Attendant {
         boolean known;
         synchronized (this) {
             if (masters(cluster.view()).stream().noneMatch(target::isSameProcessAs)) {
+                reached.remove(target.incarnation()); // Should it be elected after this, it lives.
                 return;
             }
             known = reached.contains(target.incarnation());

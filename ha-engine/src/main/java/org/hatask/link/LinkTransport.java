@@ -4,6 +4,7 @@ import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -484,17 +485,17 @@ public final class LinkTransport implements TaskTransport {
     /**
      * Keeps links to these processes from now on, and to no others, and looks for one at once when its link breaks: a process that
      * dies closes its links. Returns at once.
+     *
+     * @param targets the most important first: when their order changes, missing links are tried without a pause
      */
     public void attend(Collection<Node> targets, Attendant attendant) {
         Map<Handshake.Peer, Node> before = attended.targets();
-        Map<Handshake.Peer, Node> now =
-                targets.stream().collect(Collectors.toMap(Handshake.Peer::of, target -> target, (a, b) -> a));
+        Map<Handshake.Peer, Node> now = targets.stream()
+                .collect(Collectors.toMap(Handshake.Peer::of, target -> target, (a, b) -> a, LinkedHashMap::new));
         attended = new Attended(now, attendant);
-        now.forEach((process, target) -> {
-            if (!target.equals(before.get(process))) {
-                look(target, true);
-            }
-        });
+        if (!List.copyOf(now.values()).equals(List.copyOf(before.values()))) {
+            now.values().forEach(target -> look(target, true));
+        }
     }
 
     /**
