@@ -80,9 +80,14 @@ final class Drill {
         timeline.add(pricers + " callers value " + contracts + " contracts, " + bookers
                 + " book trades, each for one account");
         DeskClient client = new DeskClient(PATIENCE);
-        Waiting.until(PATIENCE, () -> client.ha(cluster.node(old.master()).uri())
-                .filter(Drill::isSpread)
-                .isPresent());
+        boolean spread = Waiting.until(
+                PATIENCE, () -> client.ha(cluster.node(old.master()).uri())
+                        .filter(Drill::isSpread)
+                        .isPresent());
+        if (!spread) {
+            throw new ClusterFailure(
+                    "The accounts are not spread over the nodes after " + PATIENCE.toSeconds() + " s.");
+        }
         Waiting.pause(CALM);
 
         NodeProcess victim = cluster.node(awaitAgreement(watch).master());

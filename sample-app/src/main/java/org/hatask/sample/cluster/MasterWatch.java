@@ -24,9 +24,17 @@ final class MasterWatch implements AutoCloseable {
      *
      * @param since when the master says that it began
      */
-    record Sighting(long epoch, String master, Optional<Instant> since, Instant at, String seenBy) {}
+    record Sighting(long epoch, String master, Optional<Instant> since, Instant at, String seenBy) {
+
+        /** Without the time until somebody looked, where the master says it. */
+        Instant began() {
+            return since.orElse(at);
+        }
+    }
 
     private record View(Instant asked, Instant at, Optional<Sighting> master, JsonNode body) {}
+
+    private static final Duration SECOND_LOOK = Duration.ofMillis(100);
 
     private final List<Thread> watchers = new ArrayList<>();
     private final List<Target> targets;
@@ -108,7 +116,7 @@ final class MasterWatch implements AutoCloseable {
         while (!Thread.currentThread().isInterrupted()) {
             Instant asked = Instant.now();
             client.ha(target.uri()).ifPresent(body -> see(target.id(), asked, body));
-            Waiting.pause(period);
+            Waiting.pause(contradicting.contains(target.id()) ? SECOND_LOOK : period);
         }
     }
 

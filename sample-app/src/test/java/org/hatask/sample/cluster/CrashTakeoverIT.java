@@ -93,9 +93,9 @@ class CrashTakeoverIT extends ProcessTest {
         master.resume();
         awaitBooking(next.epoch(), paused);
         awaitAgreementAfter(old.epoch());
-        Duration gap = Duration.between(paused, next.at());
+        Duration gap = Duration.between(paused, next.began());
         say(
-                "FIGURE kill -STOP of the master, session %d s: new master seen after %d ms",
+                "FIGURE kill -STOP of the master, session %d s: new master after %d ms",
                 SESSION.toSeconds(), gap.toMillis());
         assertThat(gap).as("a paused process refuses no connection").isGreaterThan(SESSION.dividedBy(2));
     }

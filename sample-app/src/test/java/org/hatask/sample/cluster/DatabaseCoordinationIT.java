@@ -56,7 +56,7 @@ class DatabaseCoordinationIT extends ProcessTest {
         Sighting next = awaitMasterAfter(master.epoch());
         say(
                 "FIGURE %d nodes, master cut off from the database, session %d s: new master seen after %s",
-                size, SESSION.toSeconds(), millis(cut, next.at()));
+                size, SESSION.toSeconds(), millis(cut, next.began()));
         assertThat(next.master()).isNotEqualTo(master.master());
         cable.thaw();
         cable.cut();
@@ -73,7 +73,10 @@ class DatabaseCoordinationIT extends ProcessTest {
         Load.Call booked = awaitBooking(next.epoch(), killed);
         say(
                 "FIGURE %d nodes, kill -9 of the master, session %d s: new master seen after %s, first booking after %s",
-                cluster.nodes().size(), SESSION.toSeconds(), millis(killed, next.at()), millis(killed, booked.end()));
+                cluster.nodes().size(),
+                SESSION.toSeconds(),
+                millis(killed, next.began()),
+                millis(killed, booked.end()));
         assertThat(next.master()).isNotEqualTo(old.master());
         restart(victim);
     }
@@ -90,6 +93,6 @@ class DatabaseCoordinationIT extends ProcessTest {
         awaitBooking(next.epoch(), resumed);
         say(
                 "FIGURE %d nodes, kill -STOP of the master, session %d s: new master seen after %s",
-                cluster.nodes().size(), SESSION.toSeconds(), millis(paused, next.at()));
+                cluster.nodes().size(), SESSION.toSeconds(), millis(paused, next.began()));
     }
 }

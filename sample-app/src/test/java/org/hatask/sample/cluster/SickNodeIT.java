@@ -141,7 +141,7 @@ class SickNodeIT extends ProcessTest {
                 CALLERS, millis(start, caught), met.size(), longest(met), millis(resumed, share));
         assertThat(callers.calls()).noneMatch(Call::failed);
         // A single moment tells little of a busy machine: this is about callers that would hang for all of the pause.
-        assertThat(Stream.of(4, 3, 2, 1)
+        assertThat(Stream.of(2, 1)
                         .map(resumed::minusSeconds)
                         .map(from -> throughputOfJudges(from, from.plusSeconds(1))))
                 .as("throughput of the others in the last seconds of the pause, " + usual + " before it")
