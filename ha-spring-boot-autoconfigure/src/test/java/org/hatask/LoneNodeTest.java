@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.awaitility.Awaitility.await;
 
-import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -20,6 +19,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.hatask.link.LinkServer;
+import org.hatask.process.FreePorts;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -135,7 +135,7 @@ class LoneNodeTest {
         @TempDir
         private static Path directory;
 
-        private static final int PORT = freePort();
+        private static final int PORT = FreePorts.one();
 
         @Autowired
         private HaCluster cluster;
@@ -147,14 +147,6 @@ class LoneNodeTest {
         static void whereTheNodesOfThisMachineMeet(DynamicPropertyRegistry registry) {
             registry.add("ha.zookeeper.embedded.port", () -> PORT);
             registry.add("ha.zookeeper.embedded.data-dir", () -> directory.resolve("meeting"));
-        }
-
-        private static int freePort() {
-            try {
-                return TestZooKeeper.freePorts(1).get(0);
-            } catch (IOException e) {
-                throw new AssertionError(e);
-            }
         }
 
         @Test

@@ -64,8 +64,13 @@ class DurableFiguresTest {
     }
 
     @Test
-    void theFirstScrapeHasFiguresAlready() {
-        assertThat(pending()).isOne();
+    void theFirstScrapeWaitsForFigures() {
+        hanging = new CountDownLatch(1);
+        long start = System.nanoTime();
+
+        pending();
+
+        assertThat(Duration.ofNanos(System.nanoTime() - start)).isGreaterThanOrEqualTo(DurableFigures.PATIENCE);
     }
 
     @Test

@@ -1,13 +1,9 @@
 package org.hatask.zookeeper;
 
-import static org.awaitility.Awaitility.await;
-
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import org.apache.zookeeper.KeeperException.Code;
 import org.apache.zookeeper.Op;
-import org.apache.zookeeper.Watcher.Event.KeeperState;
 import org.apache.zookeeper.ZooKeeper;
 import org.hatask.cluster.Node;
 import org.hatask.coordination.ElectionNode;
@@ -60,20 +56,6 @@ final class TestNode extends ElectionNode {
 
     ZooKeeper handle() throws Exception {
         return store.client().getZookeeperClient().getZooKeeper();
-    }
-
-    /** What a stranger does who knows the session: the server ends it at once. */
-    static void kill(ZooKeeper victim, String connectString) throws Exception {
-        long id = victim.getSessionId();
-        byte[] password = victim.getSessionPasswd();
-        // Until the server says so: the victim may take its session back before the twin has closed it.
-        await().until(() -> {
-            CompletableFuture<KeeperState> told = new CompletableFuture<>();
-            try (ZooKeeper twin =
-                    new ZooKeeper(connectString, 10_000, event -> told.complete(event.getState()), id, password)) {
-                return told.get() == KeeperState.Expired;
-            }
-        });
     }
 
     /** Does it through this node's connection for reading. */

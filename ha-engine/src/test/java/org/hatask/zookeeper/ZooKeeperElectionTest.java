@@ -64,7 +64,7 @@ abstract class ZooKeeperElectionTest extends MasterElectionConformanceTest<TestN
 
     @Override
     protected void endSession(TestNode node) throws Exception {
-        TestNode.kill(node.handle(), server.getConnectString());
+        TestZooKeeper.endSession(node.handle(), server.getConnectString());
     }
 
     @Override

@@ -139,7 +139,7 @@ class ZooKeeperMembershipTest {
             awaitMembers(n1, "n1", "n2");
             ZooKeeper victim = n2.handle();
             way.stayAway();
-            TestNode.kill(victim, server.getConnectString());
+            TestZooKeeper.endSession(victim, server.getConnectString());
             awaitMembers(n1, "n1");
             way.comeBack();
             awaitMembers(n1, "n1", "n2");

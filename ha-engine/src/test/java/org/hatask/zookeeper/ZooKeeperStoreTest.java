@@ -38,6 +38,7 @@ class ZooKeeperStoreTest extends StoreConformanceTest {
 
     @Override
     protected void endSession(Store store) throws Exception {
-        TestNode.kill(((ZooKeeperStore) store).client().getZookeeperClient().getZooKeeper(), server.getConnectString());
+        TestZooKeeper.endSession(
+                ((ZooKeeperStore) store).client().getZookeeperClient().getZooKeeper(), server.getConnectString());
     }
 }

@@ -1,7 +1,5 @@
 package org.hatask.durable.zookeeper;
 
-import static org.awaitility.Awaitility.await;
-
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
@@ -86,16 +84,8 @@ public final class StoreScene implements AutoCloseable {
         return client;
     }
 
-    /** What a stranger does who knows the session: the server ends it at once. */
     void endSession(CuratorFramework client) throws Exception {
-        var victim = client.getZookeeperClient().getZooKeeper();
-        var twin = new org.apache.zookeeper.ZooKeeper(
-                "127.0.0.1:" + server.getPort(), 10_000, event -> {}, victim.getSessionId(), victim.getSessionPasswd());
-        try {
-            await().atMost(BOUND).until(() -> twin.getState().isConnected());
-        } finally {
-            twin.close();
-        }
+        TestZooKeeper.endSession(client.getZookeeperClient().getZooKeeper(), "127.0.0.1:" + server.getPort());
     }
 
     private void closeNodes() throws Exception {
