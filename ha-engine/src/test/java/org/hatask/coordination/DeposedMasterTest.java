@@ -32,7 +32,9 @@ class DeposedMasterTest {
         n1 = start("n1");
         until(() -> n1.heldEpoch() == 1);
         n2 = start("n2");
-        until(() -> n2.state.view().members().size() == 2 && links.isLinked(n2, n1.node));
+        until(() -> n2.state.view().members().size() == 2
+                && n2.state.view().master() != null
+                && links.isLinked(n2, n1.node));
         Master master = n2.state.view().master();
         deposed = simulation.now();
         n2.process.reach(() -> n2.election.masterIsGone(master));
