@@ -48,7 +48,7 @@ final class DecisionLog {
 
     Decision add(long atNanos, String taskId, int attempt, Node node, int candidates) {
         Decision decision = new Decision(atNanos, taskId, attempt, node, candidates);
-        last.set(Math.floorMod(next.getAndIncrement(), KEPT), decision);
+        last.setRelease(Math.floorMod(next.getAndIncrement(), KEPT), decision);
         return decision;
     }
 

@@ -184,9 +184,8 @@ public final class Dispatcher implements AutoCloseable {
         if (!isSelf(node)) {
             return outcome.read();
         }
-        boolean isLate = outcome instanceof Outcome.Succeeded && attempt.deadlineNanos() - System.nanoTime() <= 0;
         boolean timedOut = outcome instanceof Outcome.Unknown unknown && unknown.timedOut();
-        return isLate || timedOut ? noAnswer(attempt) : byValue.returned(attempt.task(), outcome);
+        return timedOut ? noAnswer(attempt) : byValue.returned(attempt.task(), outcome);
     }
 
     private static Outcome.Unknown noAnswer(Attempt attempt) {

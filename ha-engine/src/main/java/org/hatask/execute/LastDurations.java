@@ -19,7 +19,7 @@ public final class LastDurations {
 
     public void add(long nanos) {
         // Zero marks an unused place.
-        lastNanos.set((int) next.getAndIncrement() & (lastNanos.length() - 1), Math.max(1, nanos));
+        lastNanos.setRelease((int) next.getAndIncrement() & (lastNanos.length() - 1), Math.max(1, nanos));
     }
 
     /** How many were ever added. */

@@ -105,8 +105,8 @@ final class RunningAttempt implements TaskContext {
         return isForMaster() && attempt.partition().equals(partition);
     }
 
-    boolean isOverdue() {
-        return nanoTime.getAsLong() - attempt.deadlineNanos() >= 0;
+    boolean isOverdue(long now) {
+        return now - attempt.deadlineNanos() >= 0;
     }
 
     /** The calling thread begins the method; false when it was stopped before. */

@@ -295,14 +295,14 @@ public final class TaskExecutor implements AutoCloseable {
         } else if (entry.details().task().async() && ran.result() instanceof CompletableFuture<?> future) {
             followUp(entry, begun, future, ran.observed(), outcome);
         } else {
-            end(entry, begun, returned(entry, ran.result()), ran.observed(), outcome);
+            end(entry, begun, new Outcome.Succeeded(ran.result()), ran.observed(), outcome);
         }
     }
 
     /** Who called from another node has given up when the time was over, so whoever called here must not have the result either. */
-    private static Outcome returned(RunningAttempt entry, @Nullable Object result) {
-        return entry.isDurable() || !entry.isOverdue()
-                ? new Outcome.Succeeded(result)
+    private static Outcome inTime(RunningAttempt entry, Outcome ended, long now) {
+        return !(ended instanceof Outcome.Succeeded) || entry.isDurable() || !entry.isOverdue(now)
+                ? ended
                 : new Outcome.Unknown(
                         "it returned after its timeout of "
                                 + entry.details().task().timeout(),
@@ -337,11 +337,13 @@ public final class TaskExecutor implements AutoCloseable {
     private void end(
             RunningAttempt entry,
             long begun,
-            Outcome what,
+            Outcome ended,
             TaskObserver.Run observed,
             CompletableFuture<Outcome> outcome) {
         running.remove(entry);
-        long took = nanoTime.getAsLong() - begun;
+        long now = nanoTime.getAsLong();
+        long took = now - begun;
+        Outcome what = inTime(entry, ended, now);
         if (what instanceof Outcome.Succeeded) {
             runs.computeIfAbsent(entry.taskName(), name -> new LastDurations(RUNS_KEPT))
                     .add(took);
@@ -513,12 +515,12 @@ public final class TaskExecutor implements AutoCloseable {
         long now = nanoTime.getAsLong();
         paces.forEach((task, pace) ->
                 pace.busy().observe(now, pace.completed().sum(), admitted.of(task) >= settings.threads()));
-        stopOverdue();
+        stopOverdue(now);
     }
 
-    private void stopOverdue() {
+    private void stopOverdue(long now) {
         for (RunningAttempt entry : running) {
-            if (entry.isOverdue() && entry.stopped() == null) {
+            if (entry.isOverdue(now) && entry.stopped() == null) {
                 log.warn(
                         "Task {} is told to stop after its timeout of {}",
                         entry.details(),
