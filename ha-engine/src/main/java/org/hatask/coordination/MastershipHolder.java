@@ -393,12 +393,12 @@ final class MastershipHolder implements Mastership {
             handOver(resigning);
             return;
         }
+        announcement.leads(term); // First: calls wait for it.
         String candidate = term.entitlement().candidate();
         if (candidate != null) {
             // The answer to a renewal says what happened.
             term.session().watchEnd(candidate, () -> loop.execute(this::renew));
         }
-        announcement.leads(term);
         renew();
         if (heldEpoch() == 0) {
             loop.schedule(store.proofDelay(), this::renew);

@@ -102,7 +102,10 @@ public final class CrashTakeover implements LinkTransport.Attendant {
     private List<Node> masters(ClusterView view) {
         Master current = view.master();
         if (current == null) {
-            return master == null ? List.of() : List.of(master);
+            Node last = master;
+            return last == null
+                    ? List.of()
+                    : view.members().stream().filter(last::isSameProcessAs).toList();
         }
         if (current.is(view.self())) {
             master = null;

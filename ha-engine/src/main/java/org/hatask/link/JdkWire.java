@@ -37,6 +37,10 @@ final class JdkWire implements Wire {
 
     @Override
     public void close(CloseCode code) {
+        if (socket.isInputClosed() && socket.isOutputClosed()) {
+            socket.abort(); // Nobody is left to tell, and this thread may have other links to read.
+            return;
+        }
         socket.sendClose(sendable(code), "");
         CompletableFuture.delayedExecutor(CLOSE_SECONDS, TimeUnit.SECONDS).execute(socket::abort);
     }
