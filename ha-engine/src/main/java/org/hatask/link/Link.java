@@ -450,12 +450,15 @@ final class Link {
     /** Sends the answer of a call of the peer; comes from the executor's threads. */
     private void answer(long id, byte[] frame) {
         answering.incrementAndGet();
-        serving.remove(id);
-        lastUsedNanos = nanoTime.getAsLong();
-        if (send(frame, true) == Outbox.Offer.CLOSED) {
-            log.debug("The answer to {} is dropped: its link is closed", peer.nodeId());
+        try {
+            serving.remove(id);
+            lastUsedNanos = nanoTime.getAsLong();
+            if (send(frame, true) == Outbox.Offer.CLOSED) {
+                log.debug("The answer to {} is dropped: its link is closed", peer.nodeId());
+            }
+        } finally {
+            answering.decrementAndGet();
         }
-        answering.decrementAndGet();
     }
 
     private boolean isTooLarge(byte[] frame) {

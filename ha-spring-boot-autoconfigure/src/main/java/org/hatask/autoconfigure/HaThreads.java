@@ -15,7 +15,6 @@ record HaThreads(ExecutorService events, ExecutorService duties, ExecutorService
     private static final int CALLBACKS = Math.max(4, 2 * Runtime.getRuntime().availableProcessors());
 
     static HaThreads start() {
-
         return new HaThreads(
                 DaemonThreads.oneWhileNeeded("ha-events-"),
                 DaemonThreads.oneWhileNeeded("ha-duties-"),
