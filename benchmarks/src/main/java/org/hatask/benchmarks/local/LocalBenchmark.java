@@ -28,7 +28,7 @@ public final class LocalBenchmark {
                 .measurementIterations(arguments.number("iterations", 5, 1))
                 .measurementTime(TimeValue.seconds(1))
                 .addProfiler(GCProfiler.class)
-                .jvmArgs("-Xms512m", "-Xmx512m");
+                .jvmArgs("-Xms512m", "-Xmx512m", "-Djava.io.tmpdir=" + System.getProperty("java.io.tmpdir"));
         arguments.nothingElse();
         new Runner(options.build()).run();
     }
