@@ -5,11 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.zaxxer.hikari.HikariDataSource;
 import java.sql.Connection;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import javax.sql.DataSource;
@@ -19,6 +22,7 @@ import org.hatask.durable.jdbc.JdbcTaskStore;
 import org.hatask.jdbc.Database;
 import org.hatask.jdbc.DatabaseKind;
 import org.hatask.jdbc.DatabaseServer;
+import org.hatask.jdbc.LossyRelay;
 import org.hatask.jdbc.NeedsDatabase;
 import org.junit.jupiter.api.Test;
 
@@ -107,6 +111,72 @@ class PostgreSqlTaskStoreTest extends DatabaseServerTaskStoreTest {
             }
             assertThat(newest.find(List.of(task.id())).get(0).state()).isEqualTo(TaskState.PENDING);
         }
+    }
+
+    @Test
+    void allWhoShareACommitInWhichTheConnectionIsKilledAreToldThatNobodyKnows() {
+        jdbc.execute("CREATE OR REPLACE FUNCTION die() RETURNS trigger LANGUAGE plpgsql AS"
+                + " 'BEGIN PERFORM pg_terminate_backend(pg_backend_pid()), pg_sleep(60); RETURN NULL; END'");
+        jdbc.execute("CREATE CONSTRAINT TRIGGER at_commit AFTER INSERT ON ha_task INITIALLY DEFERRED"
+                + " FOR EACH ROW WHEN (NEW.task = 'fatal') EXECUTE FUNCTION die()");
+        List<TaskRecord> group =
+                List.of(task("mail").build(newest), task("fatal").build(newest));
+
+        assertOnlyTheSharedCommitFails(newest, group);
+
+        assertThat(newest.find(group.stream().map(TaskRecord::id).toList())).isEmpty();
+    }
+
+    @Test
+    void allWhoShareACommitWhoseAnswerIsLostAreToldThatNobodyKnows() {
+        List<TaskRecord> group =
+                List.of(task("mail").build(newest), task("mail").build(newest));
+        try (LossyRelay relay = new LossyRelay(server);
+                HikariDataSource lossy = newPool(relay.dataSource())) {
+            relay.loseAnswerTo(group.get(1).id());
+
+            assertOnlyTheSharedCommitFails(new JdbcTaskStore(lossy, settings()), group);
+        }
+
+        eventually(() -> assertThat(newest.find(group.stream().map(TaskRecord::id).toList()))
+                .hasSameSizeAs(group));
+    }
+
+    /** Submits each of the group on a thread of its own while all who may write wait for a lock, so that they share a commit. */
+    private void assertOnlyTheSharedCommitFails(TaskStore store, List<TaskRecord> group) {
+        List<TaskRecord> early = IntStream.range(0, 6) // Twice GroupCommit.WRITERS
+                .mapToObj(i -> task("mail").build(newest))
+                .toList();
+        List<Future<?>> alone = new ArrayList<>();
+        List<Future<?>> together = new ArrayList<>();
+        transaction.executeWithoutResult(status -> {
+            jdbc.execute("LOCK TABLE ha_task");
+            String waiting = "SELECT pid FROM pg_locks WHERE relation = 'ha_task'::regclass AND NOT granted";
+            for (TaskRecord task : early) {
+                startSubmitter(store, task, alone);
+                eventually(() -> assertThat(jdbc.queryForList(waiting)).hasSameSizeAs(alone));
+            }
+            for (TaskRecord task : group) {
+                Thread submitter = startSubmitter(store, task, together);
+                eventually(() -> assertThat(LockSupport.getBlocker(submitter)).isNotNull());
+            }
+        });
+
+        together.forEach(answer -> assertThat(answer)
+                .failsWithin(Duration.ofSeconds(30))
+                .withThrowableThat()
+                .withCauseInstanceOf(StoreUnavailableException.class)
+                .withMessageContaining("is not known"));
+        alone.forEach(answer -> assertThat(answer).succeedsWithin(Duration.ofSeconds(30)));
+        assertThat(store.find(early.stream().map(TaskRecord::id).toList())).hasSameSizeAs(early);
+    }
+
+    private static Thread startSubmitter(TaskStore store, TaskRecord task, List<Future<?>> answers) {
+        FutureTask<?> answer = new FutureTask<>(() -> store.submit(List.of(task)));
+        answers.add(answer);
+        Thread thread = new Thread(answer);
+        thread.start();
+        return thread;
     }
 
     /** Also in a table of which the database knows nothing, or nothing that is still true. */

@@ -18,8 +18,8 @@ import org.hatask.execute.DaemonThreads;
  * Writes the tasks that many threads submit at the same time with one statement and one commit. Nobody waits for company, and nobody
  * returns before the commit: what dies with the node in here was promised to no one.
  *
- * <p>Thread-safe. A submission belongs to the thread that takes it from the queue. That is one of this class, so that the interrupt of
- * one submitter does not fail the others.
+ * <p>Thread-safe. A submission belongs to the thread that takes it from the queue. That is one of this class as long as one can be
+ * had, so that the interrupt of one submitter does not fail the others.
  */
 final class GroupCommit {
 
@@ -32,13 +32,18 @@ final class GroupCommit {
     private final UnaryOperator<List<TaskRecord>> insert;
     private final AtomicInteger submitters = new AtomicInteger();
     private final BlockingQueue<Submission> waiting = new LinkedBlockingQueue<>();
-    private final Executor writers = DaemonThreads.whileNeeded(WRITERS, "ha-durable-submit-");
+    private final Executor writers;
 
     private record Submission(TaskRecord task, CompletableFuture<TaskRecord> kept) {}
 
     /** @param insert writes all or none, in bounded time, and returns them as they are kept */
     GroupCommit(UnaryOperator<List<TaskRecord>> insert) {
+        this(insert, DaemonThreads.whileNeeded(WRITERS, "ha-durable-submit-"));
+    }
+
+    GroupCommit(UnaryOperator<List<TaskRecord>> insert, Executor writers) {
         this.insert = insert;
+        this.writers = writers;
     }
 
     /** Returns the task as it is kept, or throws what it would have met alone. An interrupt does not end the wait, as in JDBC. */
@@ -49,7 +54,7 @@ final class GroupCommit {
             }
             Submission submission = new Submission(task, new CompletableFuture<>());
             waiting.add(submission);
-            writers.execute(this::writeWaiting);
+            startWriting();
             return submission.kept().join();
         } catch (CompletionException e) {
             if (e.getCause() instanceof TaskStoreException refusal && !(refusal instanceof StoreUnavailableException)) {
@@ -59,6 +64,15 @@ final class GroupCommit {
             throw e.getCause() instanceof RuntimeException cause ? cause : e;
         } finally {
             submitters.decrementAndGet();
+        }
+    }
+
+    private void startWriting() {
+        try {
+            writers.execute(this::writeWaiting);
+        } catch (RuntimeException | Error noThread) {
+            // To throw would tell the submitter of a failure, and the next writer would write its task all the same.
+            writeWaiting();
         }
     }
 

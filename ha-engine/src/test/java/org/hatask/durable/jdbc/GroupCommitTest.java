@@ -9,12 +9,14 @@ import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.locks.LockSupport;
 import org.hatask.TaskStoreException;
 import org.hatask.durable.StoreUnavailableException;
 import org.hatask.durable.TaskRecord;
+import org.hatask.execute.DaemonThreads;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -24,7 +26,17 @@ class GroupCommitTest {
     private final List<List<String>> statements = new CopyOnWriteArrayList<>();
     private final List<Thread> submitters = new CopyOnWriteArrayList<>();
 
-    private final GroupCommit commit = new GroupCommit(tasks -> {
+    private final Executor writers = DaemonThreads.whileNeeded(GroupCommit.WRITERS, "writer-");
+    private volatile boolean outOfThreads;
+
+    private final GroupCommit commit = new GroupCommit(this::insert, work -> {
+        if (outOfThreads) {
+            throw new OutOfMemoryError("unable to create native thread");
+        }
+        writers.execute(work);
+    });
+
+    private List<TaskRecord> insert(List<TaskRecord> tasks) {
         List<String> ids = tasks.stream().map(TaskRecord::id).toList();
         statements.add(ids);
         answers.join();
@@ -34,7 +46,7 @@ class GroupCommitTest {
             throw new StoreUnavailableException("no answer", null);
         }
         return tasks;
-    });
+    }
 
     @BeforeEach
     void allWhoMayWriteWaitForTheDatabase() {
@@ -77,6 +89,20 @@ class GroupCommitTest {
 
         both.forEach(each -> assertThatThrownBy(each::get).hasCauseInstanceOf(StoreUnavailableException.class));
         assertThat(statements).containsExactly(List.of("unanswered", "other"));
+    }
+
+    @Test
+    void whoGetsNoWriterWritesWhatWaitsAndLeavesNothingBehind() throws Exception {
+        Future<TaskRecord> a = submit("a");
+        outOfThreads = true;
+        Future<TaskRecord> b = submit("b");
+        assertThat(b).isNotDone();
+        assertThat(statements).containsExactly(List.of("a", "b"));
+
+        answers.complete(null);
+
+        assertThat(List.of(a.get().id(), b.get().id())).containsExactly("a", "b");
+        assertThat(statements).hasSize(1);
     }
 
     /** Returns when its thread waits. */
