@@ -1,9 +1,8 @@
 package org.hatask.durable;
 
 import java.util.Collection;
-import java.util.Objects;
-import java.util.stream.Stream;
 import org.hatask.TaskStoreException;
+import org.jspecify.annotations.Nullable;
 
 /**
  * How large a task may be, in stores that could keep larger ones: most characters of its arguments, of its result and of its
@@ -12,9 +11,11 @@ import org.hatask.TaskStoreException;
 public record PayloadLimit(int characters) {
 
     public boolean allows(TaskRecord task) {
-        return Stream.of(RecordedCall.of(task).text(), task.result(), task.checkpoint())
-                .filter(Objects::nonNull)
-                .allMatch(text -> text.length() <= characters);
+        return fits(RecordedCall.of(task).text()) && fits(task.result()) && fits(task.checkpoint());
+    }
+
+    private boolean fits(@Nullable String text) {
+        return text == null || text.length() <= characters;
     }
 
     /** @throws TaskStoreException when one of the tasks, which are about to be submitted, is too large */

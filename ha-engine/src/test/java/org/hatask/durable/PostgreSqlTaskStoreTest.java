@@ -69,6 +69,18 @@ class PostgreSqlTaskStoreTest extends DatabaseServerTaskStoreTest {
     }
 
     @Test
+    void tasksOfOneStatementKeepWhatTheyShareAndWhatTheyDoNot() {
+        Builder plain = task("mail");
+        Builder other = task("report").arguments("[1]").maxAttempts(3).timeToLive(Duration.ofDays(1));
+        for (List<Builder> bulk : List.of(List.of(other, other), List.of(plain, plain, other), List.of(other, plain))) {
+            List<TaskRecord> kept =
+                    newest.submit(bulk.stream().map(task -> task.build(newest)).toList());
+            assertThat(newest.find(kept.stream().map(TaskRecord::id).toList()))
+                    .containsExactlyInAnyOrderElementsOf(kept);
+        }
+    }
+
+    @Test
     void theTablesCanHaveOtherNamesInASchemaOfTheirOwn() {
         jdbc.execute("CREATE SCHEMA IF NOT EXISTS ops");
         run(database()

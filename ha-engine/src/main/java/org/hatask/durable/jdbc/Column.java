@@ -2,7 +2,10 @@ package org.hatask.durable.jdbc;
 
 import java.sql.SQLException;
 import java.time.Instant;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.function.IntFunction;
 import java.util.stream.Stream;
@@ -90,6 +93,18 @@ record Column(String name, Kind kind, Function<TaskRecord, @Nullable Object> val
 
     private static @Nullable String nodeId(@Nullable Lease lease) {
         return lease == null ? null : lease.nodeId();
+    }
+
+    /** Names of those in which these tasks differ, as new ones do in few; always with those in which they are expected to. */
+    static Set<String> varying(List<TaskRecord> tasks) {
+        Set<String> names = new HashSet<>(List.of("id", "arguments"));
+        for (Column column : ALL) {
+            Object first = column.value.apply(tasks.get(0));
+            if (tasks.stream().anyMatch(task -> !Objects.equals(first, column.value.apply(task)))) {
+                names.add(column.name);
+            }
+        }
+        return names;
     }
 
     /** A parameter for the values of many tasks, in PostgreSQL. */

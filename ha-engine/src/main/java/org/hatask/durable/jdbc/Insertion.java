@@ -6,6 +6,7 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
 import org.hatask.TaskStoreException;
@@ -60,7 +61,9 @@ final class Insertion {
             statements.insert(sql.insert, parameters -> TaskRows.bindInsert(parameters, fresh.get(0)));
         } else if (sql.database.takesArrays()) {
             for (List<TaskRecord> some : Lists.parts(fresh, Sql.MAX_LIST)) {
-                statements.insert(sql.insertAll, parameters -> TaskRows.bindInserts(parameters, some));
+                Set<String> varying = Column.varying(some);
+                statements.insert(
+                        sql.insertAll(varying), parameters -> TaskRows.bindInserts(parameters, some, varying));
             }
         } else if (!fresh.isEmpty()) {
             statements.batch(sql.insert, fresh, TaskRows::bindInsert);

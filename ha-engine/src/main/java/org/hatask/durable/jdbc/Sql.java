@@ -64,7 +64,6 @@ final class Sql {
 
     final String now;
     final String insert;
-    final String insertAll;
     final String update;
     final String updateAll;
     final String endAll;
@@ -86,6 +85,7 @@ final class Sql {
     final String oldestDue;
     final String counts;
     final String waiting;
+    private final String insertInto;
 
     /** @throws TaskTablesException when the database cannot do what the store needs */
     static Sql of(Connection connection, JdbcStoreSettings settings) throws SQLException {
@@ -122,9 +122,8 @@ final class Sql {
         paused = table + "_paused";
 
         now = "SELECT " + database.now();
-        String into = "INSERT INTO " + tasks + " (" + each(Column.ALL, Column::name) + ") ";
-        insert = into + "VALUES (" + list(Column.ALL.size()) + ")";
-        insertAll = into + "SELECT * FROM unnest(" + each(Column.ALL, Column::array) + ")";
+        insertInto = "INSERT INTO " + tasks + " (" + each(Column.ALL, Column::name) + ") ";
+        insert = insertInto + "VALUES (" + list(Column.ALL.size()) + ")";
         update = "UPDATE " + tasks + " SET " + each(Column.CHANGING, column -> column.name() + " = ?")
                 + " WHERE id = ? AND version = ?";
         String changes = "unnest(CAST(? AS text[]), CAST(? AS int8[]), "
@@ -182,6 +181,12 @@ final class Sql {
         return database == Database.POSTGRESQL
                 ? statement + " /* " + TimeUnit.NANOSECONDS.toSeconds(System.nanoTime()) / SECONDS_PLANNED + " */"
                 : statement;
+    }
+
+    /** Many tasks, in PostgreSQL: an array for each of the columns with these names, and one value for each of the others. */
+    String insertAll(Set<String> varying) {
+        return insertInto + "SELECT "
+                + each(Column.ALL, column -> varying.contains(column.name()) ? "unnest(" + column.array() + ")" : "?");
     }
 
     private static String each(List<Column> columns, Function<Column, String> sql) {

@@ -8,6 +8,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.hatask.TaskState;
@@ -154,8 +155,14 @@ final class TaskRows {
     }
 
     /** Sets the parameters of {@link Sql#insertAll}. */
-    static void bindInserts(Parameters parameters, List<TaskRecord> tasks) throws SQLException {
-        bindArrays(parameters, Column.ALL, tasks);
+    static void bindInserts(Parameters parameters, List<TaskRecord> tasks, Set<String> varying) throws SQLException {
+        for (Column column : Column.ALL) {
+            if (varying.contains(column.name())) {
+                parameters.array(column.kind(), tasks.stream().map(column.value()));
+            } else {
+                column.bind(parameters, tasks.get(0));
+            }
+        }
     }
 
     /** Sets the parameters of {@link Sql#update}. */
@@ -171,12 +178,7 @@ final class TaskRows {
         parameters
                 .array(Column.Kind.TEXT, tasks.stream().map(TaskRecord::id))
                 .array(Column.Kind.NUMBER, tasks.stream().map(TaskRecord::version));
-        bindArrays(parameters, Column.CHANGING, tasks);
-    }
-
-    private static void bindArrays(Parameters parameters, List<Column> columns, List<TaskRecord> tasks)
-            throws SQLException {
-        for (Column column : columns) {
+        for (Column column : Column.CHANGING) {
             // Half of the columns are empty, and unnest fills short arrays up with nulls.
             boolean isEmpty = tasks.stream().map(column.value()).allMatch(Objects::isNull);
             parameters.array(
