@@ -31,16 +31,16 @@ import org.junit.jupiter.api.io.TempDir;
  * Three real servers, of which the second leads; two nodes, each at a server of its own. The master's server is cut off from
  * the other two and goes on answering what can be read, as a server does for {@code syncLimit} ticks.
  */
-@Timeout(120)
+@Timeout(180)
 @Proof
 class CutOffServerTest {
 
-    private static final Duration LONG = Duration.ofSeconds(30);
+    private static final Duration LONG = Duration.ofSeconds(60);
     private static final int SERVERS = 3;
     private static final int LEADER = 1;
 
-    /** How long a server that is cut off does not notice: several sessions, for the look at it below. */
-    private static final Duration SYNC_LIMIT = TestNode.SESSION.multipliedBy(6);
+    /** How long a server that is cut off does not notice: until well after the takeover, for the look at it below. */
+    private static final Duration SYNC_LIMIT = TestNode.SESSION.multipliedBy(2);
 
     private final List<AutoCloseable> opened = new ArrayList<>();
     private final List<Integer> clientPorts = new ArrayList<>();

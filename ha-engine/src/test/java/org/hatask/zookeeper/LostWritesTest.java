@@ -41,7 +41,7 @@ import org.junit.jupiter.api.TestFactory;
 class LostWritesTest {
 
     /** Mostly they wait for a client that tries to connect again within a second. */
-    private static final int AT_ONCE = 8;
+    private static final int AT_ONCE = 12;
 
     private static final Duration BOUND = Duration.ofSeconds(120);
     private static final Duration ALL = Duration.ofMinutes(15);

@@ -35,9 +35,6 @@ import org.hatask.coordination.Records;
  */
 final class Scene implements AutoCloseable {
 
-    /** Long enough for a client to find back, which takes up to a second. */
-    private static final Duration SESSION = Duration.ofMillis(2500);
-
     private static final Duration BOUND = Duration.ofSeconds(120);
     private static final Duration PAUSE = Duration.ofMillis(25);
     private static final long SAMPLE_NANOS = 5_000_000;
@@ -107,7 +104,7 @@ final class Scene implements AutoCloseable {
                 TestNode.node(id, 8000 + nodes.size(), true),
                 address + "," + address + chroot,
                 null,
-                SESSION,
+                TestNode.SESSION,
                 strategy,
                 operated);
         nodes.put(id, node);

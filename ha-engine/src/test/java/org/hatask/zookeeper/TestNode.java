@@ -12,10 +12,9 @@ import org.hatask.coordination.ElectionNode;
 final class TestNode extends ElectionNode {
 
     static final Duration TICK = Duration.ofMillis(100);
-    static final Duration SESSION = Duration.ofMillis(1200);
 
     /** Outlasts the halts of a busy machine, and the two seconds that a client may need to find back. */
-    static final Duration STEADY_SESSION = Duration.ofSeconds(5);
+    static final Duration SESSION = Duration.ofSeconds(5);
 
     final ZooKeeperStore store;
 

@@ -37,7 +37,7 @@ abstract class ZooKeeperElectionTest extends MasterElectionConformanceTest<TestN
 
     @Override
     protected Duration session() {
-        return TestNode.STEADY_SESSION;
+        return TestNode.SESSION;
     }
 
     @Override
@@ -119,7 +119,7 @@ abstract class ZooKeeperElectionTest extends MasterElectionConformanceTest<TestN
         }
         await().until(() -> many.stream().allMatch(node -> node.memberIds().size() == many.size()));
         await().until(() -> warm(many).size() == CandidateQueue.FRONT);
-        await().during(TestNode.STEADY_SESSION).until(() -> warm(many).size() == CandidateQueue.FRONT);
+        await().during(TestNode.SESSION).until(() -> warm(many).size() == CandidateQueue.FRONT);
 
         Master first = master.state.view().master();
         many.subList(many.size() - 2, many.size())

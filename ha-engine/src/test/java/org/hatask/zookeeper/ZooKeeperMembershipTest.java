@@ -28,7 +28,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 @Execution(ExecutionMode.CONCURRENT)
 class ZooKeeperMembershipTest {
 
-    private static final Duration SESSION = TestNode.STEADY_SESSION;
+    private static final Duration SESSION = TestNode.SESSION;
 
     /** Who is missing is forgotten a session after the connection is back. */
     private static final Duration BEYOND_GRACE = SESSION.plusSeconds(1);
