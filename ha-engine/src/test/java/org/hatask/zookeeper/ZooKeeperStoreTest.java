@@ -7,7 +7,10 @@ import org.hatask.coordination.Store;
 import org.hatask.coordination.StoreConformanceTest;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 
+@Execution(ExecutionMode.CONCURRENT)
 class ZooKeeperStoreTest extends StoreConformanceTest {
 
     private TestingServer server;

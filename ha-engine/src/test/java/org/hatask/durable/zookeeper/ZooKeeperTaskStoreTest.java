@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -41,16 +42,18 @@ import org.hatask.zookeeper.LossyZooKeeper.LostSession;
 import org.hatask.zookeeper.ZooKeeperSettings;
 import org.hatask.zookeeper.ZooKeeperStore;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.slf4j.LoggerFactory;
 
 @Timeout(120)
+@Execution(ExecutionMode.CONCURRENT)
 class ZooKeeperTaskStoreTest {
 
     private static final Duration LEASE = Duration.ofSeconds(60);
@@ -59,25 +62,20 @@ class ZooKeeperTaskStoreTest {
     private static final Layout LAYOUT = new Layout(StoreScene.ROOT);
     private static final SealedRecords RECORDS = new SealedRecords(StoreScene.KEYS, StoreScene.ROOT);
 
-    private static StoreScene scene;
+    private StoreScene scene;
 
     private @Nullable LossyZooKeeper way;
 
-    @BeforeAll
-    static void startServer() throws Exception {
+    @BeforeEach
+    void startServer() throws Exception {
         scene = new StoreScene();
     }
 
-    @AfterAll
-    static void stopServer() throws Exception {
-        scene.close();
-    }
-
-    /** The nodes before their way: without it each would take a second to close, and leave its session behind. */
+    /** The nodes before their way: without it each would take a second to close. */
     @AfterEach
-    void empty() throws Exception {
+    void stop() throws Exception {
         try (LossyZooKeeper closedLast = way) {
-            scene.empty();
+            scene.close();
         }
     }
 
@@ -99,10 +97,10 @@ class ZooKeeperTaskStoreTest {
         submit(store, "bill", null);
         standsStill.await();
         store.pause("mail");
-        AtomicLong written = new AtomicLong(write(scene));
+        AtomicLong written = new AtomicLong(write());
 
         CompletableFuture<List<TaskRecord>> taken = CompletableFuture.supplyAsync(() -> late.claim(request(W1)));
-        await().atMost(StoreScene.BOUND).until(() -> write(scene) > written.incrementAndGet());
+        await().atMost(StoreScene.BOUND).until(() -> write() > written.incrementAndGet());
         goesOn.countDown();
 
         assertThat(taken.get(30, TimeUnit.SECONDS)).extracting(TaskRecord::task).containsExactly("bill");
@@ -207,19 +205,17 @@ class ZooKeeperTaskStoreTest {
 
     @Test
     void tasksSurviveARestartOfZooKeeper() throws Exception {
-        try (StoreScene own = new StoreScene()) {
-            TaskStore store = own.patientStore();
-            store.register(W1.worker(), LEASE);
-            TaskRecord waiting = submit(store, "mail", "k");
-            TaskRecord leased = changed(store, submit(store, "mail", null).leasedTo(W1));
-            own.server().restart();
-            await().atMost(StoreScene.BOUND).ignoreExceptions().untilAsserted(() -> assertThat(
-                            store.find(List.of(waiting.id(), leased.id())))
-                    .containsExactlyInAnyOrder(waiting, leased));
-            assertThat(store.renew(W1.worker(), LEASE)).isTrue();
-            assertThat(submit(store, "mail", "k")).isEqualTo(waiting);
-            assertThat(changed(store, leased.started(store.now(), 0)).state()).isEqualTo(TaskState.RUNNING);
-        }
+        TaskStore store = node();
+        store.register(W1.worker(), LEASE);
+        TaskRecord waiting = submit(store, "mail", "k");
+        TaskRecord leased = changed(store, submit(store, "mail", null).leasedTo(W1));
+        scene.server().restart();
+        await().atMost(StoreScene.BOUND).ignoreExceptions().untilAsserted(() -> assertThat(
+                        store.find(List.of(waiting.id(), leased.id())))
+                .containsExactlyInAnyOrder(waiting, leased));
+        assertThat(store.renew(W1.worker(), LEASE)).isTrue();
+        assertThat(submit(store, "mail", "k")).isEqualTo(waiting);
+        assertThat(changed(store, leased.started(store.now(), 0)).state()).isEqualTo(TaskState.RUNNING);
     }
 
     @ParameterizedTest
@@ -390,24 +386,21 @@ class ZooKeeperTaskStoreTest {
 
     @Test
     void nothingIsWrittenWhileNothingHappens() throws Exception {
-        // The end of a session that another test has left behind would be a write, too.
-        try (StoreScene own = new StoreScene()) {
-            TaskStore store = own.patientStore();
-            TaskStore other = own.patientStore();
-            submit(store, "mail", null);
-            await().until(() -> pending(other).size() == 1);
-            await().untilAsserted(() -> assertThat(write(own) - write(own)).isEqualTo(-1));
-            long before = write(own);
-            await().pollDelay(Duration.ofSeconds(2))
-                    .until(() -> pending(store).size() == 1 && pending(other).size() == 1);
-            store.expire(store.now().plusSeconds(60));
-            assertThat(write(own)).isEqualTo(before + 1);
-        }
+        TaskStore store = node();
+        TaskStore other = node();
+        submit(store, "mail", null);
+        await().until(() -> pending(other).size() == 1);
+        await().untilAsserted(() -> assertThat(write() - write()).isEqualTo(-1));
+        long before = write();
+        await().pollDelay(Duration.ofSeconds(2))
+                .until(() -> pending(store).size() == 1 && pending(other).size() == 1);
+        store.expire(store.now().plusSeconds(60));
+        assertThat(write()).isEqualTo(before + 1);
     }
 
     /** The number of this transaction. */
-    private static long write(StoreScene where) throws Exception {
-        return where.eye().setData().forPath(StoreScene.ROOT, new byte[0]).getMzxid();
+    private long write() throws Exception {
+        return scene.eye().setData().forPath(StoreScene.ROOT, new byte[0]).getMzxid();
     }
 
     // What is not as it should be
@@ -416,6 +409,7 @@ class ZooKeeperTaskStoreTest {
     void recordsThatCannotBeReadAreLeftAsideAndTheOthersGoOn() throws Exception {
         Logger logger = (Logger) LoggerFactory.getLogger(MirrorKeeper.class);
         ListAppender<ILoggingEvent> logged = new ListAppender<>();
+        logged.list = new CopyOnWriteArrayList<>(); // Other tests log meanwhile.
         logged.start();
         logger.addAppender(logged);
         try {
@@ -558,22 +552,20 @@ class ZooKeeperTaskStoreTest {
 
     @Test
     void clustersWithOtherPasswordsShareAServer() throws Exception {
-        try (StoreScene own = new StoreScene()) {
-            // Whoever comes first makes the node that both need.
-            for (String cluster : List.of("one", "two")) {
-                ZooKeeperStore clients = new ZooKeeperStore(new ZooKeeperSettings(
-                        cluster,
-                        "127.0.0.1:" + own.server().getPort(),
-                        Duration.ofSeconds(3),
-                        Duration.ofMillis(200),
-                        Duration.ofSeconds(1),
-                        cluster + ":secret"));
-                try (clients;
-                        ZooKeeperTaskStore store = new ZooKeeperTaskStore(
-                                clients.access(), StoreScene.KEYS, StoreScene.PATIENT, System::nanoTime)) {
-                    clients.start();
-                    assertThat(submit(store, "mail", null).version()).isEqualTo(1);
-                }
+        // Whoever comes first makes the node that both need.
+        for (String cluster : List.of("one", "two")) {
+            ZooKeeperStore clients = new ZooKeeperStore(new ZooKeeperSettings(
+                    cluster,
+                    "127.0.0.1:" + scene.server().getPort(),
+                    Duration.ofSeconds(3),
+                    Duration.ofMillis(200),
+                    Duration.ofSeconds(1),
+                    cluster + ":secret"));
+            try (clients;
+                    ZooKeeperTaskStore store = new ZooKeeperTaskStore(
+                            clients.access(), StoreScene.KEYS, StoreScene.PATIENT, System::nanoTime)) {
+                clients.start();
+                assertThat(submit(store, "mail", null).version()).isEqualTo(1);
             }
         }
     }
@@ -692,7 +684,7 @@ class ZooKeeperTaskStoreTest {
 
     // Help
 
-    private static TaskStore node() {
+    private TaskStore node() {
         return scene.patientStore();
     }
 
@@ -706,7 +698,7 @@ class ZooKeeperTaskStoreTest {
         return store.list(new TaskQuery(null, Set.of(TaskState.PENDING), null, TaskQuery.MAX));
     }
 
-    private static String address() {
+    private String address() {
         return "127.0.0.1:" + scene.server().getPort();
     }
 
@@ -749,7 +741,7 @@ class ZooKeeperTaskStoreTest {
         return result.get(60, TimeUnit.SECONDS);
     }
 
-    private static void put(String id, byte[] content) throws Exception {
+    private void put(String id, byte[] content) throws Exception {
         scene.eye().create().forPath(LAYOUT.task(id), content);
     }
 
