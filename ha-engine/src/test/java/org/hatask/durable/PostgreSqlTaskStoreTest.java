@@ -50,7 +50,8 @@ class PostgreSqlTaskStoreTest extends DatabaseServerTaskStoreTest {
 
     @Override
     DataSource dataSource() {
-        return server.dataSource("options=-c%20TimeZone=Asia/Tokyo");
+        // Else the driver tries for ten seconds to cancel a statement at a server that hangs.
+        return server.dataSource("options=-c%20TimeZone=Asia/Tokyo&cancelSignalTimeout=3");
     }
 
     @Test

@@ -14,11 +14,16 @@ import org.apache.catalina.startup.Tomcat;
 import org.apache.coyote.AbstractProtocol;
 import org.apache.tomcat.util.descriptor.web.FilterDef;
 import org.apache.tomcat.util.descriptor.web.FilterMap;
+import org.apache.tomcat.util.modeler.Registry;
 import org.apache.tomcat.websocket.server.WsSci;
 import org.springframework.util.FileSystemUtils;
 
 /** Tomcat as Spring Boot embeds it. */
 final class TestTomcat implements TestServer {
+
+    static {
+        Registry.disableRegistry(); // No MBeans, as with Spring Boot.
+    }
 
     private final Tomcat tomcat = new Tomcat();
     private volatile Supplier<String> work = () -> "";
