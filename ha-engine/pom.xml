@@ -262,7 +262,6 @@
                   <groups>fuzz</groups>
                   <reuseForks>false</reuseForks>
                   <forkCount>2</forkCount>
-                  <argLine>${test.jvm.options}</argLine>
                   <environmentVariables>
                     <JAZZER_FUZZ>1</JAZZER_FUZZ>
                   </environmentVariables>
