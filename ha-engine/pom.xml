@@ -189,6 +189,8 @@
         <configuration>
           <!-- Many of these tests wait most of their time, for sessions and leases to end. -->
           <forkCount>5</forkCount>
+          <!-- Those that wait longest, in the packages zookeeper and link, must not be the last. -->
+          <runOrder>reversealphabetical</runOrder>
         </configuration>
       </plugin>
       <plugin>
@@ -248,6 +250,9 @@
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-surefire-plugin</artifactId>
+            <configuration>
+              <forkCount>7</forkCount>
+            </configuration>
             <executions>
               <!-- Each of these classes holds one fuzz test, which needs a process of its own. -->
               <execution>
