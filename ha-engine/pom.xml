@@ -191,6 +191,10 @@
           <forkCount>5</forkCount>
           <!-- Those that wait longest, in the packages zookeeper and link, must not be the last. -->
           <runOrder>reversealphabetical</runOrder>
+          <systemPropertyVariables>
+            <!-- For Patience: what these tests wait for is cheap to look at. -->
+            <patience.poll-interval>PT0.025S</patience.poll-interval>
+          </systemPropertyVariables>
         </configuration>
       </plugin>
       <plugin>

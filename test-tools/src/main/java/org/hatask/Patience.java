@@ -14,5 +14,7 @@ public final class Patience implements BeforeAllCallback {
     @Override
     public void beforeAll(ExtensionContext context) {
         Awaitility.setDefaultTimeout(Duration.ofSeconds(60));
+        context.getConfigurationParameter("patience.poll-interval", Duration::parse)
+                .ifPresent(Awaitility::setDefaultPollInterval);
     }
 }
