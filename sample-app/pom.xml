@@ -94,8 +94,14 @@
           <classesDirectory>${project.build.outputDirectory}</classesDirectory>
           <!-- These tests print figures that are worth reading. -->
           <redirectTestOutputToFile>false</redirectTestOutputToFile>
+          <!-- So that the same classes meet on every machine. -->
+          <runOrder>alphabetical</runOrder>
           <systemPropertyVariables>
             <sample.jar>${project.build.directory}/${project.build.finalName}.jar</sample.jar>
+            <!-- A cluster waits half of its time, so two classes run at once. -->
+            <junit.jupiter.execution.parallel.mode.classes.default>concurrent</junit.jupiter.execution.parallel.mode.classes.default>
+            <junit.jupiter.execution.parallel.config.fixed.parallelism>2</junit.jupiter.execution.parallel.config.fixed.parallelism>
+            <junit.jupiter.execution.parallel.config.fixed.max-pool-size>2</junit.jupiter.execution.parallel.config.fixed.max-pool-size>
           </systemPropertyVariables>
         </configuration>
       </plugin>

@@ -141,7 +141,7 @@ class ConsoleIT extends ProcessTest {
         page.awaitText("#level", "OK");
     }
 
-    private static void aLostMajorityIsRedUntilItIsBack(Browser page, NodeProcess asked, List<NodeProcess> others)
+    private void aLostMajorityIsRedUntilItIsBack(Browser page, NodeProcess asked, List<NodeProcess> others)
             throws Exception {
         Instant paused = Instant.now();
         others.forEach(NodeProcess::pause);

@@ -11,9 +11,11 @@ import org.hatask.sample.cluster.MasterAttempts.Begun;
 import org.hatask.sample.cluster.MasterWatch.Sighting;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.parallel.Isolated;
 
 @Timeout(300)
 @Proof
+@Isolated("a master that is held up just before its pause looks like one that works after it")
 class MasterPauseIT extends ProcessTest {
 
     private static final Duration SESSION = Duration.ofSeconds(2);

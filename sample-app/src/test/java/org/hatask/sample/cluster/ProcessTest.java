@@ -288,8 +288,8 @@ abstract class ProcessTest {
         return cluster.nodes().stream().map(NodeProcess::id).collect(Collectors.toCollection(TreeSet::new));
     }
 
-    static void say(String format, Object... values) {
-        System.out.println("    " + String.format(Locale.ROOT, format, values));
+    void say(String format, Object... values) {
+        System.out.println("    " + getClass().getSimpleName() + ": " + String.format(Locale.ROOT, format, values));
     }
 
     static String millis(Instant from, Instant to) {

@@ -17,10 +17,12 @@ import org.hatask.sample.pricing.Contracts;
 import org.hatask.sample.pricing.OptionContract;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /** One of three nodes is slowed, stopped, made to fail and healed, while callers of the two others value contracts. */
 @Timeout(300)
 @Proof
+@Isolated("compares the throughput of one moment with that of another")
 class SickNodeIT extends ProcessTest {
 
     private static final Duration HEARTBEAT = Duration.ofSeconds(1);
