@@ -15,6 +15,7 @@
 
   <properties>
     <maven.deploy.skip>true</maven.deploy.skip>
+    <forkCount>2</forkCount>
   </properties>
 
   <dependencies>
