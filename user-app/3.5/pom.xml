@@ -108,7 +108,7 @@
         <configuration>
           <testExcludes>
             <!-- Runs on 4.2. -->
-            <testExclude>**/ShedLockMigrationTest.java</testExclude>
+            <testExclude>**/ShedLockMigrationIT.java</testExclude>
           </testExcludes>
         </configuration>
       </plugin>

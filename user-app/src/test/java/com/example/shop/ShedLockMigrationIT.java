@@ -30,7 +30,7 @@ import org.springframework.scheduling.annotation.Scheduled;
 /** A scheduled job moves over from ShedLock in two rolling upgrades, as docs/migrating-from-shedlock.md says. */
 @Timeout(600)
 @Tag("proof")
-class ShedLockMigrationTest {
+class ShedLockMigrationIT {
 
     private static final int SECONDS = 10;
 
