@@ -18,8 +18,8 @@
 
   <properties>
     <java.version>17</java.version>
-    <argLine>"-Djava.io.tmpdir=${project.build.directory}" -XX:TieredStopAtLevel=1</argLine>
-    <spring-boot.aot.jvmArguments>-XX:TieredStopAtLevel=1</spring-boot.aot.jvmArguments>
+    <argLine>"-Djava.io.tmpdir=${project.build.directory}" -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:MetaspaceSize=256m</argLine>
+    <spring-boot.aot.jvmArguments>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:MetaspaceSize=256m</spring-boot.aot.jvmArguments>
     <tomcat.version>10.1.63</tomcat.version>
     <netty.version>4.1.141.Final</netty.version>
     <jackson-bom.version>2.21.10</jackson-bom.version>

@@ -17,8 +17,8 @@
 
   <properties>
     <java.version>17</java.version>
-    <argLine>"-Djava.io.tmpdir=${project.build.directory}" -XX:TieredStopAtLevel=1</argLine>
-    <spring-boot.aot.jvmArguments>-XX:TieredStopAtLevel=1</spring-boot.aot.jvmArguments>
+    <argLine>"-Djava.io.tmpdir=${project.build.directory}" -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:MetaspaceSize=256m</argLine>
+    <spring-boot.aot.jvmArguments>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:MetaspaceSize=256m</spring-boot.aot.jvmArguments>
     <shedlock.version>7.6.0</shedlock.version>
     <maven.deploy.skip>true</maven.deploy.skip>
     <excludedGroups>proof</excludedGroups>

@@ -34,6 +34,7 @@ public final class JavaProcess implements AutoCloseable {
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-XX:TieredStopAtLevel=1",
                 "-XX:+UseSerialGC",
+                "-XX:MetaspaceSize=128m",
                 "-Xmx256m",
                 "-Djava.io.tmpdir=" + log.toAbsolutePath().getParent(),
                 "-Duser.home=" + log.toAbsolutePath().getParent(),

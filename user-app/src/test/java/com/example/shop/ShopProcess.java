@@ -32,6 +32,7 @@ final class ShopProcess implements AutoCloseable {
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-XX:TieredStopAtLevel=1",
                 "-XX:+UseSerialGC",
+                "-XX:MetaspaceSize=128m",
                 "-Xmx256m",
                 "-Djava.io.tmpdir=" + log.toAbsolutePath().getParent()));
         command.addAll(options);

@@ -45,6 +45,7 @@ final class NodeProcess implements AutoCloseable {
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-XX:TieredStopAtLevel=1",
                 "-XX:+UseSerialGC",
+                "-XX:MetaspaceSize=128m",
                 "-Xmx256m",
                 // What a killed one leaves behind is not left in the machine's.
                 "-Djava.io.tmpdir=" + System.getProperty("java.io.tmpdir"),

@@ -206,6 +206,8 @@ class ChildProcess implements AutoCloseable {
         command.add(ProcessHandle.current().info().command().orElse("java"));
         command.addAll(jvmOptions);
         command.add("-XX:+UseSerialGC");
+        // Else the loading of classes causes full collections.
+        command.add("-XX:MetaspaceSize=128m");
         command.add("-XX:TieredStopAtLevel=1");
         command.add("-XX:-UsePerfData");
         command.add("-Djava.net.preferIPv4Stack=true");
@@ -215,6 +217,7 @@ class ChildProcess implements AutoCloseable {
         String jar = System.getProperty("sample.jar");
         if (unpacked != null) {
             command.add("-XX:SharedArchiveFile=" + Path.of(unpacked, "classes.jsa"));
+            command.addAll(List.of("-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote"));
             command.add("-cp");
             command.add(Path.of(unpacked, "sample-app.jar") + moreClasses(jvmOptions));
             command.add(Leash.class.getName());
