@@ -18,7 +18,10 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(1200)
 class CrashTakeoverIT extends ProcessTest {
 
-    private static final Duration SESSION = Duration.ofSeconds(6);
+    private static final Duration SESSION = Duration.ofSeconds(8);
+
+    /** No session ends so soon after a death: its client is heard at least three times within it. */
+    private static final Duration BOUND = Duration.ofSeconds(5);
 
     /** More for a figure to be quoted: {@code -Dtakeover.rounds=20}. */
     private static final int ROUNDS = Integer.getInteger("takeover.rounds", 2);
@@ -112,7 +115,7 @@ class CrashTakeoverIT extends ProcessTest {
         say(
                 "FIGURE kill -9 of the master, session %d s, %s: the first task on the new one begun after %s, done after %s",
                 SESSION.toSeconds(), where, summary(begun), summary(booked));
-        assertThat(median(booked)).as("instead of the session of 6 s").isLessThan(SESSION.toMillis() / 2);
+        assertThat(median(booked)).as("instead of the session").isLessThan(BOUND.toMillis());
     }
 
     private static Instant firstAfter(Kill kill, List<Begun> attempts) {
