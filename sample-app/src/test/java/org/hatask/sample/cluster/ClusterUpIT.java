@@ -11,8 +11,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.parallel.Isolated;
 
 @Timeout(240)
+@Isolated("nodes that start from the fat jar need all processors")
 class ClusterUpIT {
 
     private static final Duration PATIENCE = Duration.ofSeconds(120);
