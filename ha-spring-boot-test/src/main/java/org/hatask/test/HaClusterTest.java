@@ -24,7 +24,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(HaClusterExtension.class)
 public @interface HaClusterTest {
 
-    /** How many nodes there are: {@code n1}, {@code n2} and so on. The last one starts first, and so leads. */
+    /** How many nodes there are: {@code n1}, {@code n2} and so on. The last one starts first, and so leads. 0 where the test {@linkplain HaTestCluster#add adds} all. */
     int nodes() default 3;
 
     /** The configuration of the application; empty to look for it as {@code @SpringBootTest} does. */

@@ -35,7 +35,7 @@ import org.springframework.core.annotation.AnnotatedElementUtils;
  */
 public final class HaTestCluster {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    static final Duration PATIENCE = Duration.ofSeconds(30);
 
     private final Class<?> test;
     private final HaClusterTest settings;
@@ -48,7 +48,10 @@ public final class HaTestCluster {
     private final MovableClock clock = new MovableClock();
     private final TaskStore tasks = new MemoryTaskStore(clock, Integer.MAX_VALUE);
     private final Runs runs = new Runs();
-    private final Map<String, HaTestNode> nodes = new LinkedHashMap<>();
+
+    /** Replaced when one is added: threads of the test may be reading it. */
+    private volatile Map<String, HaTestNode> nodes = new LinkedHashMap<>();
+
     private boolean hasDatabase;
 
     HaTestCluster(Class<?> test) {
@@ -81,10 +84,19 @@ public final class HaTestCluster {
             until("a node leads", () -> leader() != null);
         }
         awaitAgreement();
-        until("all nodes know who leads", () -> lastFirst.stream().allMatch(node -> node.bean(HaCluster.class)
+        awaitKnownLeader();
+    }
+
+    /** If one leads, all that it can reach know so. */
+    private void awaitKnownLeader() {
+        until("all nodes know who leads", () -> leader() == null || there().stream().allMatch(node -> node.bean(HaCluster.class)
                 .master()
                 .filter(master -> node(master.id()).isMaster())
                 .isPresent()));
+    }
+
+    private List<HaTestNode> there() {
+        return nodes.values().stream().filter(HaTestNode::isThere).toList();
     }
 
     /** Nodes share what a cluster has, and the database that Spring Boot makes for tests: the first one sets it up. */
@@ -136,6 +148,29 @@ public final class HaTestCluster {
         until("a node leads", () -> leader() != null);
         HaTestNode found = leader();
         return found != null ? found : master();
+    }
+
+    /** All but the {@link #master()} that run and are neither paused nor cut off: {@code n1} first, those that were added last. */
+    public List<HaTestNode> workers() {
+        HaTestNode master = master();
+        return there().stream().filter(node -> node != master).toList();
+    }
+
+    /**
+     * Starts one more node. Returns when it is a member, and knows the master if there is one.
+     *
+     * @param properties that it has beside those of all, as {@code name=value}
+     * @throws IllegalArgumentException if a node of that name runs
+     */
+    public synchronized HaTestNode add(String id, String... properties) {
+        Map<String, HaTestNode> more = new LinkedHashMap<>(nodes);
+        HaTestNode node = more.computeIfAbsent(id, free -> new HaTestNode(id, this));
+        if (node.isRunning()) {
+            throw new IllegalArgumentException("Node " + id + " runs already: give the new one another name");
+        }
+        nodes = more;
+        restart(id, properties);
+        return node;
     }
 
     private @Nullable HaTestNode leader() {
@@ -207,6 +242,7 @@ public final class HaTestCluster {
         }
         node.start(List.of(properties));
         awaitAgreement();
+        awaitKnownLeader();
     }
 
     /** Makes the node master, as an operator does. Returns when it leads. */
@@ -215,6 +251,7 @@ public final class HaTestCluster {
                 .order(new Operations.Command(OperatorAction.Kind.PROMOTE, id, null, "test", null))
                 .join();
         until(id + " leads", node(id)::isMaster);
+        awaitKnownLeader();
     }
 
     /**
@@ -233,8 +270,7 @@ public final class HaTestCluster {
     /** All that can reach each other know each other, and nobody else. */
     private void awaitAgreement() {
         until("all nodes know who is there", () -> {
-            List<HaTestNode> there =
-                    nodes.values().stream().filter(HaTestNode::isThere).toList();
+            List<HaTestNode> there = there();
             Set<String> ids = there.stream().map(HaTestNode::id).collect(Collectors.toSet());
             return there.stream().allMatch(node -> node.bean(HaCluster.class).members().stream()
                     .map(HaNode::id)

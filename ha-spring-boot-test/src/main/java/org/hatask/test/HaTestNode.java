@@ -10,9 +10,6 @@ import org.springframework.context.ApplicationContext;
 /** A node of a {@link HaTestCluster}, which can end and start again. Thread-safe. */
 public final class HaTestNode {
 
-    /** How long a test waits at the most until somebody has begun what it has called. */
-    private static final int BEGIN_SECONDS = 3;
-
     private final String id;
     private final HaTestCluster cluster;
     private volatile @Nullable NodeProcess process;
@@ -49,6 +46,7 @@ public final class HaTestNode {
      * begun with the task that is called, so that the test can end that node in the middle of it; or when the work is done.
      *
      * @return what comes of it; fails with what the work throws, or when this node is killed before
+     * @throws IllegalStateException if neither is so within 30 seconds; durable tasks and those that other threads call are not seen to begin
      */
     public <B, R> CompletableFuture<@Nullable R> call(Class<B> bean, Work<B, R> work) {
         NodeProcess current = running();
@@ -69,8 +67,13 @@ public final class HaTestNode {
         caller.start();
         CompletableFuture.anyOf(begun, result)
                 .exceptionally(error -> null)
-                .completeOnTimeout(null, BEGIN_SECONDS, TimeUnit.SECONDS)
+                .completeOnTimeout(null, HaTestCluster.PATIENCE.toSeconds(), TimeUnit.SECONDS)
                 .join();
+        if (!begun.isDone() && !result.isDone()) {
+            throw new IllegalStateException("The call on node " + id + " has neither ended nor begun a task within "
+                    + HaTestCluster.PATIENCE.toSeconds() + " s. Return the future of a durable task instead of waiting for it;"
+                    + " for other work that is meant to wait, use bean(type) on a thread of the test");
+        }
         return result;
     }
 

@@ -132,6 +132,9 @@ final class NodeProcess {
      */
     private void close() {
         try {
+            if (!context.isActive()) {
+                return; // The application has closed it.
+            }
             context.getBean(TaskExecutor.class).close();
             for (DataSource source :
                     context.getBeansOfType(DataSource.class, false, false).values()) {

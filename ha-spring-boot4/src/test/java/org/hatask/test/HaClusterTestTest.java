@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import org.hatask.Delivery;
 import org.hatask.EngineAlone;
 import org.hatask.HaCluster;
@@ -93,6 +94,16 @@ class HaClusterTestTest {
 
         assertThat(report).succeedsWithin(SOON).isEqualTo("Monday by " + cluster.master());
         assertThat(cluster.runsOf("reports.nightly")).extracting(Run::attempt).containsExactly(1, 2);
+    }
+
+    @Test
+    void aCallThatIsSlowToBeginIsWaitedFor(HaTestCluster cluster) {
+        cluster.node("n1").run(Reports.class, reports -> {
+            new CountDownLatch(1).await(3500, TimeUnit.MILLISECONDS);
+            reports.once();
+        });
+
+        assertThat(cluster.runsOf("reports.once")).hasSize(1);
     }
 
     @Test
