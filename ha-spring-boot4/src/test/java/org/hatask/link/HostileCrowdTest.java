@@ -51,6 +51,8 @@ class HostileCrowdTest {
     private static final int HONEST = 4;
 
     private static final Duration MEASURED = Duration.ofSeconds(5);
+    private static final Duration UNDISTURBED = Duration.ofSeconds(2);
+    private static final Duration SLICE = Duration.ofMillis(250);
 
     static class Desk {
 
@@ -129,7 +131,7 @@ class HostileCrowdTest {
 
     @Test
     void idleConnectionsAreRefusedOrClosedAndHonestCallersGoOn() throws Exception {
-        double before = throughput();
+        double before = throughput(UNDISTURBED);
         long heap = usedHeap();
         Process crowd = strangers("idle", CONNECTIONS, 0);
         try {
@@ -139,7 +141,7 @@ class HostileCrowdTest {
             report(
                     String.format("with %d idle connections (heap %+d KiB)", CONNECTIONS, (usedHeap() - heap) / 1024),
                     before,
-                    throughput());
+                    throughput(MEASURED));
             await().until(() -> attacked.undecided() == 0);
         } finally {
             end(crowd);
@@ -150,24 +152,24 @@ class HostileCrowdTest {
     void badHandshakesCostLittleAndRunNothing() throws Exception {
         int alone = Math.max(1, HANDSHAKES / 10);
         PAUSED.set(true);
-        long idle = processorNanos(() -> throughput());
+        long idle = processorNanos(() -> throughput(UNDISTURBED));
         AtomicReference<String> quiet = new AtomicReference<>();
         long quietSince = System.nanoTime();
         long busy = processorNanos(() -> quiet.set(badHandshakes(alone)));
         PAUSED.set(false);
-        double rest = (double) idle / MEASURED.toNanos();
+        double rest = (double) idle / UNDISTURBED.toNanos();
         System.out.printf(
                 "%s, while nobody calls: %.0f µs of processor time each%n",
                 quiet, (busy - rest * (System.nanoTime() - quietSince)) / 1e3 / alone);
 
-        double before = throughput();
+        double before = throughput(UNDISTURBED);
         long heap = usedHeap();
-        long calls = CALLS.get();
         long begin = System.nanoTime();
         AtomicReference<String> made = new AtomicReference<>();
+        CompletableFuture<Double> rate = CompletableFuture.supplyAsync(() -> throughputUntil(() -> made.get() != null || OVER.get()), work -> new Thread(work).start());
         long cpu = processorNanos(() -> made.set(badHandshakes(HANDSHAKES)));
         double seconds = (System.nanoTime() - begin) / 1e9;
-        double under = (CALLS.get() - calls) / seconds;
+        double under = rate.join();
         long grown = usedHeap() - heap;
         report(
                 String.format(
@@ -197,6 +199,8 @@ class HostileCrowdTest {
         return new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-Xmx256m",
+                        "-XX:TieredStopAtLevel=1",
+                        "-XX:+UseSerialGC",
                         "-cp",
                         System.getProperty("java.class.path"),
                         Strangers.class.getName(),
@@ -263,12 +267,22 @@ class HostileCrowdTest {
         assertThat(under / before).isGreaterThan(0.3);
     }
 
-    private static double throughput() {
+    private static double throughput(Duration during) {
         long begin = System.nanoTime();
-        long calls = CALLS.get();
-        LockSupport.parkNanos(1);
-        await().atMost(MEASURED.multipliedBy(4)).until(() -> System.nanoTime() - begin > MEASURED.toNanos());
-        return (CALLS.get() - calls) / ((System.nanoTime() - begin) / 1e9);
+        return throughputUntil(() -> System.nanoTime() - begin > during.toNanos());
+    }
+
+    /** Calls a second, as the median of short slices: when the machine stands still, that is one of them. */
+    private static double throughputUntil(BooleanSupplier over) {
+        List<Double> rates = new ArrayList<>();
+        while (rates.size() < 5 || !over.getAsBoolean()) {
+            long begin = System.nanoTime();
+            long before = CALLS.get();
+            LockSupport.parkNanos(SLICE.toNanos());
+            rates.add((CALLS.get() - before) / ((System.nanoTime() - begin) / 1e9));
+        }
+        rates.sort(null);
+        return rates.get(rates.size() / 2);
     }
 
     private static long usedHeap() {
