@@ -72,6 +72,11 @@
     <!-- Tests start applications with all of this. -->
     <dependency>
       <groupId>org.hatask</groupId>
+      <artifactId>ha-spring-boot-test</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.hatask</groupId>
       <artifactId>test-tools</artifactId>
       <scope>test</scope>
     </dependency>

@@ -26,11 +26,11 @@ import org.hatask.execute.Refusal;
 import org.hatask.execute.TaskDefinition;
 import org.hatask.execute.TaskDefinitionFactory;
 import org.hatask.link.LinkTransport;
-import org.junit.jupiter.api.AfterAll;
+import org.hatask.test.HaClusterTest;
+import org.hatask.test.HaTestCluster;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 
@@ -38,6 +38,7 @@ import org.springframework.context.annotation.Configuration;
  * Strategies between nodes that live: n1 only calls; n2 has one thread, room for one more call and double weight; n3 stands in
  * another zone.
  */
+@HaClusterTest(nodes = 0, classes = BalancingTest.Application.class)
 @Timeout(120)
 class BalancingTest {
 
@@ -85,7 +86,7 @@ class BalancingTest {
     }
 
     @Configuration(proxyBeanMethods = false)
-    @EnableAutoConfiguration
+    @EngineAlone
     static class Application {
 
         @Bean
@@ -94,24 +95,18 @@ class BalancingTest {
         }
     }
 
-    private static TestNodes nodes;
+    private static HaTestCluster nodes;
 
     @BeforeAll
-    static void start() throws Exception {
-        nodes = new TestNodes(Application.class);
-        nodes.start("n1", "ha.node.accepts-tasks=false");
-        nodes.start("n2", "ha.node.weight=2", "ha.executor.threads=1", "ha.executor.queue-capacity=1");
-        nodes.start("n3", "ha.node.zone=west");
-        nodes.awaitAgreement();
-    }
-
-    @AfterAll
-    static void stop() throws Exception {
-        nodes.close();
+    static void start(HaTestCluster cluster) {
+        nodes = cluster;
+        nodes.add("n1", "ha.node.accepts-tasks=false");
+        nodes.add("n2", "ha.node.weight=2", "ha.executor.threads=1", "ha.executor.queue-capacity=1");
+        nodes.add("n3", "ha.node.zone=west");
     }
 
     private static Desk desk(String node) {
-        return nodes.bean(node, Desk.class);
+        return nodes.node(node).bean(Desk.class);
     }
 
     private static Map<String, Long> share(Supplier<String> call) {
@@ -119,14 +114,14 @@ class BalancingTest {
     }
 
     private static TaskDefinition task(String name) {
-        return nodes.bean("n1", TaskDefinitionFactory.class).definitions("desk", Desk.class).values().stream()
+        return nodes.node("n1").bean(TaskDefinitionFactory.class).definitions("desk", Desk.class).values().stream()
                 .filter(task -> task.name().equals(name))
                 .findFirst()
                 .orElseThrow();
     }
 
     private static Explanation explain(String name) {
-        return nodes.bean("n1", Dispatcher.class).explain(task(name), null);
+        return nodes.node("n1").bean(Dispatcher.class).explain(task(name), null);
     }
 
     /** A key that belongs to n2. */
@@ -187,7 +182,7 @@ class BalancingTest {
     @Test
     void aBusyNodeSaysOverTheLinkWhenToComeBack() throws Exception {
         CompletableFuture<String> running = holdOnN2("n1", "busy");
-        LinkTransport link = nodes.bean("n1", LinkTransport.class);
+        LinkTransport link = nodes.node("n1").bean(LinkTransport.class);
         CompletableFuture<Outcome> waiting = link.send(n2(), attempt("waiting"), arguments("", "busy"));
         AtomicReference<Outcome> refused = new AtomicReference<>();
         // The second waits in the queue once the third is refused.
@@ -208,11 +203,11 @@ class BalancingTest {
     }
 
     private static Node n2() {
-        return nodes.bean("n1", ClusterState.class).view().member("n2").orElseThrow();
+        return nodes.node("n1").bean(ClusterState.class).view().member("n2").orElseThrow();
     }
 
     private static byte[] arguments(Object... values) {
-        return nodes.bean("n1", ArgumentCodec.class).writeArguments(task("desk.hold"), values);
+        return nodes.node("n1").bean(ArgumentCodec.class).writeArguments(task("desk.hold"), values);
     }
 
     private static Attempt attempt(String taskId) {

@@ -5,10 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -25,21 +21,20 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.hatask.cluster.MasterChange;
 import org.hatask.cluster.MasterElection;
-import org.junit.jupiter.api.AfterAll;
+import org.hatask.test.HaClusterTest;
+import org.hatask.test.HaTestCluster;
+import org.hatask.test.HaTestNode;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.springframework.beans.factory.ObjectProvider;
-import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.scheduling.annotation.EnableScheduling;
 import org.springframework.scheduling.annotation.Scheduled;
 
-/**
- * Calls between three nodes that live: where they go, what comes back. Spring Security is on the class path with its defaults,
- * so that this also shows that the link needs no opening.
- */
+/** Calls between three nodes that live: where they go, what comes back. */
+@HaClusterTest(classes = ClusterTest.Application.class)
 @Timeout(120)
 class ClusterTest {
 
@@ -173,7 +168,7 @@ class ClusterTest {
     }
 
     @Configuration(proxyBeanMethods = false)
-    @EnableAutoConfiguration
+    @EngineAlone
     @EnableScheduling
     static class Application {
 
@@ -183,20 +178,15 @@ class ClusterTest {
         }
     }
 
-    private static TestNodes nodes;
+    private static HaTestCluster nodes;
 
     @BeforeAll
-    static void start() throws Exception {
-        nodes = new TestNodes(Application.class).startAll("n1", "n2", "n3");
-    }
-
-    @AfterAll
-    static void stop() throws Exception {
-        nodes.close();
+    static void start(HaTestCluster cluster) {
+        nodes = cluster;
     }
 
     private static Desk desk(String node) {
-        return nodes.bean(node, Desk.class);
+        return nodes.node(node).bean(Desk.class);
     }
 
     @Test
@@ -213,10 +203,10 @@ class ClusterTest {
     void masterTasksRunOnTheMasterFromEveryNodeAndCarryItsEpoch() {
         for (String node : List.of("n1", "n2", "n3")) {
             Answer answer = desk(node).master("hello");
-            assertThat(answer.node()).isEqualTo(nodes.masterId());
+            assertThat(answer.node()).isEqualTo(nodes.master().id());
             assertThat(answer.words()).containsExactly("hello");
             assertThat(answer.epoch())
-                    .isEqualTo(nodes.mastership(nodes.masterId()).heldEpoch());
+                    .isEqualTo(nodes.master().bean(HaCluster.class).epoch().orElseThrow());
         }
     }
 
@@ -227,7 +217,7 @@ class ClusterTest {
             for (int i = 0; i < 10; i++) {
                 ran.add(desk(node).worker(List.of("a", "b")).node());
             }
-            assertThat(ran).hasSameElementsAs(nodes.workerIds());
+            assertThat(ran).hasSameElementsAs(nodes.workers().stream().map(HaTestNode::id).toList());
         }
     }
 
@@ -235,7 +225,7 @@ class ClusterTest {
     void futuresAreCompletedFromTheOtherNode() throws Exception {
         for (String node : List.of("n1", "n2", "n3")) {
             CompletableFuture<Answer> later = desk(node).later("soon");
-            assertThat(later.get(30, TimeUnit.SECONDS).node()).isEqualTo(nodes.masterId());
+            assertThat(later.get(30, TimeUnit.SECONDS).node()).isEqualTo(nodes.master().id());
         }
     }
 
@@ -270,20 +260,20 @@ class ClusterTest {
 
     @Test
     void aTaskThatTakesTooLongIsInterruptedWhereItRuns() {
-        for (String node : List.of(nodes.masterId(), nodes.workerIds().get(0))) {
+        for (String node : List.of(nodes.master().id(), nodes.workers().get(0).id())) {
             // The way there stands, so that its time is not spent on that.
             desk(node).master("hello");
             Desk.RUNS.removeIf("interrupted"::equals);
             assertThatExceptionOfType(TaskTimeoutException.class)
                     .isThrownBy(() -> desk(node).tooSlow())
-                    .satisfies(error -> assertThat(error.nodeId()).isEqualTo(nodes.masterId()));
+                    .satisfies(error -> assertThat(error.nodeId()).isEqualTo(nodes.master().id()));
             await().until(() -> Desk.RUNS.contains("interrupted"));
         }
     }
 
     @Test
     void aCallerThatIsInterruptedTakesItsTaskWithIt() {
-        Desk desk = desk(nodes.workerIds().get(0));
+        Desk desk = desk(nodes.workers().get(0).id());
         CompletableFuture<Throwable> thrown = new CompletableFuture<>();
         Thread caller = new Thread(() -> {
             try {
@@ -303,10 +293,10 @@ class ClusterTest {
 
     @Test
     void offRoleSkipsOrRejectsOnNodesWithoutTheRole() {
-        String worker = nodes.workerIds().get(0);
+        String worker = nodes.workers().get(0).id();
 
-        assertThat(desk(nodes.masterId()).skip()).isEqualTo(7);
-        assertThat(desk(nodes.masterId()).reject()).isEqualTo(7);
+        assertThat(desk(nodes.master().id()).skip()).isEqualTo(7);
+        assertThat(desk(nodes.master().id()).reject()).isEqualTo(7);
         assertThat(desk(worker).skip()).isZero();
         assertThatExceptionOfType(TaskRejectedException.class)
                 .isThrownBy(() -> desk(worker).reject());
@@ -320,19 +310,19 @@ class ClusterTest {
 
         // On a machine that stood still for a session there were more masters than one.
         await().untilAsserted(
-                        () -> assertThat(nodes.bean("n1", MasterElection.class).history())
+                        () -> assertThat(nodes.node("n1").bean(MasterElection.class).history())
                                 .extracting(MasterChange::nodeId)
                                 .containsAll(Desk.FIRED_BY));
     }
 
     @Test
     void aHandCallOfAScheduledTaskIsAnOrdinaryCall() {
-        assertThat(desk(nodes.workerIds().get(0)).hourly()).isIn("n1", "n2", "n3");
+        assertThat(desk(nodes.workers().get(0).id()).hourly()).isIn("n1", "n2", "n3");
     }
 
     @Test
     void cancellingAFutureIsNotAnError() {
-        CompletableFuture<Answer> later = desk(nodes.workerIds().get(0)).later("never mind");
+        CompletableFuture<Answer> later = desk(nodes.workers().get(0).id()).later("never mind");
 
         later.cancel(true);
         Desk.CANCELLED.complete(null);
@@ -342,7 +332,7 @@ class ClusterTest {
 
     @Test
     void cancellingAFutureStopsTheTaskWhereItRuns() {
-        for (String node : List.of(nodes.masterId(), nodes.workerIds().get(0))) {
+        for (String node : List.of(nodes.master().id(), nodes.workers().get(0).id())) {
             String name = "future of " + node;
             CompletableFuture<String> later = desk(node).holdLater(name);
             await().until(() -> Desk.RUNS.contains("holding " + name));
@@ -355,12 +345,12 @@ class ClusterTest {
 
     @Test
     void aTaskThatRunsOutOfTimeTakesTheTasksItCalledWithIt() {
-        for (String worker : nodes.workerIds()) {
+        for (String worker : nodes.workers().stream().map(HaTestNode::id).toList()) {
             desk(worker).master("hello");
             desk(worker).worker(List.of("hello"));
         }
         assertThatExceptionOfType(TaskTimeoutException.class)
-                .isThrownBy(() -> desk(nodes.workerIds().get(0)).holdOnMaster("nested"));
+                .isThrownBy(() -> desk(nodes.workers().get(0).id()).holdOnMaster("nested"));
 
         await().until(() -> Desk.RUNS.contains("let go nested"));
     }
@@ -375,20 +365,5 @@ class ClusterTest {
         for (int i = 0; i < calls.size(); i++) {
             assertThat(calls.get(i).get().words()).containsExactly("c" + i);
         }
-    }
-
-    @Test
-    void theApplicationsSecurityGuardsEverythingElseAsBefore() throws Exception {
-        assertThat(status("/anything")).isEqualTo(401);
-        assertThat(status("/actuator/ha")).isEqualTo(401);
-        assertThat(status("/ha/link/below")).isEqualTo(401);
-        assertThat(status("/ha/link")).isBetween(400, 499).isNotEqualTo(401);
-    }
-
-    private static int status(String path) throws Exception {
-        URI uri = URI.create("http://127.0.0.1:" + nodes.port("n1") + path);
-        return HttpClient.newHttpClient()
-                .send(HttpRequest.newBuilder(uri).build(), HttpResponse.BodyHandlers.discarding())
-                .statusCode();
     }
 }

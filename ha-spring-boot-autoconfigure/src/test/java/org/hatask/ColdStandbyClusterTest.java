@@ -9,15 +9,18 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArraySet;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.hatask.autoconfigure.HaStandbyAutoConfiguration;
 import org.hatask.cluster.OperatorAction;
 import org.hatask.cluster.OperatorAction.Kind;
 import org.hatask.cluster.OperatorAction.Result;
 import org.hatask.standby.ColdStandby;
 import org.hatask.standby.StandbyStatus;
 import org.hatask.standby.StandbyStatus.State;
+import org.hatask.test.HaClusterTest;
+import org.hatask.test.HaTestCluster;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.boot.availability.ApplicationAvailability;
 import org.springframework.boot.availability.ReadinessState;
 import org.springframework.context.SmartLifecycle;
@@ -28,6 +31,7 @@ import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.web.context.annotation.ApplicationScope;
 
 /** Two nodes, one of them on cold standby: its business moves with the role, or stays where it was. */
+@HaClusterTest(nodes = 1, classes = ColdStandbyClusterTest.Application.class, properties = {"ha.topology=primary-backup", "ha.standby=cold"})
 @Timeout(180)
 @Proof
 class ColdStandbyClusterTest {
@@ -120,7 +124,8 @@ class ColdStandbyClusterTest {
     }
 
     @Configuration(proxyBeanMethods = false)
-    @EnableAutoConfiguration
+    @EngineAlone
+    @ImportAutoConfiguration(HaStandbyAutoConfiguration.class)
     @EnableScheduling
     static class Application {
 
@@ -141,57 +146,54 @@ class ColdStandbyClusterTest {
         }
     }
 
-    private static StandbyStatus status(TestNodes nodes, String id) {
-        return nodes.bean(id, ColdStandby.class).status();
+    private static StandbyStatus status(HaTestCluster nodes, String id) {
+        return nodes.node(id).bean(ColdStandby.class).status();
     }
 
-    private static void awaitPrimary(TestNodes nodes, String id, String other) {
+    private static void awaitPrimary(HaTestCluster nodes, String id, String other) {
         await().until(() -> status(nodes, id).state() == State.ACTIVE
-                && nodes.bean(id, ApplicationAvailability.class).getReadinessState() == ReadinessState.ACCEPTING_TRAFFIC
-                && nodes.bean(other, ApplicationAvailability.class).getReadinessState()
+                && nodes.node(id).bean(ApplicationAvailability.class).getReadinessState() == ReadinessState.ACCEPTING_TRAFFIC
+                && nodes.node(other).bean(ApplicationAvailability.class).getReadinessState()
                         == ReadinessState.REFUSING_TRAFFIC);
         assertThat(running(id)).isEqualTo(1);
         assertThat(running(other)).isZero();
-        assertThat(nodes.bean(id, Desk.class).plain()).isEqualTo(id);
+        assertThat(nodes.node(id).bean(Desk.class).plain()).isEqualTo(id);
         assertThatExceptionOfType(StandbyException.class)
-                .isThrownBy(() -> nodes.bean(other, Desk.class).plain());
-        long epoch = nodes.bean(id, HaCluster.class).epoch().orElseThrow();
+                .isThrownBy(() -> nodes.node(other).bean(Desk.class).plain());
+        long epoch = nodes.node(id).bean(HaCluster.class).epoch().orElseThrow();
         for (String caller : new String[] {id, other}) {
-            assertThat(nodes.bean(caller, Desk.class).trade()).isEqualTo(id + " true " + epoch);
-            assertThat(nodes.bean(caller, Everywhere.class).where()).isEqualTo(id + " " + epoch);
+            assertThat(nodes.node(caller).bean(Desk.class).trade()).isEqualTo(id + " true " + epoch);
+            assertThat(nodes.node(caller).bean(Everywhere.class).where()).isEqualTo(id + " " + epoch);
         }
         await().until(() -> TICKS.contains(id + " " + epoch));
     }
 
     @Test
-    void theBusinessMovesWithTheRoleAndABeanThatFailsBringsThePrimaryBack() throws Exception {
-        try (TestNodes nodes = new TestNodes(Application.class, "ha.topology=primary-backup", "ha.standby=cold")) {
-            nodes.startAll("n1");
-            nodes.start("n2");
-            nodes.awaitAgreement();
-            awaitPrimary(nodes, "n1", "n2");
-            assertThat(status(nodes, "n2").state()).isEqualTo(State.STANDBY);
+    void theBusinessMovesWithTheRoleAndABeanThatFailsBringsThePrimaryBack(HaTestCluster nodes) {
+        nodes.add("n2");
+        awaitPrimary(nodes, "n1", "n2");
+        assertThat(status(nodes, "n2").state()).isEqualTo(State.STANDBY);
 
-            assertThat(nodes.order("n1", Kind.PROMOTE, "n2").result()).isEqualTo(Result.DONE);
-            awaitPrimary(nodes, "n2", "n1");
+        assertThat(Operator.order(nodes.node("n1").context(), Kind.PROMOTE, "n2").result()).isEqualTo(Result.DONE);
+        awaitPrimary(nodes, "n2", "n1");
 
-            WITHOUT_LINE.add("n1");
-            OperatorAction failed = nodes.order("n2", Kind.PROMOTE, "n1");
-            assertThat(failed.result()).isEqualTo(Result.FAILED);
-            assertThat(failed.message()).contains("'feed'", "no line to the exchange");
-            awaitPrimary(nodes, "n2", "n1");
-            assertThat(status(nodes, "n1")).satisfies(status -> {
-                assertThat(status.state()).isEqualTo(State.FAILED);
-                assertThat(status.problem()).contains("'feed'", "no line to the exchange");
-            });
+        WITHOUT_LINE.add("n1");
+        OperatorAction failed = Operator.order(nodes.node("n2").context(), Kind.PROMOTE, "n1");
+        assertThat(failed.result()).isEqualTo(Result.FAILED);
+        assertThat(failed.message()).contains("'feed'", "no line to the exchange");
+        awaitPrimary(nodes, "n2", "n1");
+        assertThat(status(nodes, "n1")).satisfies(status -> {
+            assertThat(status.state()).isEqualTo(State.FAILED);
+            assertThat(status.problem()).contains("'feed'", "no line to the exchange");
+        });
 
-            WITHOUT_LINE.clear();
-            assertThat(nodes.order("n2", Kind.PROMOTE, "n1").result()).isEqualTo(Result.DONE);
-            awaitPrimary(nodes, "n1", "n2");
+        WITHOUT_LINE.clear();
+        assertThat(Operator.order(nodes.node("n2").context(), Kind.PROMOTE, "n1").result()).isEqualTo(Result.DONE);
+        awaitPrimary(nodes, "n1", "n2");
 
-            nodes.stop("n1");
-            assertThat(running("n1")).isZero();
-        }
+        nodes.stop("n1");
+        assertThat(running("n1")).isZero();
+        nodes.stop("n2");
         assertThat(TICKS).allMatch(tick -> tick.matches("n1 1|n2 2|n2 4|n1 5"));
     }
 }

@@ -11,7 +11,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.SpringBootConfiguration;
-import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.context.annotation.Bean;
 
 /** Two nodes that know each other by the database that they have. */
@@ -20,7 +19,7 @@ class DatabaseClusterTest {
     private TestNodes nodes;
 
     @SpringBootConfiguration
-    @EnableAutoConfiguration
+    @WithoutLogin
     static class Application {
         @Bean
         Desk desk(HaCluster cluster) {

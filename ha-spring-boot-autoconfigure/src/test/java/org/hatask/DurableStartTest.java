@@ -13,35 +13,38 @@ import org.hatask.durable.FlakyStore.Line;
 import org.hatask.durable.MemoryTaskStore;
 import org.hatask.durable.TaskRecord;
 import org.hatask.durable.TaskStore;
-import org.junit.jupiter.api.AfterAll;
+import org.hatask.test.HaClusterTest;
+import org.hatask.test.HaTestCluster;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.EnumSource.Mode;
-import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
+import org.springframework.context.annotation.Primary;
 import org.springframework.core.env.Environment;
 import org.springframework.stereotype.Component;
 
 /** A node that has taken tasks and cannot write that they begin. */
+@HaClusterTest(nodes = 2, classes = DurableStartTest.Application.class, properties = {"ha.durable.poll-interval=50ms", "ha.durable.lease=30s", "ha.durable.concurrency=1"})
 @Timeout(120)
 class DurableStartTest {
 
     private static final TaskStore STORE = new MemoryTaskStore(Clock.systemUTC(), 10_000);
     private static final Map<String, FlakyStore> LINES = new ConcurrentHashMap<>();
     private static final Map<String, AtomicInteger> RUNS = new ConcurrentHashMap<>();
-    private static TestNodes nodes;
+    private static HaTestCluster nodes;
 
     @Configuration(proxyBeanMethods = false)
-    @EnableAutoConfiguration
+    @EngineAlone
     @Import(Desk.class)
     static class Application {
 
         @Bean(destroyMethod = "")
+        @Primary
         TaskStore store(Environment environment) {
             FlakyStore line = new FlakyStore(STORE).withoutBeginning();
             LINES.put(environment.getRequiredProperty("ha.node.id"), line);
@@ -59,15 +62,8 @@ class DurableStartTest {
     }
 
     @BeforeAll
-    static void start() throws Exception {
-        nodes = new TestNodes(
-                Application.class, "ha.durable.poll-interval=50ms", "ha.durable.lease=30s", "ha.durable.concurrency=1");
-        nodes.startAll("a", "b");
-    }
-
-    @AfterAll
-    static void stop() throws Exception {
-        nodes.close();
+    static void start(HaTestCluster cluster) {
+        nodes = cluster;
     }
 
     @AfterEach
@@ -83,11 +79,11 @@ class DurableStartTest {
     @EnumSource(mode = Mode.EXCLUDE, names = "WHOLE")
     void methodIsNotCalledBeforeItsStartIsKnownToBeWrittenAndThenOnce(Line trouble) {
         String trade = "t " + trouble;
-        FlakyStore line = LINES.get(nodes.workerIds().get(0));
+        FlakyStore line = LINES.get(nodes.workers().get(0).id());
         AtomicInteger tries = new AtomicInteger();
         line.set(trouble, method -> method.equals("replace") && tries.incrementAndGet() > 0);
 
-        String id = nodes.bean(nodes.masterId(), HaTasks.class)
+        String id = nodes.master().bean(HaTasks.class)
                 .submit("desk.note", trade)
                 .id();
         await().until(() -> tries.get() >= 3);

@@ -27,40 +27,44 @@ import org.hatask.durable.TaskManager;
 import org.hatask.durable.TaskQuery;
 import org.hatask.durable.TaskRecord;
 import org.hatask.durable.TaskStore;
-import org.junit.jupiter.api.AfterAll;
+import org.hatask.test.HaClusterTest;
+import org.hatask.test.HaTestCluster;
+import org.hatask.test.HaTestNode;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.mockito.Mockito;
-import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
+import org.springframework.context.annotation.Primary;
 import org.springframework.scheduling.annotation.EnableScheduling;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.stereotype.Component;
 
 /** Durable tasks on three nodes that share a store. */
+@HaClusterTest(classes = DurableTasksTest.Application.class, properties = "ha.durable.poll-interval=50ms")
 @Timeout(120)
 @ExtendWith(OutputCaptureExtension.class)
 class DurableTasksTest {
 
-    private static TestNodes nodes;
+    private static HaTestCluster nodes;
 
     private static final Map<String, AtomicInteger> RUNS = new ConcurrentHashMap<>();
     private static final Map<String, CountDownLatch> GATES = new ConcurrentHashMap<>();
     private static final TaskStore STORE = new MemoryTaskStore(Clock.systemUTC(), 10_000);
 
     @Configuration(proxyBeanMethods = false)
-    @EnableAutoConfiguration
+    @EngineAlone
     @EnableScheduling
     @Import(Desk.class)
     static class Application {
 
         @Bean(destroyMethod = "")
+        @Primary
         TaskStore store() {
             return STORE;
         }
@@ -187,39 +191,33 @@ class DurableTasksTest {
     }
 
     @BeforeAll
-    static void start() throws Exception {
-        nodes = new TestNodes(Application.class, "ha.durable.poll-interval=50ms");
-        nodes.startAll("a", "b", "c");
-    }
-
-    @AfterAll
-    static void stop() throws Exception {
-        nodes.close();
+    static void start(HaTestCluster cluster) {
+        nodes = cluster;
     }
 
     private static Desk desk(String node) {
-        return nodes.bean(node, Desk.class);
+        return nodes.node(node).bean(Desk.class);
     }
 
     private static HaTasks tasks(String node) {
-        return nodes.bean(node, HaTasks.class);
+        return nodes.node(node).bean(HaTasks.class);
     }
 
     @Test
     void callOfVoidMethodReturnsAtOnceAndIsExecutedOnce() throws Exception {
-        CompletableFuture.runAsync(() -> noteLater("n1")).get(20, TimeUnit.SECONDS);
+        CompletableFuture.runAsync(() -> noteLater("t1")).get(20, TimeUnit.SECONDS);
 
-        assertThat(RUNS).doesNotContainKey("n1");
-        gate("n1").countDown();
-        await().until(() -> RUNS.containsKey("n1"));
+        assertThat(RUNS).doesNotContainKey("t1");
+        gate("t1").countDown();
+        await().until(() -> RUNS.containsKey("t1"));
         await().until(() ->
-                tasks("b").list("desk.noteLater", Set.of(), 10).get(0).state() == TaskState.SUCCEEDED);
-        assertThat(RUNS.get("n1")).hasValue(1);
+                tasks("n2").list("desk.noteLater", Set.of(), 10).get(0).state() == TaskState.SUCCEEDED);
+        assertThat(RUNS.get("t1")).hasValue(1);
     }
 
     private static void noteLater(String trade) {
         try {
-            desk("a").noteLater(trade);
+            desk("n1").noteLater(trade);
         } catch (InterruptedException e) {
             throw new IllegalStateException(e);
         }
@@ -227,31 +225,31 @@ class DurableTasksTest {
 
     @Test
     void futureTellsTheResultWhereverItWasExecuted() throws Exception {
-        String worker = nodes.workerIds().get(0);
+        String worker = nodes.workers().get(0).id();
 
-        Receipt receipt = desk(nodes.masterId()).confirm("n2").get(20, TimeUnit.SECONDS);
+        Receipt receipt = desk(nodes.master().id()).confirm("t2").get(20, TimeUnit.SECONDS);
 
-        assertThat(receipt.trade()).isEqualTo("n2");
-        assertThat(nodes.workerIds()).contains(worker, receipt.node());
+        assertThat(receipt.trade()).isEqualTo("t2");
+        assertThat(nodes.workers().stream().map(HaTestNode::id).toList()).contains(worker, receipt.node());
         assertThat(receipt.attempt()).isEqualTo(1);
     }
 
     @Test
     void taskOfTheMasterIsExecutedThereUnderItsEpoch() throws Exception {
-        String worker = nodes.workerIds().get(0);
+        String worker = nodes.workers().get(0).id();
 
-        long epoch = desk(worker).settle("n3").get(20, TimeUnit.SECONDS);
+        long epoch = desk(worker).settle("t3").get(20, TimeUnit.SECONDS);
 
-        assertThat(nodes.bean("a", HaCluster.class).epoch()).hasValue(epoch);
+        assertThat(nodes.node("n1").bean(HaCluster.class).epoch()).hasValue(epoch);
     }
 
     @Test
     void failedAttemptIsFollowedByAnotherOnAnotherNode() throws Exception {
-        DurableTask task = tasks("a").submit("desk.stubborn", "n4");
-        String node = tasks("a").result(task.id(), String.class).get(20, TimeUnit.SECONDS);
+        DurableTask task = tasks("n1").submit("desk.stubborn", "t4");
+        String node = tasks("n1").result(task.id(), String.class).get(20, TimeUnit.SECONDS);
 
-        assertThat(RUNS.get("n4")).hasValue(Desk.STUBBORN);
-        DurableTask ended = tasks("b").find(task.id()).orElseThrow();
+        assertThat(RUNS.get("t4")).hasValue(Desk.STUBBORN);
+        DurableTask ended = tasks("n2").find(task.id()).orElseThrow();
         assertThat(ended.state()).isEqualTo(TaskState.SUCCEEDED);
         assertThat(ended.node()).isEqualTo(node);
         List<TaskAttempt> attempts = STORE.find(List.of(task.id())).get(0).attempts();
@@ -272,7 +270,7 @@ class DurableTasksTest {
     /** And not after others had their time to take it: none of them may. */
     @Test
     void failedTaskOfTheMasterIsTriedAgainByTheMaster(CapturedOutput output) throws Exception {
-        assertThat(desk("a").flakySettle("n18", 8).get(20, TimeUnit.SECONDS)).isEqualTo(nodes.masterId());
+        assertThat(desk("n1").flakySettle("t18", 8).get(20, TimeUnit.SECONDS)).isEqualTo(nodes.master().id());
 
         List<TaskAttempt> attempts = STORE.list(new TaskQuery("desk.flakySettle", Set.of(), null, 1))
                 .get(0)
@@ -282,7 +280,7 @@ class DurableTasksTest {
                 .isLessThan(Duration.ofSeconds(8));
         // Not given to it in vain in between.
         assertThat(output.getAll()).doesNotContainPattern("Task desk.flakySettle .* not in truth");
-        assertThat(attempts).extracting(TaskAttempt::nodeId).containsOnly(nodes.masterId());
+        assertThat(attempts).extracting(TaskAttempt::nodeId).containsOnly(nodes.master().id());
     }
 
     @Test
@@ -291,37 +289,37 @@ class DurableTasksTest {
 
         assertThat(STORE.list(new TaskQuery("desk.tick", Set.of(), null, 1000)))
                 .extracting(TaskRecord::submittedBy)
-                .containsOnly(nodes.masterId());
+                .containsOnly(nodes.master().id());
     }
 
     @Test
     void failureOfTheLastAttemptReachesTheCallerAsItWasThrown() {
-        assertThatThrownBy(() -> desk("a").flaky("n5", 9).get(20, TimeUnit.SECONDS))
+        assertThatThrownBy(() -> desk("n1").flaky("t5", 9).get(20, TimeUnit.SECONDS))
                 .isInstanceOf(ExecutionException.class)
                 .cause()
                 .isInstanceOf(IllegalStateException.class)
                 .hasMessage("not yet");
-        assertThat(RUNS.get("n5")).hasValue(3);
+        assertThat(RUNS.get("t5")).hasValue(3);
     }
 
     @Test
     void cancellationInterruptsARunningAttempt() {
-        DurableTask task = tasks("a").submit("desk.hang", "n6");
-        CompletableFuture<String> result = tasks("b").result(task.id(), String.class);
-        await().until(() -> RUNS.containsKey("n6"));
+        DurableTask task = tasks("n1").submit("desk.hang", "t6");
+        CompletableFuture<String> result = tasks("n2").result(task.id(), String.class);
+        await().until(() -> RUNS.containsKey("t6"));
         await().until(() ->
-                "waiting for n6".equals(tasks("c").find(task.id()).orElseThrow().progress()));
+                "waiting for t6".equals(tasks("n3").find(task.id()).orElseThrow().progress()));
 
-        assertThat(tasks("c").cancel(task.id())).isTrue();
+        assertThat(tasks("n3").cancel(task.id())).isTrue();
 
         assertThatThrownBy(() -> result.get(20, TimeUnit.SECONDS)).isInstanceOf(CancellationException.class);
-        assertThat(tasks("a").find(task.id()).orElseThrow().state()).isEqualTo(TaskState.CANCELLED);
-        assertThat(tasks("a").cancel(task.id())).isFalse();
+        assertThat(tasks("n1").find(task.id()).orElseThrow().state()).isEqualTo(TaskState.CANCELLED);
+        assertThat(tasks("n1").cancel(task.id())).isFalse();
     }
 
     @Test
     void attemptThatTakesTooLongIsInterruptedAndItsCallerTold() {
-        assertThatThrownBy(() -> desk("a").tooLong("n7").get(20, TimeUnit.SECONDS))
+        assertThatThrownBy(() -> desk("n1").tooLong("t7").get(20, TimeUnit.SECONDS))
                 .isInstanceOf(ExecutionException.class)
                 .cause()
                 .isInstanceOf(TaskTimeoutException.class);
@@ -329,55 +327,55 @@ class DurableTasksTest {
 
     @Test
     void nextAttemptGoesOnFromTheCheckpoint() throws Exception {
-        assertThat(desk("a").inSteps("n8").get(20, TimeUnit.SECONDS)).isEqualTo(2);
+        assertThat(desk("n1").inSteps("t8").get(20, TimeUnit.SECONDS)).isEqualTo(2);
     }
 
     @Test
     void secondSubmissionWithTheSameKeyIsTheFirst() {
         DurableTask first =
-                tasks("a").prepare("desk.note", "n9").idempotencyKey("k").submit();
+                tasks("n1").prepare("desk.note", "t9").idempotencyKey("k").submit();
         DurableTask second =
-                tasks("b").prepare("desk.note", "n9").idempotencyKey("k").submit();
+                tasks("n2").prepare("desk.note", "t9").idempotencyKey("k").submit();
 
         assertThat(second.id()).isEqualTo(first.id());
-        assertThat(tasks("c").find("desk.note", "k").orElseThrow().id()).isEqualTo(first.id());
-        assertThat(tasks("c").find("desk.flaky", "k")).isEmpty();
-        await().until(() -> tasks("c").find(first.id()).orElseThrow().state() == TaskState.SUCCEEDED);
-        assertThat(RUNS.get("n9")).hasValue(1);
+        assertThat(tasks("n3").find("desk.note", "k").orElseThrow().id()).isEqualTo(first.id());
+        assertThat(tasks("n3").find("desk.flaky", "k")).isEmpty();
+        await().until(() -> tasks("n3").find(first.id()).orElseThrow().state() == TaskState.SUCCEEDED);
+        assertThat(RUNS.get("t9")).hasValue(1);
     }
 
     @Test
     void manyAreSubmittedInOneGo() {
-        HaTasks from = tasks("a");
+        HaTasks from = tasks("n1");
         DurableTask first =
-                from.prepare("desk.note", "n14").idempotencyKey("many").submit();
+                from.prepare("desk.note", "t14").idempotencyKey("many").submit();
         List<TaskSubmission> submissions = List.of(
-                from.prepare("desk.note", "n15"),
-                from.prepare("desk.flaky", "n16", 1),
-                from.prepare("desk.note", "n14").idempotencyKey("many"));
+                from.prepare("desk.note", "t15"),
+                from.prepare("desk.flaky", "t16", 1),
+                from.prepare("desk.note", "t14").idempotencyKey("many"));
 
         List<DurableTask> all = from.submitAll(submissions);
 
         assertThat(all).extracting(DurableTask::task).containsExactly("desk.note", "desk.flaky", "desk.note");
         assertThat(all.get(2).id()).isEqualTo(first.id());
         await().untilAsserted(() -> assertThat(all).allSatisfy(task -> assertThat(
-                        tasks("b").find(task.id()).orElseThrow().state())
+                        tasks("n2").find(task.id()).orElseThrow().state())
                 .isEqualTo(TaskState.SUCCEEDED)));
-        assertThat(RUNS.get("n14")).hasValue(1);
-        assertThat(RUNS.get("n15")).hasValue(1);
+        assertThat(RUNS.get("t14")).hasValue(1);
+        assertThat(RUNS.get("t15")).hasValue(1);
         assertThat(from.submitAll(List.of())).isEmpty();
     }
 
     @Test
     void listGoesOnAfterTheLastTaskOfThePageBefore() {
-        HaTasks from = tasks("a");
+        HaTasks from = tasks("n1");
         List<DurableTask> all = from.submitAll(List.of(
-                from.prepare("desk.settle", "n20"),
-                from.prepare("desk.settle", "n21"),
-                from.prepare("desk.settle", "n22")));
+                from.prepare("desk.settle", "t20"),
+                from.prepare("desk.settle", "t21"),
+                from.prepare("desk.settle", "t22")));
 
-        List<DurableTask> first = tasks("b").list("desk.settle", Set.of(), 2);
-        List<DurableTask> second = tasks("c").list("desk.settle", Set.of(), first.get(1), 1000);
+        List<DurableTask> first = tasks("n2").list("desk.settle", Set.of(), 2);
+        List<DurableTask> second = tasks("n3").list("desk.settle", Set.of(), first.get(1), 1000);
 
         assertThat(first).hasSize(2);
         assertThat(second)
@@ -389,54 +387,54 @@ class DurableTasksTest {
 
     @Test
     void ofManyOfWhichOneIsTooLargeNoneIsRecorded() {
-        HaTasks from = tasks("a");
+        HaTasks from = tasks("n1");
         List<TaskSubmission> submissions = List.of(
-                from.prepare("desk.note", "n17").idempotencyKey("n17"), from.prepare("desk.note", "x".repeat(20_000)));
+                from.prepare("desk.note", "t17").idempotencyKey("t17"), from.prepare("desk.note", "x".repeat(20_000)));
 
         assertThatThrownBy(() -> from.submitAll(submissions))
                 .isInstanceOf(TaskStoreException.class)
                 .hasMessageContaining("too large");
 
         assertThat(STORE.list(new TaskQuery("desk.note", Set.of(), null, 1000)))
-                .noneMatch(task -> "n17".equals(task.key()));
+                .noneMatch(task -> "t17".equals(task.key()));
     }
 
     @Test
     void taskBeginsAfterItsDelay() throws Exception {
-        DurableTask early = tasks("a")
-                .prepare("desk.late", "n10")
+        DurableTask early = tasks("n1")
+                .prepare("desk.late", "t10")
                 .startAfter(Duration.ofMillis(700))
                 .timeToLive(Duration.ofHours(1))
                 .submit();
 
-        tasks("b").result(early.id(), Void.class).get(20, TimeUnit.SECONDS);
+        tasks("n2").result(early.id(), Void.class).get(20, TimeUnit.SECONDS);
 
         assertThat(early.dueAt()).isEqualTo(early.submittedAt().plusMillis(700));
         assertThat(STORE.find(List.of(early.id())).get(0).attempts().get(0).startedAt())
                 .isAfterOrEqualTo(early.dueAt());
-        assertThat(RUNS.get("n10")).hasValue(1);
+        assertThat(RUNS.get("t10")).hasValue(1);
     }
 
     @Test
     void taskNeverBeginsWhenItsTimeToLiveIsOver() {
         STORE.pause("desk.late");
-        DurableTask late = tasks("a")
-                .prepare("desk.late", "n23")
+        DurableTask late = tasks("n1")
+                .prepare("desk.late", "t23")
                 .timeToLive(Duration.ofMillis(500))
                 .submit();
 
-        assertThatThrownBy(() -> tasks("b").result(late.id(), Void.class).get(20, TimeUnit.SECONDS))
+        assertThatThrownBy(() -> tasks("n2").result(late.id(), Void.class).get(20, TimeUnit.SECONDS))
                 .cause()
                 .isInstanceOf(TaskRejectedException.class)
                 .hasMessageContaining("time to live");
         STORE.resume("desk.late");
-        assertThat(RUNS).doesNotContainKey("n23");
+        assertThat(RUNS).doesNotContainKey("t23");
     }
 
     @Test
     void timeToLiveThatIsNotLongerThanTheDelayIsRefused() {
-        TaskSubmission never = tasks("a")
-                .prepare("desk.late", "n24")
+        TaskSubmission never = tasks("n1")
+                .prepare("desk.late", "t24")
                 .timeToLive(Duration.ofSeconds(1))
                 .startAfter(Duration.ofSeconds(1));
 
@@ -444,14 +442,14 @@ class DurableTasksTest {
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("desk.late")
                 .hasMessageContaining("longer than the delay");
-        assertThatThrownBy(() -> tasks("a").submitAll(List.of(never))).isInstanceOf(IllegalArgumentException.class);
-        assertThat(tasks("a").list("desk.late", Set.of(), 1000))
+        assertThatThrownBy(() -> tasks("n1").submitAll(List.of(never))).isInstanceOf(IllegalArgumentException.class);
+        assertThat(tasks("n1").list("desk.late", Set.of(), 1000))
                 .noneMatch(task -> task.dueAt().equals(task.submittedAt().plusSeconds(1)));
     }
 
     @Test
     void numberIsWidenedAsInACall() throws Exception {
-        HaTasks from = tasks("a");
+        HaTasks from = tasks("n1");
         assertThat(from.result(from.submit("desk.add", 42, (short) 3).id(), Double.class)
                         .get(20, TimeUnit.SECONDS))
                 .isEqualTo(45.0);
@@ -462,31 +460,31 @@ class DurableTasksTest {
 
     @Test
     void argumentOfAnotherTypeIsNamedWithTheTypeThatIsExpected() {
-        assertThatThrownBy(() -> tasks("a").submit("desk.add", 1L, "secret"))
+        assertThatThrownBy(() -> tasks("n1").submit("desk.add", 1L, "secret"))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessage("Argument 2 of task 'desk.add' must be of type double, not java.lang.String.");
-        assertThatThrownBy(() -> tasks("a").submit("desk.add", 1.5, 1.0))
+        assertThatThrownBy(() -> tasks("n1").submit("desk.add", 1.5, 1.0))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessage("Argument 1 of task 'desk.add' must be of type long, not java.lang.Double.");
-        assertThatThrownBy(() -> tasks("a").submit("desk.add", null, 1.0))
+        assertThatThrownBy(() -> tasks("n1").submit("desk.add", null, 1.0))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessage("Argument 1 of task 'desk.add' must be of type long, not null.");
     }
 
     @Test
     void nullIsRefusedWithWhatItIsInTheWayOf() {
-        TaskSubmission submission = tasks("a").prepare("desk.note", "n25");
+        TaskSubmission submission = tasks("n1").prepare("desk.note", "t25");
         Map<String, ThrowingCallable> calls = Map.of(
                 "idempotency key", () -> submission.idempotencyKey(null),
                 "delay", () -> submission.startAfter(null),
                 "time to live", () -> submission.timeToLive(null),
-                "name of the task", () -> tasks("a").prepare(null, "x"),
-                "array of arguments", () -> tasks("a").prepare("desk.note", (Object[]) null),
-                "set of states", () -> tasks("a").list("desk.note", null, 10),
-                "id of the task", () -> tasks("a").find(null),
-                "type of the result", () -> tasks("a").result("x", null),
-                "collection of submissions", () -> tasks("a").submitAll(null),
-                "submission", () -> tasks("a").submitAll(Collections.singletonList(null)));
+                "name of the task", () -> tasks("n1").prepare(null, "x"),
+                "array of arguments", () -> tasks("n1").prepare("desk.note", (Object[]) null),
+                "set of states", () -> tasks("n1").list("desk.note", null, 10),
+                "id of the task", () -> tasks("n1").find(null),
+                "type of the result", () -> tasks("n1").result("x", null),
+                "collection of submissions", () -> tasks("n1").submitAll(null),
+                "submission", () -> tasks("n1").submitAll(Collections.singletonList(null)));
         calls.forEach((what, call) -> assertThatThrownBy(call)
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageStartingWith("The " + what)
@@ -495,7 +493,7 @@ class DurableTasksTest {
 
     @Test
     void checkpointThatIsNullIsRefused() {
-        assertThatThrownBy(() -> desk("a").saveNothing().get(20, TimeUnit.SECONDS))
+        assertThatThrownBy(() -> desk("n1").saveNothing().get(20, TimeUnit.SECONDS))
                 .cause()
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("null as its checkpoint");
@@ -503,7 +501,7 @@ class DurableTasksTest {
 
     @Test
     void resultThatIsTooLargeIsAnErrorAndNotLostSilently() {
-        assertThatThrownBy(() -> desk("a").large().get(20, TimeUnit.SECONDS))
+        assertThatThrownBy(() -> desk("n1").large().get(20, TimeUnit.SECONDS))
                 .cause()
                 .isInstanceOf(TaskResultException.class)
                 .hasMessageContaining("too large");
@@ -511,26 +509,26 @@ class DurableTasksTest {
 
     @Test
     void whatCannotBeSubmittedIsRefusedAtOnce() {
-        assertThatThrownBy(() -> tasks("a").submit("desk.unknown"))
+        assertThatThrownBy(() -> tasks("n1").submit("desk.unknown"))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("desk.note");
-        assertThatThrownBy(() -> tasks("a").submit("desk.note"))
+        assertThatThrownBy(() -> tasks("n1").submit("desk.note"))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("1 arguments");
-        assertThatThrownBy(() -> tasks("a").submit("desk.note", 5)).isInstanceOf(IllegalArgumentException.class);
-        assertThatThrownBy(() -> tasks("a").prepare("desk.note", "n").startAfter(Duration.ofSeconds(Long.MAX_VALUE)))
+        assertThatThrownBy(() -> tasks("n1").submit("desk.note", 5)).isInstanceOf(IllegalArgumentException.class);
+        assertThatThrownBy(() -> tasks("n1").prepare("desk.note", "n").startAfter(Duration.ofSeconds(Long.MAX_VALUE)))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("36500 days");
-        assertThatThrownBy(() -> tasks("a").prepare("desk.note", "n").timeToLive(Duration.ofSeconds(Long.MAX_VALUE)))
+        assertThatThrownBy(() -> tasks("n1").prepare("desk.note", "n").timeToLive(Duration.ofSeconds(Long.MAX_VALUE)))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("36500 days");
-        assertThatThrownBy(() -> tasks("a").submitAll(List.of(Mockito.mock(TaskSubmission.class))))
+        assertThatThrownBy(() -> tasks("n1").submitAll(List.of(Mockito.mock(TaskSubmission.class))))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("HaTasks.prepare");
-        assertThatThrownBy(() -> desk("a").note("x".repeat(20_000)))
+        assertThatThrownBy(() -> desk("n1").note("x".repeat(20_000)))
                 .isInstanceOf(TaskStoreException.class)
                 .hasMessageContaining("too large");
-        assertThatThrownBy(() -> tasks("a").result("nobody", Void.class).get(20, TimeUnit.SECONDS))
+        assertThatThrownBy(() -> tasks("n1").result("nobody", Void.class).get(20, TimeUnit.SECONDS))
                 .cause()
                 .isInstanceOf(HaException.class)
                 .hasMessageContaining("nobody");
@@ -539,44 +537,43 @@ class DurableTasksTest {
     @Test
     void pausedTaskWaitsUntilItIsResumed() {
         STORE.pause("desk.hang");
-        DurableTask task = tasks("a").submit("desk.hang", "n11");
-        gate("n11").countDown();
-        Optional<DurableTask> later = tasks("b").find(task.id());
+        DurableTask task = tasks("n1").submit("desk.hang", "t11");
+        gate("t11").countDown();
+        Optional<DurableTask> later = tasks("n2").find(task.id());
         assertThat(later.orElseThrow().state()).isEqualTo(TaskState.PENDING);
         // Whatever is submitted afterwards overtakes it.
-        desk("a").note("n12");
-        await().until(() -> RUNS.containsKey("n12"));
-        assertThat(RUNS).doesNotContainKey("n11");
+        desk("n1").note("t12");
+        await().until(() -> RUNS.containsKey("t12"));
+        assertThat(RUNS).doesNotContainKey("t11");
 
         STORE.resume("desk.hang");
 
-        await().until(() -> tasks("b").find(task.id()).orElseThrow().state() == TaskState.SUCCEEDED);
+        await().until(() -> tasks("n2").find(task.id()).orElseThrow().state() == TaskState.SUCCEEDED);
     }
 
     @Test
     void failedTaskIsTriedAnewWhenAnOperatorSaysSo() {
-        DurableTask task = tasks("a").submit("desk.flaky", "n13", 3);
-        await().until(() -> tasks("b").find(task.id()).orElseThrow().state() == TaskState.FAILED);
+        DurableTask task = tasks("n1").submit("desk.flaky", "t13", 3);
+        await().until(() -> tasks("n2").find(task.id()).orElseThrow().state() == TaskState.FAILED);
 
-        assertThat(nodes.bean("c", TaskManager.class).retry(task.id())).isPresent();
+        assertThat(nodes.node("n3").bean(TaskManager.class).retry(task.id())).isPresent();
 
-        await().until(() -> tasks("b").find(task.id()).orElseThrow().state() == TaskState.SUCCEEDED);
-        assertThat(RUNS.get("n13")).hasValue(4);
-        assertThat(nodes.bean("c", TaskManager.class).retry(task.id())).isEmpty();
+        await().until(() -> tasks("n2").find(task.id()).orElseThrow().state() == TaskState.SUCCEEDED);
+        assertThat(RUNS.get("t13")).hasValue(4);
+        assertThat(nodes.node("n3").bean(TaskManager.class).retry(task.id())).isEmpty();
     }
 
     @Test
     void tasksOfANodeThatStopsGoOnElsewhere() {
-        nodes.start("d");
-        nodes.awaitAgreement();
+        nodes.add("n4");
         List<DurableTask> all = IntStream.range(0, 40)
-                .mapToObj(i -> tasks("d").submit("desk.flaky", "stop" + i, 1))
+                .mapToObj(i -> tasks("n4").submit("desk.flaky", "stop" + i, 1))
                 .toList();
 
-        nodes.stop("d");
+        nodes.stop("n4");
 
         await().untilAsserted(() -> assertThat(all).allSatisfy(task -> assertThat(
-                        tasks("a").find(task.id()).orElseThrow().state())
+                        tasks("n1").find(task.id()).orElseThrow().state())
                 .isEqualTo(TaskState.SUCCEEDED)));
     }
 }

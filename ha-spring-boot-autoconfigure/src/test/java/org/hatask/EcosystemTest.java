@@ -90,6 +90,7 @@ class EcosystemTest {
     void start() throws Exception {
         nodes = new TestNodes(
                 Application.class,
+                TestNodes.EVERYTHING,
                 EXPOSED,
                 "management.health.circuitbreakers.enabled=true",
                 "resilience4j.circuitbreaker.configs.default.register-health-indicator=true",

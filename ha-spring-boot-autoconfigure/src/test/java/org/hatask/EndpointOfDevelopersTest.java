@@ -13,7 +13,6 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.springframework.boot.WebApplicationType;
-import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
@@ -47,13 +46,9 @@ class EndpointOfDevelopersTest {
 
     private ConfigurableApplicationContext start(Class<?> application, WebApplicationType type, String... properties)
             throws Exception {
-        return new SpringApplicationBuilder(application)
+        return TestNodes.application(application)
                 .web(type)
                 .properties(
-                        "server.port=0",
-                        "spring.jmx.enabled=false",
-                        "management.tracing.enabled=false",
-                        Boot.NO_DATABASE,
                         "ha.zookeeper.embedded.port="
                                 + TestZooKeeper.freePorts(1).get(0),
                         "ha.zookeeper.embedded.data-dir=" + directory)

@@ -20,14 +20,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.hatask.cluster.Membership;
 import org.hatask.link.LinkTransport;
+import org.hatask.test.HaClusterTest;
+import org.hatask.test.HaTestCluster;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.availability.ApplicationAvailability;
 import org.springframework.boot.availability.ReadinessState;
-import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
@@ -38,6 +38,7 @@ import org.springframework.scheduling.annotation.EnableScheduling;
 import org.springframework.scheduling.annotation.Scheduled;
 
 /** Nodes that come and go. */
+@HaClusterTest(nodes = 2, classes = LifecycleTest.InMemory.class)
 @Timeout(300)
 class LifecycleTest {
 
@@ -93,8 +94,14 @@ class LifecycleTest {
     }
 
     @Configuration(proxyBeanMethods = false)
-    @EnableAutoConfiguration
-    static class Application {
+    @WithoutLogin
+    static class Application extends Beans {}
+
+    @Configuration(proxyBeanMethods = false)
+    @EngineAlone
+    static class InMemory extends Beans {}
+
+    static class Beans {
 
         @Bean
         Desk desk(HaCluster cluster) {
@@ -236,13 +243,12 @@ class LifecycleTest {
     }
 
     @Test
-    void aTaskEndsWhenItsCallerIsGoneWithoutAWord() throws Exception {
-        TestNodes nodes = nodes().startAll("n1", "n2");
-        String other = nodes.workerIds().get(0);
+    void aTaskEndsWhenItsCallerIsGoneWithoutAWord(HaTestCluster nodes) throws Exception {
+        String other = nodes.workers().get(0).id();
         CompletableFuture<Void> call = CompletableFuture.runAsync(
                 () -> {
                     try {
-                        nodes.bean(other, Desk.class).hold();
+                        nodes.node(other).bean(Desk.class).hold();
                     } catch (InterruptedException e) {
                         throw new IllegalStateException(e);
                     }
@@ -251,20 +257,19 @@ class LifecycleTest {
         await().until(() -> Desk.HELD.contains("held"));
 
         // As seen by the master, this is what a kill does: the links break, and some time later the record goes.
-        nodes.bean(other, LinkTransport.class).close();
+        nodes.node(other).bean(LinkTransport.class).close();
         await().during(Duration.ofSeconds(1)).until(() -> !Desk.HELD.contains("let go"));
-        nodes.bean(other, Membership.class).close();
+        nodes.node(other).bean(Membership.class).close();
 
         await().until(() -> Desk.HELD.contains("let go"));
         assertThat(call).failsWithin(TestNodes.PATIENCE).withThrowableThat().withCauseInstanceOf(HaException.class);
     }
 
     @Test
-    void everyChangeIsAnEventOnEveryNode() throws Exception {
-        TestNodes nodes = nodes().startAll("n1", "n2");
-        String master = nodes.masterId();
-        String other = nodes.workerIds().get(0);
-        Queue<Object> seen = nodes.bean(other, Events.class).seen;
+    void everyChangeIsAnEventOnEveryNode(HaTestCluster nodes) throws Exception {
+        String master = nodes.master().id();
+        String other = nodes.workers().get(0).id();
+        Queue<Object> seen = nodes.node(other).bean(Events.class).seen;
 
         nodes.stop(master);
 
@@ -281,16 +286,16 @@ class LifecycleTest {
     }
 
     @Test
-    void aPureDispatcherCallsButExecutesNothingAndNeverLeads() throws Exception {
-        TestNodes nodes = nodes();
-        nodes.start("d1", "ha.node.accepts-tasks=false");
-        nodes.start("n1");
-        nodes.awaitAgreement();
+    void aPureDispatcherCallsButExecutesNothingAndNeverLeads(HaTestCluster nodes) throws Exception {
+        // The first in the cluster, which would lead if it could.
+        List.of("n1", "n2").forEach(nodes::stop);
+        nodes.add("d1", "ha.node.accepts-tasks=false");
+        nodes.restart("n1");
 
         for (int i = 0; i < 10; i++) {
-            assertThat(nodes.bean("d1", Desk.class).any()).isEqualTo("n1");
+            assertThat(nodes.node("d1").bean(Desk.class).any()).isEqualTo("n1");
         }
-        assertThat(nodes.bean("d1", Desk.class).master()).startsWith("n1 ");
+        assertThat(nodes.node("d1").bean(Desk.class).master()).startsWith("n1 ");
     }
 
     @Test
@@ -352,11 +357,7 @@ class LifecycleTest {
     }
 
     private HaCluster application(String id, String... properties) {
-        List<String> all = new ArrayList<>(List.of(properties));
-        all.addAll(List.of("server.port=0", "ha.node.id=" + id, "ha.cluster=test"));
-        ConfigurableApplicationContext context = new SpringApplicationBuilder(Application.class)
-                .properties(all.toArray(String[]::new))
-                .run();
+        ConfigurableApplicationContext context = TestNodes.application(Application.class).properties(properties).properties("ha.node.id=" + id).run();
         open.add(context);
         return context.getBean(HaCluster.class);
     }

@@ -26,7 +26,6 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
-import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.boot.test.context.SpringBootTest;
 import org.springframework.boot.test.context.SpringBootTest.WebEnvironment;
 import org.springframework.context.ConfigurableApplicationContext;
@@ -161,11 +160,9 @@ class LoneNodeTest {
                     .as("what links are answered that come in another way")
                     .isNotEqualTo(426);
 
-            try (ConfigurableApplicationContext running = new SpringApplicationBuilder(Application.class)
+            try (ConfigurableApplicationContext running = TestNodes.application(Application.class)
                     .properties(
-                            Boot.NO_DATABASE,
                             TestNodes.KEY,
-                            "server.port=0",
                             "spring.application.name=shop",
                             "ha.zookeeper.embedded.port=" + PORT,
                             "ha.zookeeper.embedded.data-dir=" + directory.resolve("meeting"))

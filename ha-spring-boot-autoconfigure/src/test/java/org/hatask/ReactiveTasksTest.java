@@ -12,7 +12,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.AfterAll;
+import org.hatask.test.HaClusterTest;
+import org.hatask.test.HaTestCluster;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -23,6 +24,7 @@ import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
 /** Tasks that return a {@code Mono}, and calls from threads that must not wait, on two nodes. */
+@HaClusterTest(nodes = 2, classes = ReactiveTasksTest.Application.class)
 @Timeout(120)
 class ReactiveTasksTest {
 
@@ -99,7 +101,7 @@ class ReactiveTasksTest {
     }
 
     @Configuration(proxyBeanMethods = false)
-    @WithoutLogin
+    @EngineAlone
     static class Application {
 
         @Bean
@@ -108,24 +110,19 @@ class ReactiveTasksTest {
         }
     }
 
-    private static TestNodes nodes;
+    private static HaTestCluster nodes;
 
     @BeforeAll
-    static void start() throws Exception {
-        nodes = new TestNodes(Application.class).startAll("a", "b");
-    }
-
-    @AfterAll
-    static void stop() throws Exception {
-        nodes.close();
+    static void start(HaTestCluster cluster) {
+        nodes = cluster;
     }
 
     private static Desk master() {
-        return nodes.bean(nodes.masterId(), Desk.class);
+        return nodes.master().bean(Desk.class);
     }
 
     private static Desk worker() {
-        return nodes.bean(nodes.workerIds().get(0), Desk.class);
+        return nodes.workers().get(0).bean(Desk.class);
     }
 
     @Test
@@ -172,7 +169,7 @@ class ReactiveTasksTest {
 
     @Test
     void whatItsRoleForbidsIsSkippedOrRejectedAtTheSubscription() {
-        assertThat(master().onlyOnTheMaster().block()).isEqualTo(nodes.masterId());
+        assertThat(master().onlyOnTheMaster().block()).isEqualTo(nodes.master().id());
         assertThat(worker().onlyOnTheMaster().hasElement().block()).isFalse();
         Mono<String> rejected = worker().notElsewhere();
         assertThatExceptionOfType(TaskRejectedException.class).isThrownBy(rejected::block);

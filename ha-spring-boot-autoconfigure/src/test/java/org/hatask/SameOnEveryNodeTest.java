@@ -3,7 +3,6 @@ package org.hatask;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.context.ContextRegistry;
-import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.util.HashMap;
@@ -18,6 +17,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.aopalliance.intercept.MethodInterceptor;
+import org.hatask.test.HaClusterTest;
+import org.hatask.test.HaTestCluster;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -33,7 +34,6 @@ import org.springframework.beans.factory.FactoryBean;
 import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
 import org.springframework.beans.factory.support.BeanDefinitionRegistry;
 import org.springframework.boot.CommandLineRunner;
-import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.cache.annotation.Cacheable;
 import org.springframework.cache.annotation.EnableCaching;
 import org.springframework.cache.concurrent.ConcurrentMapCacheManager;
@@ -58,6 +58,7 @@ import org.springframework.transaction.support.TransactionTemplate;
  * For a caller nothing shows which node executed a task. Each line of the table is done twice: on a node that executes nothing, so that
  * the other one does it for it, and on that other one, which executes its own calls itself. What comes out must be the same.
  */
+@HaClusterTest(nodes = 0, classes = SameOnEveryNodeTest.Application.class, properties = "ha.dispatch.balance=local-first")
 @Timeout(180)
 class SameOnEveryNodeTest {
 
@@ -69,7 +70,7 @@ class SameOnEveryNodeTest {
 
     private static final ThreadLocal<Locale> ZONE = new ThreadLocal<>();
 
-    private static TestNodes nodes;
+    private static HaTestCluster nodes;
 
     // --- beans of all makes
 
@@ -270,7 +271,7 @@ class SameOnEveryNodeTest {
     }
 
     @Configuration(proxyBeanMethods = false)
-    @EnableAutoConfiguration
+    @EngineAlone
     @EnableTransactionManagement
     @EnableCaching
     @Import({
@@ -322,22 +323,20 @@ class SameOnEveryNodeTest {
     }
 
     @BeforeAll
-    static void startOneThatCallsAndOneThatExecutes() throws Exception {
+    static void startOneThatCallsAndOneThatExecutes(HaTestCluster cluster) {
         new JdbcTemplate(new DriverManagerDataSource("jdbc:h2:mem:same;DB_CLOSE_DELAY=-1"))
                 .execute("create table ledger (entry varchar(100))");
         ContextRegistry.getInstance().registerThreadLocalAccessor("region", REGION);
         ContextRegistry.getInstance().registerThreadLocalAccessor("zone", ZONE);
-        nodes = new TestNodes(Application.class, "ha.dispatch.balance=local-first");
-        nodes.start("caller", "ha.node.accepts-tasks=false");
-        nodes.start("executor");
-        nodes.awaitAgreement();
+        nodes = cluster;
+        nodes.add("caller", "ha.node.accepts-tasks=false");
+        nodes.add("executor");
     }
 
     @AfterAll
-    static void stop() throws IOException {
+    static void stop() {
         ContextRegistry.getInstance().removeThreadLocalAccessor("region");
         ContextRegistry.getInstance().removeThreadLocalAccessor("zone");
-        nodes.close();
     }
 
     /** What a caller does, and what comes of it. */
@@ -503,7 +502,7 @@ class SameOnEveryNodeTest {
 
     private static Object outcome(String node, Deed deed) {
         try {
-            return deed.with(nodes.node(node));
+            return deed.with(nodes.node(node).context());
         } catch (Exception e) {
             return e;
         }

@@ -11,8 +11,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.boot.actuate.scheduling.ScheduledTasksEndpoint;
-import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
-import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ConfigurableApplicationContext;
@@ -58,7 +56,7 @@ class SpringSchedulingTest {
     }
 
     @Configuration(proxyBeanMethods = false)
-    @EnableAutoConfiguration
+    @WithoutLogin
     @EnableScheduling
     static class Application {
 
@@ -88,8 +86,8 @@ class SpringSchedulingTest {
 
     @BeforeAll
     static void start() {
-        node = new SpringApplicationBuilder(Application.class)
-                .properties("ha.enabled=false", "server.port=0", Boot.NO_DATABASE, "management.tracing.enabled=false")
+        node = TestNodes.application(Application.class)
+                .properties("ha.enabled=false", TestNodes.EVERYTHING)
                 .run();
     }
 

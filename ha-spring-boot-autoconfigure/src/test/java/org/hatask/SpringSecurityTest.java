@@ -20,6 +20,8 @@ import java.util.List;
 import org.hatask.cluster.ClusterState;
 import org.hatask.cluster.OperatorAction;
 import org.hatask.link.LinkTransport;
+import org.hatask.test.HaClusterTest;
+import org.hatask.test.HaTestCluster;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -44,6 +46,7 @@ import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.RestController;
 
 /** Links and the endpoint in applications that use Spring Security, each in its way. */
+@HaClusterTest(nodes = 2, classes = SpringSecurityTest.MethodRules.class)
 @Timeout(180)
 class SpringSecurityTest {
 
@@ -109,11 +112,11 @@ class SpringSecurityTest {
         UserDetailsService users() {
             return new InMemoryUserDetailsManager(
                     User.withUsername("olga")
-                            .password("{noop}secret")
+                            .password("secret")
                             .roles("OPERATOR")
                             .build(),
                     User.withUsername("udo")
-                            .password("{noop}secret")
+                            .password("secret")
                             .roles("USER")
                             .build());
         }
@@ -155,7 +158,7 @@ class SpringSecurityTest {
     }
 
     @Configuration(proxyBeanMethods = false)
-    @EnableAutoConfiguration
+    @EngineAlone
     @EnableMethodSecurity
     static class MethodRules {
 
@@ -176,7 +179,9 @@ class SpringSecurityTest {
     @AfterEach
     void stop() throws Exception {
         SecurityContextHolder.clearContext();
-        nodes.close();
+        if (nodes != null) {
+            nodes.close();
+        }
     }
 
     private static HttpRequest.Builder request(int port, String path, String... user) {
@@ -221,6 +226,7 @@ class SpringSecurityTest {
                 List.of("/page", "/actuator/ha", "/ha", "/ha/links", "/ha/link/", "/ha/link/x", "/x/ha/link")) {
             assertThat(status(path)).as(path).isEqualTo(401);
         }
+        assertThat(status("/ha/link")).isBetween(400, 499).isNotEqualTo(401);
         assertThat(status("/page", "alice")).isEqualTo(200);
         assertThat(status("/actuator/ha", "alice")).isEqualTo(200);
         // Neither the login page nor the chain that Spring Boot makes where nobody else does is lost.
@@ -294,24 +300,23 @@ class SpringSecurityTest {
     }
 
     @Test
-    void rulesOfMethodsHoldBeforeATaskAndAreNotPassedByCallingItOnAnotherNode() throws Exception {
-        nodes = new TestNodes(MethodRules.class).startAll("n1", "n2");
-        String master = nodes.masterId();
-        String worker = nodes.workerIds().get(0);
+    void rulesOfMethodsHoldBeforeATaskAndAreNotPassedByCallingItOnAnotherNode(HaTestCluster cluster) throws Exception {
+        String master = cluster.master().id();
+        String worker = cluster.workers().get(0).id();
 
         as("ADMIN");
-        assertThat(nodes.bean(worker, Office.class).ask()).isEqualTo(master);
-        assertThat(nodes.bean(master, Office.class).ask()).isEqualTo(master);
+        assertThat(cluster.node(worker).bean(Office.class).ask()).isEqualTo(master);
+        assertThat(cluster.node(master).bean(Office.class).ask()).isEqualTo(master);
         // Where a task runs there is no user, on the caller's own node neither: so the rule of the task itself refuses.
         for (String node : List.of(master, worker)) {
             assertThatExceptionOfType(AuthenticationCredentialsNotFoundException.class)
-                    .isThrownBy(() -> nodes.bean(node, Vault.class).guarded());
+                    .isThrownBy(() -> cluster.node(node).bean(Vault.class).guarded());
         }
 
         as("USER");
         for (String node : List.of(master, worker)) {
             assertThatExceptionOfType(AccessDeniedException.class)
-                    .isThrownBy(() -> nodes.bean(node, Office.class).ask());
+                    .isThrownBy(() -> cluster.node(node).bean(Office.class).ask());
         }
     }
 }

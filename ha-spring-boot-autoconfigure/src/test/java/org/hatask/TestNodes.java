@@ -10,18 +10,26 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.curator.test.TestingServer;
 import org.hatask.cluster.MasterElection;
 import org.hatask.cluster.Mastership;
-import org.hatask.cluster.Operations;
 import org.hatask.cluster.OperatorAction;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.beans.factory.support.BeanDefinitionRegistry;
 import org.springframework.boot.Banner;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.boot.context.annotation.ImportCandidates;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.security.crypto.password.NoOpPasswordEncoder;
 
-/** Several nodes of one application in this process, each with its own web server, over a real ZooKeeper. */
+/**
+ * Several nodes of one application in this process, each with its own web server, over a real ZooKeeper: for tests of these, and of what
+ * goes over sockets. All others take {@link org.hatask.test.HaClusterTest} and {@link EngineAlone}.
+ */
 public final class TestNodes implements AutoCloseable {
 
     /** Long enough for any election on a busy machine. */
@@ -29,6 +37,18 @@ public final class TestNodes implements AutoCloseable {
 
     /** The property with the cluster's key, so that no test leaves one in the home directory. */
     public static final String KEY = "ha.security.key=F/zHe+TieDOBbeqnl1cGavDvMQzHFqXdPvEvlWY/9Uk=";
+
+    /** Property of an application with metrics, traces, clients and all of the actuator. */
+    public static final String EVERYTHING = Boot.NO_DATABASE;
+
+    /** What the class path has of Spring Boot for a few tests, and would take much of the start of all others. */
+    private static final Pattern SELDOM_NEEDED = Pattern.compile("org\\.springframework\\.boot\\..*("
+            + "[mM]etrics|[oO]bservation|Observability|tracing|OpenTelemetry|[cC]lient|jdbc|sql|transaction|cache|Jmx|audit|info|exchanges|mappings"
+            + "|(Beans|Report|Dump|Loggers|LogFileWeb|Sbom|ScheduledTasks|Shutdown|Startup)Endpoint).*");
+
+    private static final String LEAN = ImportCandidates.load(AutoConfiguration.class, null).getCandidates().stream()
+            .filter(SELDOM_NEEDED.asMatchPredicate())
+            .collect(Collectors.joining(",", "spring.autoconfigure.exclude=", ""));
 
     private final Class<?> application;
     private final List<String> properties;
@@ -46,6 +66,23 @@ public final class TestNodes implements AutoCloseable {
         this.zooKeeper = TestZooKeeper.start(200);
     }
 
+    /** An application with a web server, for a test that says by itself where its nodes meet. */
+    public static SpringApplicationBuilder application(Class<?> application) {
+        return new SpringApplicationBuilder(application)
+                .bannerMode(Banner.Mode.OFF)
+                .initializers(context -> context.addBeanFactoryPostProcessor(TestNodes::spareTheProcessor))
+                .properties("server.port=0", "spring.application.name=test", "spring.jmx.enabled=false", "management.tracing.enabled=false", LEAN);
+    }
+
+    /** BCrypt is made to take long, at each request; and in search of mixins for Jackson every class of ours is read, at each start. */
+    @SuppressWarnings("deprecation")
+    private static void spareTheProcessor(ConfigurableListableBeanFactory beans) {
+        beans.registerSingleton("passwords", NoOpPasswordEncoder.getInstance());
+        Stream.of(beans.getBeanDefinitionNames())
+                .filter(name -> name.contains("MixinModule"))
+                .forEach(((BeanDefinitionRegistry) beans)::removeBeanDefinition);
+    }
+
     public TestingServer zooKeeper() {
         return zooKeeper;
     }
@@ -58,12 +95,6 @@ public final class TestNodes implements AutoCloseable {
     /** The same with another application, such as another version of it. */
     public ConfigurableApplicationContext start(Class<?> other, String id, String... moreProperties) {
         List<String> all = new ArrayList<>(List.of(
-                "server.port=0",
-                "spring.application.name=test",
-                "spring.jmx.enabled=false",
-                "management.tracing.enabled=false",
-                // The class path has databases for other tests.
-                Boot.NO_DATABASE,
                 KEY,
                 // Without the development server it is the application that exposes it.
                 "management.endpoints.web.exposure.include=health,ha",
@@ -75,8 +106,7 @@ public final class TestNodes implements AutoCloseable {
                 "logging.level.org.apache.curator=ERROR"));
         all.addAll(properties);
         all.addAll(List.of(moreProperties));
-        ConfigurableApplicationContext context = new SpringApplicationBuilder(other)
-                .bannerMode(Banner.Mode.OFF)
+        ConfigurableApplicationContext context = application(other)
                 .properties(all.toArray(String[]::new))
                 .run();
         nodes.put(id, context);
@@ -138,9 +168,7 @@ public final class TestNodes implements AutoCloseable {
 
     /** Gives an order at a node and waits for its end. */
     public OperatorAction order(String at, OperatorAction.Kind kind, String node) {
-        return bean(at, Operations.class)
-                .order(new Operations.Command(kind, node, null, "alice", "test"))
-                .join();
+        return Operator.order(node(at), kind, node);
     }
 
     /**

@@ -21,7 +21,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
 import org.springframework.stereotype.Component;
@@ -37,7 +36,7 @@ class DurableMastersTest {
     private static TestNodes nodes;
 
     @Configuration(proxyBeanMethods = false)
-    @EnableAutoConfiguration
+    @WithoutLogin
     @Import(Desk.class)
     static class Application {}
 

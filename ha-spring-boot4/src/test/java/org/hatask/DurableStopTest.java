@@ -2,7 +2,6 @@ package org.hatask;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static org.hatask.TestNodes.PATIENCE;
 
 import com.zaxxer.hikari.HikariDataSource;
 import java.lang.reflect.InvocationTargetException;
@@ -13,30 +12,31 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import javax.sql.DataSource;
-import org.hatask.cluster.ClusterState;
-import org.hatask.cluster.NodeState;
 import org.hatask.durable.FlakyStore;
 import org.hatask.durable.FlakyStore.Line;
 import org.hatask.durable.TaskStore;
 import org.hatask.durable.jdbc.JdbcStoreSettings;
 import org.hatask.durable.jdbc.JdbcTaskStore;
-import org.junit.jupiter.api.AfterAll;
+import org.hatask.test.HaClusterTest;
+import org.hatask.test.HaTestCluster;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
-import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
+import org.springframework.context.annotation.Primary;
 import org.springframework.core.env.Environment;
 import org.springframework.stereotype.Component;
 
 /** A node that stops in order while it takes tasks from a database, with a pool of connections that closes with it. */
+@HaClusterTest(nodes = 0, classes = DurableStopTest.Application.class, properties = {"ha.durable.poll-interval=50ms", "ha.durable.lease=30s"})
 @Timeout(120)
 class DurableStopTest {
 
@@ -46,7 +46,7 @@ class DurableStopTest {
     private static final Map<String, FlakyStore> LINES = new ConcurrentHashMap<>();
     private static final Map<String, Claims> CLAIMS = new ConcurrentHashMap<>();
     private static final Map<String, List<String>> RAN_ON = new ConcurrentHashMap<>();
-    private static TestNodes nodes;
+    private static HaTestCluster nodes;
 
     private String once;
     private String again;
@@ -108,7 +108,7 @@ class DurableStopTest {
     }
 
     @Configuration(proxyBeanMethods = false)
-    @EnableAutoConfiguration
+    @EngineAlone
     @Import(Desk.class)
     static class Application {
 
@@ -120,6 +120,7 @@ class DurableStopTest {
         }
 
         @Bean(destroyMethod = "")
+        @Primary
         TaskStore store(DataSource dataSource, Environment environment) {
             String node = environment.getRequiredProperty("ha.node.id");
             JdbcTaskStore real = new JdbcTaskStore(
@@ -159,27 +160,21 @@ class DurableStopTest {
     }
 
     @BeforeAll
-    static void start() throws Exception {
-        nodes = new TestNodes(Application.class, "ha.durable.poll-interval=50ms", "ha.durable.lease=6s");
-        nodes.start(STAYS);
-    }
-
-    @AfterAll
-    static void stop() throws Exception {
-        nodes.close();
+    static void start(HaTestCluster cluster) {
+        nodes = cluster;
+        nodes.add(STAYS);
     }
 
     /** Both tasks are there for the other node alone, which is in the midst of taking them. */
     private void submitToBeHeld(Moment moment, String trade) {
-        nodes.start(STOPS);
-        nodes.awaitAgreement();
+        nodes.add(STOPS);
         Claiming.set(LINES.get(STAYS), Line.CUT);
         CLAIMS.get(STOPS).hold(moment);
         if (moment == Moment.BEFORE_THE_DATABASE_HEARS_OF_IT) {
             // One that was on its way already would take what is submitted now.
             await().until(() -> CLAIMS.get(STOPS).held);
         }
-        HaTasks tasks = nodes.bean(STAYS, HaTasks.class);
+        HaTasks tasks = nodes.node(STAYS).bean(HaTasks.class);
         once = tasks.submit("desk.once", trade + " once").id();
         again = tasks.submit("desk.again", trade + " again").id();
         await().until(() -> CLAIMS.get(STOPS).held);
@@ -193,11 +188,22 @@ class DurableStopTest {
     }
 
     private static DurableTask task(String id) {
-        return nodes.bean(STAYS, HaTasks.class).find(id).orElseThrow();
+        return nodes.node(STAYS).bean(HaTasks.class).find(id).orElseThrow();
     }
 
     private static void awaitState(String id, TaskState state) {
         await().untilAsserted(() -> assertThat(task(id).state()).isEqualTo(state));
+    }
+
+    /** As at the end of a process: it is Spring that closes the pool, in its own order. */
+    private static void close() {
+        ((ConfigurableApplicationContext) nodes.node(STOPS).context()).close();
+        nodes.kill(STOPS);
+    }
+
+    private static boolean waitsForItsTasks(Thread thread) {
+        List<String> methods = Stream.of(thread.getStackTrace()).map(StackTraceElement::getMethodName).toList();
+        return methods.containsAll(List.of("stop", "finish", "parkNanos"));
     }
 
     @ParameterizedTest
@@ -205,13 +211,12 @@ class DurableStopTest {
     void whatANodeTakesWhileItStopsIsGivenBackAndRunsOnceElsewhere(Moment moment) {
         submitToBeHeld(moment, "t");
 
-        ClusterState state = nodes.bean(STOPS, ClusterState.class);
-        CompletableFuture<Void> stopping = CompletableFuture.runAsync(() -> nodes.stop(STOPS));
-        await().until(() -> state.view().self().state() == NodeState.DRAINING);
-        // Time enough for a node that does not wait to leave, and for the other to take its tasks from it.
-        await().pollDelay(Duration.ofMillis(750)).until(() -> !stopping.isDone());
+        Thread stopping = new Thread(DurableStopTest::close);
+        stopping.start();
+        // It waits for three seconds only: none of them is spent here.
+        await().pollInterval(Duration.ofMillis(10)).until(() -> waitsForItsTasks(stopping));
         CLAIMS.get(STOPS).letGo();
-        stopping.orTimeout(PATIENCE.toSeconds(), TimeUnit.SECONDS).join();
+        await().until(() -> !stopping.isAlive());
 
         assertThat(List.of(task(once).state(), task(again).state())).containsOnly(TaskState.PENDING);
         LINES.get(STAYS).set(Line.WHOLE);
@@ -225,7 +230,7 @@ class DurableStopTest {
     void whatANodeHasTakenWhenItHasStoppedIsNeitherLostNorRunsTwice() {
         submitToBeHeld(Moment.WHEN_THE_DATABASE_HAS_DONE_IT, "t");
 
-        nodes.stop(STOPS);
+        close();
         CLAIMS.get(STOPS).letGo();
         LINES.get(STAYS).set(Line.WHOLE);
 

@@ -7,33 +7,36 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse.BodyHandlers;
 import java.time.Clock;
 import java.util.List;
+import org.hatask.autoconfigure.HaEndpointAutoConfiguration;
 import org.hatask.durable.MemoryTaskStore;
 import org.hatask.durable.TaskStore;
+import org.hatask.test.HaClusterTest;
+import org.hatask.test.HaTestCluster;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.slf4j.LoggerFactory;
+import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Primary;
+import org.springframework.context.annotation.Profile;
 
 /** Durable tasks that wait while the application is replaced by another version of it. */
+@HaClusterTest(nodes = 0, classes = DurableUpgradeTest.Application.class, properties = {"ha.durable.poll-interval=50ms", "management.endpoints.web.exposure.include=ha"})
 @Timeout(120)
 @Proof
 class DurableUpgradeTest {
 
+    private static final String OLD = "spring.profiles.active=old";
     private static final TaskStore STORE = new MemoryTaskStore(Clock.systemUTC(), 10_000);
     private static final Logger WATCH = (Logger) LoggerFactory.getLogger("org.hatask.durable.WaitingWatch");
 
     private final ListAppender<ILoggingEvent> warnings = new ListAppender<>();
-    private TestNodes nodes;
+    private HaTestCluster nodes;
 
     static class OldDesk {
 
@@ -51,67 +54,58 @@ class DurableUpgradeTest {
     }
 
     @Configuration(proxyBeanMethods = false)
-    @WithoutLogin
-    static class Version {
+    @EngineAlone
+    @ImportAutoConfiguration(HaEndpointAutoConfiguration.class)
+    static class Application {
 
         @Bean(destroyMethod = "")
+        @Primary
         TaskStore store() {
             return STORE;
         }
-    }
 
-    static class OldVersion extends Version {
-
-        @Bean
-        OldDesk desk() {
+        @Bean("desk")
+        @Profile("old")
+        OldDesk oldDesk() {
             return new OldDesk();
         }
-    }
 
-    static class NewVersion extends Version {
-
-        @Bean
-        NewDesk desk() {
+        @Bean("desk")
+        @Profile("!old")
+        NewDesk newDesk() {
             return new NewDesk();
         }
     }
 
     @BeforeEach
-    void start() throws Exception {
-        nodes = new TestNodes(NewVersion.class, "ha.durable.poll-interval=50ms");
+    void start(HaTestCluster cluster) {
+        nodes = cluster;
     }
 
     @AfterEach
-    void stop() throws Exception {
+    void stop() {
         WATCH.detachAppender(warnings);
-        nodes.close();
     }
 
-    private JsonNode unrunnable(String node) throws Exception {
-        URI uri = URI.create("http://127.0.0.1:" + nodes.port(node) + "/actuator/ha/durable");
-        String body = HttpClient.newHttpClient()
-                .send(HttpRequest.newBuilder(uri).build(), BodyHandlers.ofString())
-                .body();
-        return new ObjectMapper().readTree(body).get("unrunnable");
+    private JsonNode unrunnable(String node) {
+        return Operator.read(nodes.node(node).context(), "durable").get("unrunnable");
     }
 
     @Test
     void taskThatNoNodeCanExecuteIsKeptAndReportedUntilOneJoinsThatCan() throws Exception {
-        nodes.start(OldVersion.class, "old1");
-        nodes.start("new1");
-        nodes.awaitAgreement();
+        nodes.add("old1", OLD);
+        nodes.add("new1");
         // Spring Boot sets the log up anew with every application that starts.
         warnings.start();
         WATCH.addAppender(warnings);
         STORE.pause("desk.print");
         STORE.pause("desk.removed");
-        HaTasks tasks = nodes.bean("old1", HaTasks.class);
+        HaTasks tasks = nodes.node("old1").bean(HaTasks.class);
         List<String> ids = List.of(
                 tasks.submit("desk.print", 7).id(), tasks.submit("desk.removed").id());
         assertThat(unrunnable("new1")).isEmpty();
 
         nodes.stop("old1");
-        nodes.awaitAgreement();
         STORE.resume("desk.print");
         STORE.resume("desk.removed");
 
@@ -127,11 +121,11 @@ class DurableUpgradeTest {
         assertThat(warnings.list.get(0).getFormattedMessage()).contains("desk.print", "other parameters", "new1");
         // A task of the new version overtakes those that wait.
         String other =
-                nodes.bean("new1", HaTasks.class).submit("desk.print", "x").id();
+                nodes.node("new1").bean(HaTasks.class).submit("desk.print", "x").id();
         await().until(() -> state(other) == TaskState.SUCCEEDED);
         assertThat(ids).extracting(DurableUpgradeTest::state).containsOnly(TaskState.PENDING);
 
-        nodes.start(OldVersion.class, "old2");
+        nodes.add("old2", OLD);
 
         await().until(() -> ids.stream().allMatch(id -> state(id) == TaskState.SUCCEEDED));
         assertThat(unrunnable("new1")).isEmpty();

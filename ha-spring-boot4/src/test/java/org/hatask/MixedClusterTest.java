@@ -9,27 +9,30 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse.BodyHandlers;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.hatask.autoconfigure.HaEndpointAutoConfiguration;
 import org.hatask.cluster.ClusterState;
+import org.hatask.test.HaClusterTest;
+import org.hatask.test.HaTestCluster;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.slf4j.LoggerFactory;
+import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Profile;
 
 /** Two versions of an application in one cluster, as during a rolling upgrade: two nodes of the new one, two of the old. */
+@HaClusterTest(nodes = 0, classes = MixedClusterTest.Application.class, properties = "management.endpoints.web.exposure.include=ha")
 @Timeout(120)
 @Proof
 class MixedClusterTest {
+
+    private static final String OLD = "spring.profiles.active=old";
 
     static class NewDesk {
 
@@ -86,19 +89,19 @@ class MixedClusterTest {
     }
 
     @Configuration(proxyBeanMethods = false)
-    @WithoutLogin
-    static class NewVersion {
-        @Bean
-        NewDesk desk(HaCluster cluster) {
+    @EngineAlone
+    @ImportAutoConfiguration(HaEndpointAutoConfiguration.class)
+    static class Application {
+
+        @Bean("desk")
+        @Profile("!old")
+        NewDesk newDesk(HaCluster cluster) {
             return new NewDesk(cluster);
         }
-    }
 
-    @Configuration(proxyBeanMethods = false)
-    @WithoutLogin
-    static class OldVersion {
-        @Bean
-        OldDesk desk(HaCluster cluster) {
+        @Bean("desk")
+        @Profile("old")
+        OldDesk oldDesk(HaCluster cluster) {
             return new OldDesk(cluster);
         }
     }
@@ -118,33 +121,33 @@ class MixedClusterTest {
 
     private static final Logger RECEIVER = (Logger) LoggerFactory.getLogger("org.hatask.link.TaskReceiver");
     private static final UnknownTasks UNKNOWN_TASKS = new UnknownTasks();
-    private static TestNodes nodes;
+    private static HaTestCluster nodes;
 
     /** An old node first, so that it is the master. */
     @BeforeAll
-    static void start() throws Exception {
-        nodes = new TestNodes(OldVersion.class).startAll("old1");
-        nodes.start("old2");
-        nodes.start(NewVersion.class, "new1");
-        nodes.start(NewVersion.class, "new2");
-        nodes.awaitAgreement();
-        assertThat(nodes.masterId()).isEqualTo("old1");
+    static void start(HaTestCluster cluster) {
+        nodes = cluster;
+        nodes.add("old1", OLD);
+        nodes.master();
+        nodes.add("old2", OLD);
+        nodes.add("new1");
+        nodes.add("new2");
+        assertThat(nodes.master().id()).isEqualTo("old1");
         RECEIVER.setLevel(Level.DEBUG);
         UNKNOWN_TASKS.start();
         RECEIVER.addAppender(UNKNOWN_TASKS);
     }
 
     @AfterAll
-    static void stop() throws Exception {
+    static void stop() {
         RECEIVER.detachAppender(UNKNOWN_TASKS);
-        nodes.close();
     }
 
     @Test
     void everyTaskGoesOnlyToNodesThatCanRunItAndNobodyHasToRefuse() {
         int before = UNKNOWN_TASKS.refused.get();
-        NewDesk desk = nodes.bean("new1", NewDesk.class);
-        OldDesk oldDesk = nodes.bean("old2", OldDesk.class);
+        NewDesk desk = nodes.node("new1").bean(NewDesk.class);
+        OldDesk oldDesk = nodes.node("old2").bean(OldDesk.class);
         List<String> both = new ArrayList<>();
         for (int i = 0; i < 12; i++) {
             both.add(desk.both());
@@ -164,7 +167,7 @@ class MixedClusterTest {
         long start = System.nanoTime();
 
         assertThatExceptionOfType(TaskRejectedException.class)
-                .isThrownBy(() -> nodes.bean("new1", NewDesk.class).addedForMaster())
+                .isThrownBy(() -> nodes.node("new1").bean(NewDesk.class).addedForMaster())
                 .withMessageContaining("desk.addedForMaster")
                 .withMessageContaining("the master old1 has no such task");
         // An election is waited for 30 s.
@@ -173,7 +176,7 @@ class MixedClusterTest {
 
     @Test
     void theEndpointTellsWhereEachTaskCanRun() throws Exception {
-        JsonNode tasks = json("new1", "tasks").path("tasks");
+        JsonNode tasks = Operator.read(nodes.node("new1").context(), "tasks").path("tasks");
 
         assertThat(tasks.findValuesAsText("name"))
                 .containsExactly("desk.added", "desk.addedForMaster", "desk.both", "desk.changed");
@@ -184,23 +187,15 @@ class MixedClusterTest {
         assertThat(tasks.get(2).path("missingOn")).isEmpty();
         assertThat(tasks.get(3).path("missingOn").toString())
                 .isEqualTo("{\"old1\":\"has another signature\",\"old2\":\"has another signature\"}");
-        JsonNode members = json("new1", "members").path("members");
+        JsonNode members = Operator.read(nodes.node("new1").context(), "members").path("members");
         assertThat(members.get(0).path("tasksNotHere")).isEmpty();
         assertThat(members.get(2).path("tasksNotHere").toString()).isEqualTo("[\"desk.removed\"]");
     }
 
-    private static JsonNode json(String node, String section) throws Exception {
-        URI uri = URI.create("http://127.0.0.1:" + nodes.port(node) + "/actuator/ha/" + section);
-        String body = HttpClient.newHttpClient()
-                .send(HttpRequest.newBuilder(uri).build(), BodyHandlers.ofString())
-                .body();
-        return new ObjectMapper().readTree(body);
-    }
-
     @Test
     void ofNodesThatDoNotSayWhatTheyHaveTheRefusalStillMovesTheCallOn() {
-        ClusterState state = nodes.bean("new1", ClusterState.class);
-        NewDesk desk = nodes.bean("new1", NewDesk.class);
+        ClusterState state = nodes.node("new1").bean(ClusterState.class);
+        NewDesk desk = nodes.node("new1").bean(NewDesk.class);
         int before = UNKNOWN_TASKS.refused.get();
 
         // What this node knows is written anew now and then, from the records.

@@ -15,7 +15,8 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.hatask.durable.TaskManager;
-import org.junit.jupiter.api.AfterAll;
+import org.hatask.test.HaClusterTest;
+import org.hatask.test.HaTestCluster;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
@@ -28,6 +29,7 @@ import org.springframework.scheduling.annotation.EnableScheduling;
 import org.springframework.scheduling.annotation.Scheduled;
 
 /** Planned times of schedules while masters come and go. */
+@HaClusterTest(nodes = 1, classes = SchedulesTest.Application.class)
 @Timeout(300)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class SchedulesTest {
@@ -86,7 +88,7 @@ class SchedulesTest {
 
     @Configuration(proxyBeanMethods = false)
     @EnableScheduling
-    @WithoutLogin
+    @EngineAlone
     static class Application {
 
         @Bean
@@ -95,20 +97,13 @@ class SchedulesTest {
         }
     }
 
-    private static TestNodes nodes;
+    private static HaTestCluster nodes;
 
     @BeforeAll
-    static void start() throws Exception {
-        nodes = new TestNodes(Application.class);
-        nodes.start("n1");
-        nodes.start("n2", "spring.threads.virtual.enabled=true");
-        nodes.start("n3", "spring.task.scheduling.pool.size=1");
-        nodes.awaitAgreement();
-    }
-
-    @AfterAll
-    static void stop() throws Exception {
-        nodes.close();
+    static void start(HaTestCluster cluster) {
+        nodes = cluster;
+        nodes.add("n2", "spring.threads.virtual.enabled=true");
+        nodes.add("n3", "spring.task.scheduling.pool.size=1");
     }
 
     @Test
@@ -116,11 +111,10 @@ class SchedulesTest {
     void noPlannedTimeIsLostAndNoneRunsTwiceWhenMastersStop() {
         await().until(() -> RUNS.size() >= 3);
         for (int round = 0; round < 2; round++) {
-            String master = nodes.masterId();
+            String master = nodes.master().id();
             nodes.stop(master);
-            nodes.awaitAgreement();
-            nodes.start(master);
-            nodes.awaitAgreement();
+            nodes.master();
+            nodes.restart(master);
             int before = RUNS.size();
             await().until(() -> RUNS.size() >= before + 3);
         }
@@ -145,22 +139,22 @@ class SchedulesTest {
 
     @Test
     void aLongRunHoldsUpNothingButItsOwnNextOne() {
-        HaSchedules schedules = nodes.bean("n1", HaSchedules.class);
+        HaSchedules schedules = nodes.node("n1").bean(HaSchedules.class);
         schedules.put("take-inventory", "all", Timing.atRate(Duration.ofSeconds(1)));
-        await().atMost(TestNodes.PATIENCE).until(() -> INVENTORIES.get() > 0);
+        await().until(() -> INVENTORIES.get() > 0);
         int before = RUNS.size();
 
-        await().atMost(TestNodes.PATIENCE).until(() -> RUNS.size() >= before + 3);
+        await().until(() -> RUNS.size() >= before + 3);
         assertThat(INVENTORIES).hasValue(1);
 
         LAST_ARTICLE.countDown();
-        await().atMost(TestNodes.PATIENCE).until(() -> INVENTORIES.get() > 2);
+        await().until(() -> INVENTORIES.get() > 2);
         schedules.remove("take-inventory", "all");
     }
 
     @Test
     void aRunThatIgnoresItsTimeoutGetsNoCompany() {
-        nodes.bean("n1", HaSchedules.class).put("archive", "all", Timing.atRate(Duration.ofSeconds(1)));
+        nodes.node("n1").bean(HaSchedules.class).put("archive", "all", Timing.atRate(Duration.ofSeconds(1)));
 
         try {
             await().during(Duration.ofSeconds(4)).until(() -> ARCHIVES.size() == 1);
@@ -170,13 +164,13 @@ class SchedulesTest {
 
         await().until(() -> ARCHIVES.size() > 1);
         assertThat(ARCHIVES).containsOnly("archives/0");
-        nodes.bean("n1", HaSchedules.class).remove("archive", "all");
+        nodes.node("n1").bean(HaSchedules.class).remove("archive", "all");
     }
 
     @Test
     @Order(Order.DEFAULT + 2) // It ends the runs that the others count.
     void theApplicationAndOperatorsSeeAndSteerThem() {
-        HaSchedules schedules = nodes.bean("n1", HaSchedules.class);
+        HaSchedules schedules = nodes.node("n1").bean(HaSchedules.class);
         await().untilAsserted(() -> assertThat(schedules.find("count-stock", ""))
                 .get()
                 .satisfies(schedule -> {
@@ -187,14 +181,14 @@ class SchedulesTest {
         schedules.put("greet", "customer 42", Timing.atRate(Duration.ofSeconds(1)), "Ann");
         await().until(() -> GREETED.getOrDefault("Ann", 0) >= 2);
         for (int i = 0; i < 300; i++) { // As nodes do that start while it runs.
-            nodes.bean("n" + (1 + i % 3), HaSchedules.class)
+            nodes.node("n" + (1 + i % 3)).bean(HaSchedules.class)
                     .put("greet", "customer 42", Timing.atRate(Duration.ofSeconds(1)), "Ann");
         }
-        assertThat(nodes.bean("n2", HaSchedules.class).remove("greet", "customer 42"))
+        assertThat(nodes.node("n2").bean(HaSchedules.class).remove("greet", "customer 42"))
                 .isTrue();
         await().untilAsserted(() ->
                 assertThat(schedules.list()).extracting(HaSchedule::task).containsExactly("count-stock"));
-        nodes.bean("n3", TaskManager.class)
+        nodes.node("n3").bean(TaskManager.class)
                 .schedules()
                 .order("count-stock", "", Timing.cron("0 0 2 * * *", ZoneId.of("UTC")));
         await().untilAsserted(() -> assertThat(schedules.find("count-stock", ""))

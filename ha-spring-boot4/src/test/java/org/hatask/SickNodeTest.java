@@ -4,8 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.datatype.jsr310.JavaTimeModule;
 import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentHashMap;
@@ -19,18 +17,21 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.hatask.NodeHealthChangedEvent.Status;
-import org.hatask.actuate.HaEndpoint;
+import org.hatask.autoconfigure.HaEndpointAutoConfiguration;
+import org.hatask.test.HaClusterTest;
+import org.hatask.test.HaTestCluster;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.event.EventListener;
 
 /** Three nodes that live, one of which is slow or stuck, and well again. */
+@HaClusterTest(classes = SickNodeTest.Application.class, properties = {"ha.failure-detection.window=2s", "ha.failure-detection.minimum-calls=5", "ha.failure-detection.quarantine=1s", "ha.tasks.[desk.batch].max-task-duration=1s", "ha.tasks.[desk.report].max-task-duration=1s", "management.endpoints.web.exposure.include=ha"})
 @Timeout(120)
 @Proof
 class SickNodeTest {
@@ -91,7 +92,8 @@ class SickNodeTest {
     }
 
     @Configuration(proxyBeanMethods = false)
-    @EnableAutoConfiguration
+    @EngineAlone
+    @ImportAutoConfiguration(HaEndpointAutoConfiguration.class)
     static class Application {
 
         @Bean
@@ -105,29 +107,16 @@ class SickNodeTest {
         }
     }
 
-    private static final ObjectMapper JSON = new ObjectMapper().registerModule(new JavaTimeModule());
-    private static TestNodes nodes;
+    private static HaTestCluster nodes;
 
     @BeforeAll
-    static void start() throws Exception {
-        nodes = new TestNodes(Application.class);
-        for (String id : new String[] {"n1", "n2", "n3"}) {
-            nodes.start(
-                    id,
-                    "ha.failure-detection.window=2s",
-                    "ha.failure-detection.minimum-calls=5",
-                    "ha.failure-detection.quarantine=1s",
-                    "ha.link.heartbeat-interval=200ms",
-                    "ha.tasks.[desk.batch].max-task-duration=1s",
-                    "ha.tasks.[desk.report].max-task-duration=1s");
-        }
-        nodes.awaitAgreement();
+    static void start(HaTestCluster cluster) {
+        nodes = cluster;
     }
 
     @AfterAll
-    static void stop() throws Exception {
+    static void stop() {
         Desk.STUCK.values().forEach(CountDownLatch::countDown);
-        nodes.close();
     }
 
     /** Whatever a test before has left. */
@@ -135,26 +124,25 @@ class SickNodeTest {
     void awaitAllWell() {
         for (String judge : new String[] {"n1", "n2", "n3"}) {
             await().until(() -> {
-                nodes.bean(judge, Desk.class).quote();
+                nodes.node(judge).bean(Desk.class).quote();
                 return Stream.of("n1", "n2", "n3")
                         .allMatch(node ->
                                 health(judge, node).path("status").asText().equals("UP"));
             });
         }
-        nodes.bean("n1", Listener.class).heard.clear();
+        nodes.node("n1").bean(Listener.class).heard.clear();
     }
 
     private static String quote() {
         try {
-            return nodes.bean("n1", Desk.class).quote();
+            return nodes.node("n1").bean(Desk.class).quote();
         } catch (InterruptedException e) {
             throw new IllegalStateException(e);
         }
     }
 
     private static JsonNode health(String judge, String node) {
-        JsonNode report =
-                JSON.valueToTree(nodes.bean(judge, HaEndpoint.class).section("members", null, null, null, null));
+        JsonNode report = Operator.read(nodes.node(judge).context(), "members");
         for (JsonNode member : report.path("members")) {
             if (member.path("id").asText().equals(node)) {
                 return member.path("health");
@@ -210,7 +198,7 @@ class SickNodeTest {
         await().untilAsserted(() -> assertThat(share(90))
                 .containsOnlyKeys("n1", "n2", "n3")
                 .allSatisfy((node, count) -> assertThat(count).isBetween(20L, 40L)));
-        await().untilAsserted(() -> assertThat(nodes.bean("n1", Listener.class).heard.stream()
+        await().untilAsserted(() -> assertThat(nodes.node("n1").bean(Listener.class).heard.stream()
                         .filter(event -> event.node().id().equals("n3"))
                         .map(NodeHealthChangedEvent::after))
                 .startsWith(Status.SICK, Status.PROBING)
@@ -219,15 +207,15 @@ class SickNodeTest {
 
     @Test
     void aNodeWithAStuckTaskSaysSoAndReturnsWhenTheTaskHasEnded() throws Exception {
-        String stuckNode = nodes.workerIds().get(0);
+        String stuckNode = nodes.workers().get(0).id();
         CountDownLatch ended = new CountDownLatch(1);
         Desk.STUCK.put(stuckNode, ended);
-        Desk batch = nodes.bean(stuckNode, Desk.class);
+        Desk batch = nodes.node(stuckNode).bean(Desk.class);
         // The node's own call, so that the others know of it by its heartbeat only.
         Thread caller = new Thread(batch::batch);
         for (String judge : new String[] {"n1", "n2", "n3"}) {
             for (int i = 0; i < 6; i++) {
-                nodes.bean(judge, Desk.class).quote();
+                nodes.node(judge).bean(Desk.class).quote();
             }
         }
         caller.start();
@@ -247,14 +235,14 @@ class SickNodeTest {
 
     @Test
     void aMasterWithAStuckTaskGivesItsMastershipUp() throws Exception {
-        String master = nodes.masterId();
+        String master = nodes.master().id();
         CountDownLatch ended = new CountDownLatch(1);
         Desk.STUCK.put(master, ended);
-        Thread caller = new Thread(nodes.bean(master, Desk.class)::report);
+        Thread caller = new Thread(nodes.node(master).bean(Desk.class)::report);
         caller.start();
 
-        await().until(() -> nodes.bean("n1", HaCluster.class).master().isPresent()
-                && !nodes.masterId().equals(master));
+        await().until(() -> nodes.node("n1").bean(HaCluster.class).master().isPresent()
+                && !nodes.master().id().equals(master));
 
         Desk.STUCK.remove(master);
         ended.countDown();

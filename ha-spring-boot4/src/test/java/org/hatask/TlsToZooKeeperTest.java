@@ -21,9 +21,6 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.springframework.boot.Banner;
-import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
-import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Configuration;
 
@@ -33,7 +30,7 @@ import org.springframework.context.annotation.Configuration;
 class TlsToZooKeeperTest {
 
     @Configuration(proxyBeanMethods = false)
-    @EnableAutoConfiguration
+    @WithoutLogin
     static class Application {}
 
     private static final String X509 = "zookeeper.authProvider.x509";
@@ -85,13 +82,8 @@ class TlsToZooKeeperTest {
 
     @Test
     void clientPropertiesOfZooKeeperAreAllThatIsNeeded() throws Exception {
-        try (ConfigurableApplicationContext node = new SpringApplicationBuilder(Application.class)
-                .bannerMode(Banner.Mode.OFF)
+        try (ConfigurableApplicationContext node = TestNodes.application(Application.class)
                 .properties(
-                        "server.port=0",
-                        "spring.application.name=test",
-                        "spring.jmx.enabled=false",
-                        Boot.NO_DATABASE,
                         "ha.node.id=n1",
                         TestNodes.KEY,
                         "ha.zookeeper.connect-string=127.0.0.1:" + port,

@@ -19,7 +19,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import org.hatask.cluster.ClusterState;
-import org.hatask.cluster.Operations;
 import org.hatask.cluster.OperatorAction.Kind;
 import org.hatask.cluster.OperatorAction.Result;
 import org.hatask.test.HaClusterTest;
@@ -28,15 +27,13 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.availability.ApplicationAvailability;
-import org.springframework.boot.availability.ApplicationAvailabilityBean;
 import org.springframework.boot.availability.ReadinessState;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
-import org.springframework.context.annotation.Import;
 
 /** The architectures, each as a user sets it, with the operator's hand. */
+@HaClusterTest(classes = TopologiesTest.Application.class)
 @Timeout(180)
 class TopologiesTest {
 
@@ -66,7 +63,8 @@ class TopologiesTest {
         }
     }
 
-    @EnableAutoConfiguration
+    @Configuration(proxyBeanMethods = false)
+    @EngineAlone
     static class Application {
 
         @Bean
@@ -75,34 +73,12 @@ class TopologiesTest {
         }
     }
 
-    @Configuration(proxyBeanMethods = false)
-    @EngineAlone
-    @Import(ApplicationAvailabilityBean.class)
-    static class InMemory {
-
-        @Bean
-        Desk desk(HaCluster cluster) {
-            return new Desk(cluster);
-        }
-    }
-
-    private final List<AutoCloseable> open = new ArrayList<>();
-
     /** For callers that block: how many threads the JDK's common pool has depends on the machine. */
     private final ExecutorService threads = Executors.newCachedThreadPool();
 
     @AfterEach
-    void closeAll() throws Exception {
+    void endCallers() {
         threads.shutdownNow();
-        for (AutoCloseable each : open) {
-            each.close();
-        }
-    }
-
-    private TestNodes nodes(String... properties) throws Exception {
-        TestNodes nodes = new TestNodes(Application.class, properties);
-        open.add(nodes);
-        return nodes;
     }
 
     private static Desk desk(HaTestCluster nodes, String id) {
@@ -113,18 +89,8 @@ class TopologiesTest {
         await().until(() -> nodes.node(id).bean(ApplicationAvailability.class).getReadinessState() == state);
     }
 
-    /** Until all know that it leads. */
-    private static void awaitMaster(HaTestCluster nodes, String id) {
-        for (HaNode member : nodes.node(id).bean(HaCluster.class).members()) {
-            HaCluster there = nodes.node(member.id()).bean(HaCluster.class);
-            await().untilAsserted(
-                            () -> assertThat(there.master().map(HaNode::id)).hasValue(id));
-        }
-    }
-
     private static void order(HaTestCluster nodes, String at, Kind kind, String node) {
-        Operations.Command command = new Operations.Command(kind, node, null, "alice", "test");
-        assertThat(nodes.node(at).bean(Operations.class).order(command).join().result())
+        assertThat(Operator.order(nodes.node(at).context(), kind, node).result())
                 .isEqualTo(Result.DONE);
     }
 
@@ -144,21 +110,23 @@ class TopologiesTest {
         }
     }
 
-    @Test
-    void theSmallestIdLeadsAsSoonAsItIsThere() throws Exception {
-        TestNodes nodes = nodes("ha.election.strategy=lowest-node-id").startAll("n10");
+    @Nested
+    @HaClusterTest(nodes = 0, classes = Application.class, properties = "ha.election.strategy=lowest-node-id")
+    class LowestNodeId {
 
-        nodes.start("n9");
+        @Test
+        void theSmallestIdLeadsAsSoonAsItIsThere(HaTestCluster nodes) {
+            await().until(nodes.add("n10")::isMaster);
 
-        await().until(() -> nodes.mastership("n9").isHeld());
-        nodes.awaitAgreement();
-        assertThat(master(nodes.bean("n10", Desk.class))).isEqualTo("n9");
+            await().until(nodes.add("n9")::isMaster);
+
+            assertThat(master(desk(nodes, "n10"))).isEqualTo("n9");
+        }
     }
 
     @Proof
     @Test
-    void promotionsUnderLoadFailNoCallAndAreOneChangeOfMasterEach() throws Exception {
-        TestNodes nodes = nodes().startAll("n1", "n2", "n3");
+    void promotionsUnderLoadFailNoCallAndAreOneChangeOfMasterEach(HaTestCluster nodes) throws Exception {
         AtomicBoolean stop = new AtomicBoolean();
         Queue<Throwable> failures = new ConcurrentLinkedQueue<>();
         Queue<String> done = new ConcurrentLinkedQueue<>();
@@ -169,7 +137,7 @@ class TopologiesTest {
                         () -> {
                             while (!stop.get()) {
                                 try {
-                                    done.add(nodes.bean(id, Desk.class).master());
+                                    done.add(nodes.node(id).bean(Desk.class).master());
                                 } catch (Throwable e) {
                                     failures.add(e);
                                 }
@@ -178,30 +146,29 @@ class TopologiesTest {
                         threads));
             }
         }
-        long epoch = nodes.mastership(nodes.masterId()).heldEpoch();
-        for (String next : List.of(nodes.workerIds().get(0), nodes.workerIds().get(1), nodes.masterId())) {
+        long epoch = nodes.master().bean(HaCluster.class).epoch().orElseThrow();
+        for (String next : List.of(nodes.workers().get(0).id(), nodes.workers().get(1).id(), nodes.master().id())) {
             done.clear();
             await().until(() -> done.size() > 20);
             long begin = System.nanoTime();
-            assertThat(nodes.order("n2", Kind.PROMOTE, next).result()).isEqualTo(Result.DONE);
+            order(nodes, "n2", Kind.PROMOTE, next);
             System.out.println("promotion under load " + (System.nanoTime() - begin) / 1_000_000 + " ms");
             await().until(() -> done.contains(next));
         }
         stop.set(true);
         callers.forEach(CompletableFuture::join);
-        nodes.awaitAgreement();
 
         assertThat(failures).isEmpty();
-        assertThat(nodes.mastership(nodes.masterId()).heldEpoch()).isEqualTo(epoch + 3);
+        assertThat(nodes.master().bean(HaCluster.class).epoch().orElseThrow()).isEqualTo(epoch + 3);
     }
 
     @Nested
-    @HaClusterTest(nodes = 2, classes = InMemory.class, properties = "ha.topology=primary-backup")
+    @HaClusterTest(nodes = 2, classes = Application.class, properties = "ha.topology=primary-backup")
     class PrimaryAndBackup {
 
         @Test
         void onlyThePrimaryExecutesAndTakesTrafficAndOnlyAnOperatorReplacesIt(HaTestCluster nodes) {
-            awaitMaster(nodes, "n2");
+            assertThat(nodes.master().id()).isEqualTo("n2");
             for (String caller : List.of("n2", "n1")) {
                 Desk desk = desk(nodes, caller);
                 assertThat(places(desk::any)).containsExactly("n2");
@@ -229,19 +196,19 @@ class TopologiesTest {
             assertThat(desk(nodes, "n1").worker()).isEqualTo("n1");
             awaitReadiness(nodes, "n1", ReadinessState.ACCEPTING_TRAFFIC);
             nodes.restart("n2");
-            awaitMaster(nodes, "n1");
+            assertThat(nodes.master().id()).isEqualTo("n1");
             assertThat(places(desk(nodes, "n2")::any)).containsExactly("n1");
             awaitReadiness(nodes, "n2", ReadinessState.REFUSING_TRAFFIC);
         }
     }
 
     @Nested
-    @HaClusterTest(classes = InMemory.class, properties = "ha.topology=master-slave")
+    @HaClusterTest(classes = Application.class, properties = "ha.topology=master-slave")
     class MasterAndSlaves {
 
         @Test
         void slavesGoOnWithoutTheirMasterAndTasksForItFailClearly(HaTestCluster nodes) {
-            awaitMaster(nodes, "n3");
+            assertThat(nodes.master().id()).isEqualTo("n3");
             assertThat(master(desk(nodes, "n2"))).isEqualTo("n3");
             assertThat(places(desk(nodes, "n3")::worker)).containsExactly("n1", "n2");
             assertThat(places(desk(nodes, "n1")::any)).containsExactly("n1", "n2", "n3");
@@ -263,12 +230,12 @@ class TopologiesTest {
     }
 
     @Nested
-    @HaClusterTest(classes = InMemory.class)
+    @HaClusterTest(classes = Application.class)
     class Cluster {
 
         @Test
         void aDrainedNodeExecutesNothingButStillCalls(HaTestCluster nodes) {
-            awaitMaster(nodes, "n3");
+            assertThat(nodes.master().id()).isEqualTo("n3");
             String drained = "n1";
             String other = "n2";
             awaitReadiness(nodes, drained, ReadinessState.ACCEPTING_TRAFFIC);

@@ -8,8 +8,6 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
-import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
-import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ConfigurableApplicationContext;
@@ -21,15 +19,13 @@ import org.springframework.context.annotation.Configuration;
 class UnknownHostTest {
 
     @Configuration(proxyBeanMethods = false)
-    @EnableAutoConfiguration
+    @WithoutLogin
     static class Application {}
 
     @Test
     void oneLineTellsWhichPropertyIsWrong(CapturedOutput output) {
-        try (ConfigurableApplicationContext ignored = new SpringApplicationBuilder(Application.class)
+        try (ConfigurableApplicationContext ignored = TestNodes.application(Application.class)
                 .properties(
-                        "server.port=0",
-                        Boot.NO_DATABASE,
                         TestNodes.KEY,
                         "ha.zookeeper.auth=user:password",
                         "ha.zookeeper.connect-string=nowhere.invalid:2181")

@@ -100,6 +100,7 @@ class MetricsTest {
     static void start() throws Exception {
         nodes = new TestNodes(
                 Application.class,
+                TestNodes.EVERYTHING,
                 "management.endpoints.web.exposure.include=ha,health,prometheus",
                 "ha.metrics.durable-refresh=1s",
                 "ha.groups.accounts.partitions=8",

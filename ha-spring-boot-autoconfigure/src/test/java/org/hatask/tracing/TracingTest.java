@@ -25,14 +25,16 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
+import org.hatask.Boot;
 import org.hatask.Delivery;
 import org.hatask.HaTask;
 import org.hatask.HaTasks;
 import org.hatask.Retry;
 import org.hatask.Role;
 import org.hatask.TaskContext;
-import org.hatask.TestNodes;
 import org.hatask.WithoutLogin;
+import org.hatask.test.HaClusterTest;
+import org.hatask.test.HaTestCluster;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -44,6 +46,7 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 
 /** What OpenTelemetry gets to see of two nodes, each with an SDK of its own: n1 leads, n2 works for it. */
+@HaClusterTest(nodes = 0, classes = TracingTest.Application.class, properties = {Boot.NO_DATABASE, "spring.test.observability.auto-configure=true", "management.tracing.enabled=true", "management.tracing.sampling.probability=1.0", "management.tracing.baggage.remote-fields=customer", "management.tracing.baggage.correlation.fields=customer"})
 @Timeout(120)
 class TracingTest {
 
@@ -122,29 +125,22 @@ class TracingTest {
     }
 
     private static final Lines LINES = new Lines();
-    private static TestNodes nodes;
+    private static HaTestCluster nodes;
 
     @BeforeAll
-    static void start() throws Exception {
-        nodes = new TestNodes(
-                Application.class,
-                "management.tracing.enabled=true",
-                "management.tracing.sampling.probability=1.0",
-                "management.tracing.baggage.remote-fields=customer",
-                "management.tracing.baggage.correlation.fields=customer");
+    static void start(HaTestCluster cluster) {
+        nodes = cluster;
         for (String id : List.of("n1", "n2")) {
-            nodes.start(id, "management.opentelemetry.resource-attributes.node=" + id);
+            nodes.add(id, "management.opentelemetry.resource-attributes.node=" + id);
+            assertThat(nodes.master().id()).isEqualTo("n1");
         }
-        nodes.awaitAgreement();
-        nodes.lead("n1");
         LINES.start();
         ((Logger) LoggerFactory.getLogger(Desk.class)).addAppender(LINES);
     }
 
     @AfterAll
-    static void stop() throws Exception {
+    static void stop() {
         ((Logger) LoggerFactory.getLogger(Desk.class)).detachAppender(LINES);
-        nodes.close();
     }
 
     @BeforeEach
@@ -155,8 +151,8 @@ class TracingTest {
 
     /** As a request of n1 would, for a customer. */
     private static void called(Observation.CheckedRunnable<Exception> work) throws Exception {
-        Tracer tracer = nodes.bean("n1", Tracer.class);
-        Observation.createNotStarted("caller", nodes.bean("n1", ObservationRegistry.class))
+        Tracer tracer = nodes.node("n1").bean(Tracer.class);
+        Observation.createNotStarted("caller", nodes.node("n1").bean(ObservationRegistry.class))
                 .observeChecked(() -> {
                     try (BaggageInScope baggage = tracer.createBaggageInScope("customer", "c7")) {
                         work.run();
@@ -165,7 +161,7 @@ class TracingTest {
     }
 
     private static Desk desk() {
-        return nodes.bean("n1", Desk.class);
+        return nodes.node("n1").bean(Desk.class);
     }
 
     /** Ended spans below the parent, in the order of their beginning. */
@@ -283,7 +279,7 @@ class TracingTest {
 
     @Test
     void anAttemptOfADurableTaskIsATraceOfItsOwn() throws Exception {
-        String id = nodes.bean("n1", HaTasks.class).submit("desk.report", "x").id();
+        String id = nodes.node("n1").bean(HaTasks.class).submit("desk.report", "x").id();
 
         await().untilAsserted(() -> assertThat(SPANS.getFinishedSpanItems()).hasSize(1));
         SpanData run = root();

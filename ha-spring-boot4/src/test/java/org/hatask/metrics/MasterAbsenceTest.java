@@ -3,21 +3,30 @@ package org.hatask.metrics;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.micrometer.prometheusmetrics.PrometheusConfig;
+import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import org.hatask.EngineAlone;
 import org.hatask.HaTask;
-import org.hatask.TestNodes;
-import org.hatask.WithoutLogin;
+import org.hatask.Operator;
+import org.hatask.autoconfigure.HaEndpointAutoConfiguration;
+import org.hatask.autoconfigure.HaMetricsAutoConfiguration;
 import org.hatask.cluster.OperatorAction;
+import org.hatask.test.HaClusterTest;
+import org.hatask.test.HaTestCluster;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
+import org.springframework.boot.micrometer.metrics.autoconfigure.MetricsAutoConfiguration;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 
 /** What is measured when something is wrong, in a cluster where only the operator ends it. */
+@HaClusterTest(nodes = 1, classes = MasterAbsenceTest.Application.class, properties = {"ha.topology=master-slave", "ha.failure-detection.max-task-duration=1s"})
 @Timeout(120)
 class MasterAbsenceTest {
 
@@ -40,34 +49,35 @@ class MasterAbsenceTest {
     }
 
     @Configuration(proxyBeanMethods = false)
-    @WithoutLogin
+    @EngineAlone
+    @ImportAutoConfiguration({MetricsAutoConfiguration.class, HaMetricsAutoConfiguration.class, HaEndpointAutoConfiguration.class})
     static class Application {
+        @Bean
+        PrometheusMeterRegistry meters() {
+            return new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
+        }
+
         @Bean
         Desk desk() {
             return new Desk();
         }
     }
 
-    private static TestNodes nodes;
+    private static HaTestCluster nodes;
 
     @BeforeAll
-    static void start() throws Exception {
-        nodes = new TestNodes(
-                        Application.class,
-                        "ha.topology=master-slave",
-                        "ha.failure-detection.max-task-duration=1s",
-                        "management.endpoints.web.exposure.include=prometheus")
-                .startAll("n1", "n2");
+    static void start(HaTestCluster cluster) {
+        nodes = cluster;
+        nodes.add("n2");
     }
 
     @AfterAll
-    static void stop() throws Exception {
+    static void stop() {
         Desk.closed.countDown();
-        nodes.close();
     }
 
     private static Scrape scrape(String id) {
-        return Scrape.of(nodes.port(id));
+        return Scrape.parse(nodes.node(id).bean(PrometheusMeterRegistry.class).scrape());
     }
 
     @Test
@@ -75,7 +85,7 @@ class MasterAbsenceTest {
         Scrape before = scrape("n1");
         assertThat(before.sum("ha_cluster_master_absences_seconds_count")).isZero();
 
-        nodes.order("n1", OperatorAction.Kind.DEMOTE, nodes.masterId());
+        Operator.order(nodes.node("n1").context(), OperatorAction.Kind.DEMOTE, nodes.master().id());
         await().untilAsserted(() ->
                 assertThat(scrape("n1").sum("ha_cluster_master_absent_seconds")).isGreaterThan(0.5));
         assertThat(scrape("n1").sum("ha_node_role", "role=master")
@@ -83,7 +93,7 @@ class MasterAbsenceTest {
                 .isZero();
         await().untilAsserted(() -> assertThat(scrape("n2").sum("ha_tasks_runnable", "tasks=master"))
                 .isZero());
-        nodes.order("n1", OperatorAction.Kind.PROMOTE, "n2");
+        Operator.order(nodes.node("n1").context(), OperatorAction.Kind.PROMOTE, "n2");
 
         await().untilAsserted(() -> {
             Scrape after = scrape("n1");
@@ -98,7 +108,7 @@ class MasterAbsenceTest {
     @Test
     void aStuckTaskIsCountedWhileItIsStuck() {
         CompletableFuture<Void> stuck =
-                CompletableFuture.runAsync(() -> nodes.bean("n1", Desk.class).deaf());
+                CompletableFuture.runAsync(() -> nodes.node("n1").bean(Desk.class).deaf());
 
         await().untilAsserted(() -> assertThat(sum("ha_tasks_stuck")).isOne());
         assertThat(sum("ha_tasks_overdue")).isOne();

@@ -43,7 +43,8 @@ public record Scrape(List<Sample> samples) {
         }
     }
 
-    private static Scrape parse(String text) {
+    /** Of what a registry has written. */
+    public static Scrape parse(String text) {
         List<Sample> samples = new ArrayList<>();
         for (String line : text.split("\n")) {
             Matcher sample = SAMPLE.matcher(line);

@@ -8,6 +8,9 @@ import org.hatask.autoconfigure.HaAutoConfiguration;
 import org.hatask.autoconfigure.HaCoordinationAutoConfiguration;
 import org.hatask.autoconfigure.HaLinkAutoConfiguration;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
+import org.springframework.boot.autoconfigure.aop.AopAutoConfiguration;
+import org.springframework.boot.autoconfigure.availability.ApplicationAvailabilityAutoConfiguration;
+import org.springframework.boot.autoconfigure.task.TaskSchedulingAutoConfiguration;
 import org.springframework.cloud.commons.util.UtilAutoConfiguration;
 import org.springframework.cloud.loadbalancer.config.LoadBalancerAutoConfiguration;
 
@@ -15,6 +18,9 @@ import org.springframework.cloud.loadbalancer.config.LoadBalancerAutoConfigurati
 @Target(ElementType.TYPE)
 @Retention(RetentionPolicy.RUNTIME)
 @ImportAutoConfiguration({
+    AopAutoConfiguration.class,
+    ApplicationAvailabilityAutoConfiguration.class,
+    TaskSchedulingAutoConfiguration.class,
     HaAutoConfiguration.class,
     HaCoordinationAutoConfiguration.class,
     HaLinkAutoConfiguration.class,
