@@ -62,7 +62,7 @@ import org.springframework.scheduling.annotation.EnableScheduling;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.stereotype.Component;
 
-/** The page, in a real browser, of real nodes. Its pictures are under {@code target/console}. */
+/** The page, in a real browser, of real nodes. With {@code -Dpictures=true} its pictures are under {@code target/console}. */
 @Timeout(180)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class ConsoleTest {
@@ -242,6 +242,12 @@ class ConsoleTest {
         browser.awaitTrue("document.getElementById('level').textContent === " + Browser.quoted(level));
     }
 
+    private static void picture(String name) throws Exception {
+        if (Boolean.getBoolean("pictures")) {
+            browser.screenshot(PICTURES.resolve(name + ".png"));
+        }
+    }
+
     /** As seen on a telephone by day and on a large screen by night. */
     private static void judge(String state) throws Exception {
         judge(state, 375, false);
@@ -255,7 +261,7 @@ class ConsoleTest {
         browser.resize(width, width < 1000 ? 812 : 1080);
         browser.preferDark(dark);
         browser.awaitTrue("document.querySelector('#timeline svg')?.clientWidth <= " + width);
-        browser.screenshot(PICTURES.resolve(what + ".png"));
+        picture(what);
         assertThat(browser.evaluate("document.documentElement.scrollWidth").asInt())
                 .as("nothing of " + what + " is beyond the edge")
                 .isLessThanOrEqualTo(width);
@@ -314,7 +320,7 @@ class ConsoleTest {
         browser.awaitTrue("document.getElementById('confirm').open");
         assertThat(browser.text("#confirm-title")).isEqualTo("Drain " + worker + "?");
         Axe.judge(browser, "confirmation");
-        browser.screenshot(PICTURES.resolve("confirmation.png"));
+        picture("confirmation");
         // The page hears of it some time after the dialog has closed.
         browser.evaluate("document.getElementById('confirm').addEventListener('close', () => window.dismissed = true)");
         browser.press("Escape");
