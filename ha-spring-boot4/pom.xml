@@ -186,7 +186,9 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
           <!-- Many of these tests wait most of their time, for sessions and leases to end. -->
-          <forkCount>3</forkCount>
+          <forkCount>4</forkCount>
+          <!-- The longest, of the packages link and console, begin early: nobody waits for them at the end. -->
+          <runOrder>reversealphabetical</runOrder>
         </configuration>
       </plugin>
       <plugin>
