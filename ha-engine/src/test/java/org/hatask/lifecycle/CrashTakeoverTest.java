@@ -72,4 +72,12 @@ class CrashTakeoverTest {
 
         assertThat(told).isEmpty();
     }
+
+    @Test
+    void aDeposedMasterIsNotDialledOnceItIsNoMember() {
+        cluster.setMaster(null);
+        cluster.setMembers(oldestFirst.subList(1, 5), Orders.NONE);
+
+        assertThat(attended).isEqualTo(oldestFirst.subList(1, 3));
+    }
 }
