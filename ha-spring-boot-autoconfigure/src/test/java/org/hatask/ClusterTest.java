@@ -217,7 +217,9 @@ class ClusterTest {
             for (int i = 0; i < 10; i++) {
                 ran.add(desk(node).worker(List.of("a", "b")).node());
             }
-            assertThat(ran).hasSameElementsAs(nodes.workers().stream().map(HaTestNode::id).toList());
+            assertThat(ran)
+                    .hasSameElementsAs(
+                            nodes.workers().stream().map(HaTestNode::id).toList());
         }
     }
 
@@ -225,7 +227,8 @@ class ClusterTest {
     void futuresAreCompletedFromTheOtherNode() throws Exception {
         for (String node : List.of("n1", "n2", "n3")) {
             CompletableFuture<Answer> later = desk(node).later("soon");
-            assertThat(later.get(30, TimeUnit.SECONDS).node()).isEqualTo(nodes.master().id());
+            assertThat(later.get(30, TimeUnit.SECONDS).node())
+                    .isEqualTo(nodes.master().id());
         }
     }
 
@@ -266,7 +269,8 @@ class ClusterTest {
             Desk.RUNS.removeIf("interrupted"::equals);
             assertThatExceptionOfType(TaskTimeoutException.class)
                     .isThrownBy(() -> desk(node).tooSlow())
-                    .satisfies(error -> assertThat(error.nodeId()).isEqualTo(nodes.master().id()));
+                    .satisfies(error ->
+                            assertThat(error.nodeId()).isEqualTo(nodes.master().id()));
             await().until(() -> Desk.RUNS.contains("interrupted"));
         }
     }
@@ -309,10 +313,10 @@ class ClusterTest {
         await().until(() -> Desk.TICKS.size() > 20 && Set.copyOf(Desk.TICKS).size() == 3);
 
         // On a machine that stood still for a session there were more masters than one.
-        await().untilAsserted(
-                        () -> assertThat(nodes.node("n1").bean(MasterElection.class).history())
-                                .extracting(MasterChange::nodeId)
-                                .containsAll(Desk.FIRED_BY));
+        await().untilAsserted(() -> assertThat(
+                        nodes.node("n1").bean(MasterElection.class).history())
+                .extracting(MasterChange::nodeId)
+                .containsAll(Desk.FIRED_BY));
     }
 
     @Test

@@ -31,7 +31,10 @@ import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.web.context.annotation.ApplicationScope;
 
 /** Two nodes, one of them on cold standby: its business moves with the role, or stays where it was. */
-@HaClusterTest(nodes = 1, classes = ColdStandbyClusterTest.Application.class, properties = {"ha.topology=primary-backup", "ha.standby=cold"})
+@HaClusterTest(
+        nodes = 1,
+        classes = ColdStandbyClusterTest.Application.class,
+        properties = {"ha.topology=primary-backup", "ha.standby=cold"})
 @Timeout(180)
 @Proof
 class ColdStandbyClusterTest {
@@ -152,7 +155,8 @@ class ColdStandbyClusterTest {
 
     private static void awaitPrimary(HaTestCluster nodes, String id, String other) {
         await().until(() -> status(nodes, id).state() == State.ACTIVE
-                && nodes.node(id).bean(ApplicationAvailability.class).getReadinessState() == ReadinessState.ACCEPTING_TRAFFIC
+                && nodes.node(id).bean(ApplicationAvailability.class).getReadinessState()
+                        == ReadinessState.ACCEPTING_TRAFFIC
                 && nodes.node(other).bean(ApplicationAvailability.class).getReadinessState()
                         == ReadinessState.REFUSING_TRAFFIC);
         assertThat(running(id)).isEqualTo(1);
@@ -174,7 +178,9 @@ class ColdStandbyClusterTest {
         awaitPrimary(nodes, "n1", "n2");
         assertThat(status(nodes, "n2").state()).isEqualTo(State.STANDBY);
 
-        assertThat(Operator.order(nodes.node("n1").context(), Kind.PROMOTE, "n2").result()).isEqualTo(Result.DONE);
+        assertThat(Operator.order(nodes.node("n1").context(), Kind.PROMOTE, "n2")
+                        .result())
+                .isEqualTo(Result.DONE);
         awaitPrimary(nodes, "n2", "n1");
 
         WITHOUT_LINE.add("n1");
@@ -188,7 +194,9 @@ class ColdStandbyClusterTest {
         });
 
         WITHOUT_LINE.clear();
-        assertThat(Operator.order(nodes.node("n2").context(), Kind.PROMOTE, "n1").result()).isEqualTo(Result.DONE);
+        assertThat(Operator.order(nodes.node("n2").context(), Kind.PROMOTE, "n1")
+                        .result())
+                .isEqualTo(Result.DONE);
         awaitPrimary(nodes, "n1", "n2");
 
         nodes.stop("n1");

@@ -29,7 +29,10 @@ import org.springframework.core.env.Environment;
 import org.springframework.stereotype.Component;
 
 /** A node that has taken tasks and cannot write that they begin. */
-@HaClusterTest(nodes = 2, classes = DurableStartTest.Application.class, properties = {"ha.durable.poll-interval=50ms", "ha.durable.lease=30s", "ha.durable.concurrency=1"})
+@HaClusterTest(
+        nodes = 2,
+        classes = DurableStartTest.Application.class,
+        properties = {"ha.durable.poll-interval=50ms", "ha.durable.lease=30s", "ha.durable.concurrency=1"})
 @Timeout(120)
 class DurableStartTest {
 
@@ -83,9 +86,8 @@ class DurableStartTest {
         AtomicInteger tries = new AtomicInteger();
         line.set(trouble, method -> method.equals("replace") && tries.incrementAndGet() > 0);
 
-        String id = nodes.master().bean(HaTasks.class)
-                .submit("desk.note", trade)
-                .id();
+        String id =
+                nodes.master().bean(HaTasks.class).submit("desk.note", trade).id();
         await().until(() -> tries.get() >= 3);
 
         assertThat(task(id).state()).isEqualTo(trouble == Line.CUT ? TaskState.LEASED : TaskState.RUNNING);

@@ -270,7 +270,8 @@ class DurableTasksTest {
     /** And not after others had their time to take it: none of them may. */
     @Test
     void failedTaskOfTheMasterIsTriedAgainByTheMaster(CapturedOutput output) throws Exception {
-        assertThat(desk("n1").flakySettle("t18", 8).get(20, TimeUnit.SECONDS)).isEqualTo(nodes.master().id());
+        assertThat(desk("n1").flakySettle("t18", 8).get(20, TimeUnit.SECONDS))
+                .isEqualTo(nodes.master().id());
 
         List<TaskAttempt> attempts = STORE.list(new TaskQuery("desk.flakySettle", Set.of(), null, 1))
                 .get(0)
@@ -280,7 +281,9 @@ class DurableTasksTest {
                 .isLessThan(Duration.ofSeconds(8));
         // Not given to it in vain in between.
         assertThat(output.getAll()).doesNotContainPattern("Task desk.flakySettle .* not in truth");
-        assertThat(attempts).extracting(TaskAttempt::nodeId).containsOnly(nodes.master().id());
+        assertThat(attempts)
+                .extracting(TaskAttempt::nodeId)
+                .containsOnly(nodes.master().id());
     }
 
     @Test
@@ -307,8 +310,8 @@ class DurableTasksTest {
         DurableTask task = tasks("n1").submit("desk.hang", "t6");
         CompletableFuture<String> result = tasks("n2").result(task.id(), String.class);
         await().until(() -> RUNS.containsKey("t6"));
-        await().until(() ->
-                "waiting for t6".equals(tasks("n3").find(task.id()).orElseThrow().progress()));
+        await().until(() -> "waiting for t6"
+                .equals(tasks("n3").find(task.id()).orElseThrow().progress()));
 
         assertThat(tasks("n3").cancel(task.id())).isTrue();
 

@@ -357,7 +357,10 @@ class LifecycleTest {
     }
 
     private HaCluster application(String id, String... properties) {
-        ConfigurableApplicationContext context = TestNodes.application(Application.class).properties(properties).properties("ha.node.id=" + id).run();
+        ConfigurableApplicationContext context = TestNodes.application(Application.class)
+                .properties(properties)
+                .properties("ha.node.id=" + id)
+                .run();
         open.add(context);
         return context.getBean(HaCluster.class);
     }

@@ -80,9 +80,7 @@ class SameEverywhereTest {
 
     @BeforeAll
     static void start(HaTestCluster nodes) {
-        desks = List.of(
-                nodes.master().bean(Desk.class),
-                nodes.workers().get(0).bean(Desk.class));
+        desks = List.of(nodes.master().bean(Desk.class), nodes.workers().get(0).bean(Desk.class));
     }
 
     @Test

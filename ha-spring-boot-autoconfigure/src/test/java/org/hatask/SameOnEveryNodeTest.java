@@ -58,7 +58,10 @@ import org.springframework.transaction.support.TransactionTemplate;
  * For a caller nothing shows which node executed a task. Each line of the table is done twice: on a node that executes nothing, so that
  * the other one does it for it, and on that other one, which executes its own calls itself. What comes out must be the same.
  */
-@HaClusterTest(nodes = 0, classes = SameOnEveryNodeTest.Application.class, properties = "ha.dispatch.balance=local-first")
+@HaClusterTest(
+        nodes = 0,
+        classes = SameOnEveryNodeTest.Application.class,
+        properties = "ha.dispatch.balance=local-first")
 @Timeout(180)
 class SameOnEveryNodeTest {
 

@@ -115,10 +115,7 @@ class SpringSecurityTest {
                             .password("secret")
                             .roles("OPERATOR")
                             .build(),
-                    User.withUsername("udo")
-                            .password("secret")
-                            .roles("USER")
-                            .build());
+                    User.withUsername("udo").password("secret").roles("USER").build());
         }
     }
 

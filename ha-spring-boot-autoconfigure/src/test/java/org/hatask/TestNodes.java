@@ -71,7 +71,12 @@ public final class TestNodes implements AutoCloseable {
         return new SpringApplicationBuilder(application)
                 .bannerMode(Banner.Mode.OFF)
                 .initializers(context -> context.addBeanFactoryPostProcessor(TestNodes::spareTheProcessor))
-                .properties("server.port=0", "spring.application.name=test", "spring.jmx.enabled=false", "management.tracing.enabled=false", LEAN);
+                .properties(
+                        "server.port=0",
+                        "spring.application.name=test",
+                        "spring.jmx.enabled=false",
+                        "management.tracing.enabled=false",
+                        LEAN);
     }
 
     /** BCrypt is made to take long, at each request; and in search of mixins for Jackson every class of ours is read, at each start. */
@@ -106,9 +111,8 @@ public final class TestNodes implements AutoCloseable {
                 "logging.level.org.apache.curator=ERROR"));
         all.addAll(properties);
         all.addAll(List.of(moreProperties));
-        ConfigurableApplicationContext context = application(other)
-                .properties(all.toArray(String[]::new))
-                .run();
+        ConfigurableApplicationContext context =
+                application(other).properties(all.toArray(String[]::new)).run();
         nodes.put(id, context);
         return context;
     }

@@ -36,7 +36,10 @@ import org.springframework.core.env.Environment;
 import org.springframework.stereotype.Component;
 
 /** A node that stops in order while it takes tasks from a database, with a pool of connections that closes with it. */
-@HaClusterTest(nodes = 0, classes = DurableStopTest.Application.class, properties = {"ha.durable.poll-interval=50ms", "ha.durable.lease=30s"})
+@HaClusterTest(
+        nodes = 0,
+        classes = DurableStopTest.Application.class,
+        properties = {"ha.durable.poll-interval=50ms", "ha.durable.lease=30s"})
 @Timeout(120)
 class DurableStopTest {
 
@@ -202,7 +205,9 @@ class DurableStopTest {
     }
 
     private static boolean waitsForItsTasks(Thread thread) {
-        List<String> methods = Stream.of(thread.getStackTrace()).map(StackTraceElement::getMethodName).toList();
+        List<String> methods = Stream.of(thread.getStackTrace())
+                .map(StackTraceElement::getMethodName)
+                .toList();
         return methods.containsAll(List.of("stop", "finish", "parkNanos"));
     }
 

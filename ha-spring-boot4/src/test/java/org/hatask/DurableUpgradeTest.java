@@ -26,7 +26,10 @@ import org.springframework.context.annotation.Primary;
 import org.springframework.context.annotation.Profile;
 
 /** Durable tasks that wait while the application is replaced by another version of it. */
-@HaClusterTest(nodes = 0, classes = DurableUpgradeTest.Application.class, properties = {"ha.durable.poll-interval=50ms", "management.endpoints.web.exposure.include=ha"})
+@HaClusterTest(
+        nodes = 0,
+        classes = DurableUpgradeTest.Application.class,
+        properties = {"ha.durable.poll-interval=50ms", "management.endpoints.web.exposure.include=ha"})
 @Timeout(120)
 @Proof
 class DurableUpgradeTest {

@@ -27,7 +27,10 @@ import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Profile;
 
 /** Two versions of an application in one cluster, as during a rolling upgrade: two nodes of the new one, two of the old. */
-@HaClusterTest(nodes = 0, classes = MixedClusterTest.Application.class, properties = "management.endpoints.web.exposure.include=ha")
+@HaClusterTest(
+        nodes = 0,
+        classes = MixedClusterTest.Application.class,
+        properties = "management.endpoints.web.exposure.include=ha")
 @Timeout(120)
 @Proof
 class MixedClusterTest {
@@ -187,7 +190,8 @@ class MixedClusterTest {
         assertThat(tasks.get(2).path("missingOn")).isEmpty();
         assertThat(tasks.get(3).path("missingOn").toString())
                 .isEqualTo("{\"old1\":\"has another signature\",\"old2\":\"has another signature\"}");
-        JsonNode members = Operator.read(nodes.node("new1").context(), "members").path("members");
+        JsonNode members =
+                Operator.read(nodes.node("new1").context(), "members").path("members");
         assertThat(members.get(0).path("tasksNotHere")).isEmpty();
         assertThat(members.get(2).path("tasksNotHere").toString()).isEqualTo("[\"desk.removed\"]");
     }

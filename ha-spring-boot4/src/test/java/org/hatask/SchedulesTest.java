@@ -181,14 +181,16 @@ class SchedulesTest {
         schedules.put("greet", "customer 42", Timing.atRate(Duration.ofSeconds(1)), "Ann");
         await().until(() -> GREETED.getOrDefault("Ann", 0) >= 2);
         for (int i = 0; i < 300; i++) { // As nodes do that start while it runs.
-            nodes.node("n" + (1 + i % 3)).bean(HaSchedules.class)
+            nodes.node("n" + (1 + i % 3))
+                    .bean(HaSchedules.class)
                     .put("greet", "customer 42", Timing.atRate(Duration.ofSeconds(1)), "Ann");
         }
         assertThat(nodes.node("n2").bean(HaSchedules.class).remove("greet", "customer 42"))
                 .isTrue();
         await().untilAsserted(() ->
                 assertThat(schedules.list()).extracting(HaSchedule::task).containsExactly("count-stock"));
-        nodes.node("n3").bean(TaskManager.class)
+        nodes.node("n3")
+                .bean(TaskManager.class)
                 .schedules()
                 .order("count-stock", "", Timing.cron("0 0 2 * * *", ZoneId.of("UTC")));
         await().untilAsserted(() -> assertThat(schedules.find("count-stock", ""))

@@ -31,7 +31,16 @@ import org.springframework.context.annotation.Configuration;
 import org.springframework.context.event.EventListener;
 
 /** Three nodes that live, one of which is slow or stuck, and well again. */
-@HaClusterTest(classes = SickNodeTest.Application.class, properties = {"ha.failure-detection.window=2s", "ha.failure-detection.minimum-calls=5", "ha.failure-detection.quarantine=1s", "ha.tasks.[desk.batch].max-task-duration=1s", "ha.tasks.[desk.report].max-task-duration=1s", "management.endpoints.web.exposure.include=ha"})
+@HaClusterTest(
+        classes = SickNodeTest.Application.class,
+        properties = {
+            "ha.failure-detection.window=2s",
+            "ha.failure-detection.minimum-calls=5",
+            "ha.failure-detection.quarantine=1s",
+            "ha.tasks.[desk.batch].max-task-duration=1s",
+            "ha.tasks.[desk.report].max-task-duration=1s",
+            "management.endpoints.web.exposure.include=ha"
+        })
 @Timeout(120)
 @Proof
 class SickNodeTest {

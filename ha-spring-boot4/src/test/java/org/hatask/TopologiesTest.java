@@ -147,7 +147,10 @@ class TopologiesTest {
             }
         }
         long epoch = nodes.master().bean(HaCluster.class).epoch().orElseThrow();
-        for (String next : List.of(nodes.workers().get(0).id(), nodes.workers().get(1).id(), nodes.master().id())) {
+        for (String next : List.of(
+                nodes.workers().get(0).id(),
+                nodes.workers().get(1).id(),
+                nodes.master().id())) {
             done.clear();
             await().until(() -> done.size() > 20);
             long begin = System.nanoTime();

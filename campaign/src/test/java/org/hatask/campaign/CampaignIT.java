@@ -42,7 +42,8 @@ class CampaignIT {
         List<String> all = new ArrayList<>(List.of(args));
         all.add("--seed=" + System.getProperty("campaign.seed", "97497"));
         Options given = Options.parse(all.toArray(String[]::new));
-        Path directory = RunDirectory.of("run-" + given.seed() + "-of-" + given.setup().nodes());
+        Path directory =
+                RunDirectory.of("run-" + given.seed() + "-of-" + given.setup().nodes());
         Options options =
                 new Options(given.setup(), given.length(), given.seed(), given.profile(), directory, given.keep());
         ByteArrayOutputStream report = new ByteArrayOutputStream();

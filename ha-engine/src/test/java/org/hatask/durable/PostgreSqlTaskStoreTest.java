@@ -151,8 +151,9 @@ class PostgreSqlTaskStoreTest extends DatabaseServerTaskStoreTest {
             assertOnlyTheSharedCommitFails(new JdbcTaskStore(lossy, settings()), group);
         }
 
-        eventually(() -> assertThat(newest.find(group.stream().map(TaskRecord::id).toList()))
-                .hasSameSizeAs(group));
+        eventually(
+                () -> assertThat(newest.find(group.stream().map(TaskRecord::id).toList()))
+                        .hasSameSizeAs(group));
     }
 
     /** Submits each of the group on a thread of its own while all who may write wait for a lock, so that they share a commit. */

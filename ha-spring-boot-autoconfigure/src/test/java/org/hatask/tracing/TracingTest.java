@@ -46,7 +46,17 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 
 /** What OpenTelemetry gets to see of two nodes, each with an SDK of its own: n1 leads, n2 works for it. */
-@HaClusterTest(nodes = 0, classes = TracingTest.Application.class, properties = {Boot.NO_DATABASE, "spring.test.observability.auto-configure=true", "management.tracing.enabled=true", "management.tracing.sampling.probability=1.0", "management.tracing.baggage.remote-fields=customer", "management.tracing.baggage.correlation.fields=customer"})
+@HaClusterTest(
+        nodes = 0,
+        classes = TracingTest.Application.class,
+        properties = {
+            Boot.NO_DATABASE,
+            "spring.test.observability.auto-configure=true",
+            "management.tracing.enabled=true",
+            "management.tracing.sampling.probability=1.0",
+            "management.tracing.baggage.remote-fields=customer",
+            "management.tracing.baggage.correlation.fields=customer"
+        })
 @Timeout(120)
 class TracingTest {
 
@@ -279,7 +289,8 @@ class TracingTest {
 
     @Test
     void anAttemptOfADurableTaskIsATraceOfItsOwn() throws Exception {
-        String id = nodes.node("n1").bean(HaTasks.class).submit("desk.report", "x").id();
+        String id =
+                nodes.node("n1").bean(HaTasks.class).submit("desk.report", "x").id();
 
         await().untilAsserted(() -> assertThat(SPANS.getFinishedSpanItems()).hasSize(1));
         SpanData run = root();

@@ -89,10 +89,13 @@ public final class HaTestCluster {
 
     /** If one leads, all that it can reach know so. */
     private void awaitKnownLeader() {
-        until("all nodes know who leads", () -> leader() == null || there().stream().allMatch(node -> node.bean(HaCluster.class)
-                .master()
-                .filter(master -> node(master.id()).isMaster())
-                .isPresent()));
+        until(
+                "all nodes know who leads",
+                () -> leader() == null
+                        || there().stream().allMatch(node -> node.bean(HaCluster.class)
+                                .master()
+                                .filter(master -> node(master.id()).isMaster())
+                                .isPresent()));
     }
 
     private List<HaTestNode> there() {

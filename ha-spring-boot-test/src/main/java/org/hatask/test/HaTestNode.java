@@ -71,7 +71,8 @@ public final class HaTestNode {
                 .join();
         if (!begun.isDone() && !result.isDone()) {
             throw new IllegalStateException("The call on node " + id + " has neither ended nor begun a task within "
-                    + HaTestCluster.PATIENCE.toSeconds() + " s. Return the future of a durable task instead of waiting for it;"
+                    + HaTestCluster.PATIENCE.toSeconds()
+                    + " s. Return the future of a durable task instead of waiting for it;"
                     + " for other work that is meant to wait, use bean(type) on a thread of the test");
         }
         return result;

@@ -166,7 +166,8 @@ class HostileCrowdTest {
         long heap = usedHeap();
         long begin = System.nanoTime();
         AtomicReference<String> made = new AtomicReference<>();
-        CompletableFuture<Double> rate = CompletableFuture.supplyAsync(() -> throughputUntil(() -> made.get() != null || OVER.get()), work -> new Thread(work).start());
+        CompletableFuture<Double> rate = CompletableFuture.supplyAsync(
+                () -> throughputUntil(() -> made.get() != null || OVER.get()), work -> new Thread(work).start());
         long cpu = processorNanos(() -> made.set(badHandshakes(HANDSHAKES)));
         double seconds = (System.nanoTime() - begin) / 1e9;
         double under = rate.join();

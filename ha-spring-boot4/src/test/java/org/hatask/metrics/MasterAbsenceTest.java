@@ -26,7 +26,10 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 
 /** What is measured when something is wrong, in a cluster where only the operator ends it. */
-@HaClusterTest(nodes = 1, classes = MasterAbsenceTest.Application.class, properties = {"ha.topology=master-slave", "ha.failure-detection.max-task-duration=1s"})
+@HaClusterTest(
+        nodes = 1,
+        classes = MasterAbsenceTest.Application.class,
+        properties = {"ha.topology=master-slave", "ha.failure-detection.max-task-duration=1s"})
 @Timeout(120)
 class MasterAbsenceTest {
 
@@ -50,7 +53,11 @@ class MasterAbsenceTest {
 
     @Configuration(proxyBeanMethods = false)
     @EngineAlone
-    @ImportAutoConfiguration({MetricsAutoConfiguration.class, HaMetricsAutoConfiguration.class, HaEndpointAutoConfiguration.class})
+    @ImportAutoConfiguration({
+        MetricsAutoConfiguration.class,
+        HaMetricsAutoConfiguration.class,
+        HaEndpointAutoConfiguration.class
+    })
     static class Application {
         @Bean
         PrometheusMeterRegistry meters() {
@@ -85,7 +92,10 @@ class MasterAbsenceTest {
         Scrape before = scrape("n1");
         assertThat(before.sum("ha_cluster_master_absences_seconds_count")).isZero();
 
-        Operator.order(nodes.node("n1").context(), OperatorAction.Kind.DEMOTE, nodes.master().id());
+        Operator.order(
+                nodes.node("n1").context(),
+                OperatorAction.Kind.DEMOTE,
+                nodes.master().id());
         await().untilAsserted(() ->
                 assertThat(scrape("n1").sum("ha_cluster_master_absent_seconds")).isGreaterThan(0.5));
         assertThat(scrape("n1").sum("ha_node_role", "role=master")
@@ -107,8 +117,8 @@ class MasterAbsenceTest {
 
     @Test
     void aStuckTaskIsCountedWhileItIsStuck() {
-        CompletableFuture<Void> stuck =
-                CompletableFuture.runAsync(() -> nodes.node("n1").bean(Desk.class).deaf());
+        CompletableFuture<Void> stuck = CompletableFuture.runAsync(
+                () -> nodes.node("n1").bean(Desk.class).deaf());
 
         await().untilAsserted(() -> assertThat(sum("ha_tasks_stuck")).isOne());
         assertThat(sum("ha_tasks_overdue")).isOne();
