@@ -35,7 +35,7 @@ import org.springframework.core.annotation.AnnotatedElementUtils;
  */
 public final class HaTestCluster {
 
-    static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Duration PATIENCE = Duration.ofSeconds(30);
 
     private final Class<?> test;
     private final HaClusterTest settings;
@@ -87,15 +87,15 @@ public final class HaTestCluster {
         awaitKnownLeader();
     }
 
-    /** If one leads, all that it can reach know so. */
     private void awaitKnownLeader() {
-        until(
-                "all nodes know who leads",
-                () -> leader() == null
-                        || there().stream().allMatch(node -> node.bean(HaCluster.class)
-                                .master()
-                                .filter(master -> node(master.id()).isMaster())
-                                .isPresent()));
+        until("all nodes know who leads", this::allKnowTheLeader);
+    }
+
+    private boolean allKnowTheLeader() {
+        return there().stream().allMatch(node -> node.bean(HaCluster.class)
+                .master()
+                .filter(master -> node(master.id()).isMaster())
+                .isPresent());
     }
 
     private List<HaTestNode> there() {
@@ -245,7 +245,7 @@ public final class HaTestCluster {
         }
         node.start(List.of(properties));
         awaitAgreement();
-        awaitKnownLeader();
+        until("all nodes know who leads, if one does", () -> leader() == null || allKnowTheLeader());
     }
 
     /** Makes the node master, as an operator does. Returns when it leads. */

@@ -10,6 +10,9 @@ import org.springframework.context.ApplicationContext;
 /** A node of a {@link HaTestCluster}, which can end and start again. Thread-safe. */
 public final class HaTestNode {
 
+    /** How long a test waits at the most until somebody has begun what it has called. */
+    private static final int BEGIN_SECONDS = 10;
+
     private final String id;
     private final HaTestCluster cluster;
     private volatile @Nullable NodeProcess process;
@@ -43,10 +46,10 @@ public final class HaTestNode {
 
     /**
      * Does something with a bean of this node, on a thread of its own: as a request would that comes to this node. Returns when a node has
-     * begun with the task that is called, so that the test can end that node in the middle of it; or when the work is done.
+     * begun with the task that is called, so that the test can end that node in the middle of it; or when the work is done. Work that
+     * waits for something else, such as a master or the end of a durable task, is left to itself after ten seconds.
      *
      * @return what comes of it; fails with what the work throws, or when this node is killed before
-     * @throws IllegalStateException if neither is so within 30 seconds; durable tasks and those that other threads call are not seen to begin
      */
     public <B, R> CompletableFuture<@Nullable R> call(Class<B> bean, Work<B, R> work) {
         NodeProcess current = running();
@@ -67,14 +70,8 @@ public final class HaTestNode {
         caller.start();
         CompletableFuture.anyOf(begun, result)
                 .exceptionally(error -> null)
-                .completeOnTimeout(null, HaTestCluster.PATIENCE.toSeconds(), TimeUnit.SECONDS)
+                .completeOnTimeout(null, BEGIN_SECONDS, TimeUnit.SECONDS)
                 .join();
-        if (!begun.isDone() && !result.isDone()) {
-            throw new IllegalStateException("The call on node " + id + " has neither ended nor begun a task within "
-                    + HaTestCluster.PATIENCE.toSeconds()
-                    + " s. Return the future of a durable task instead of waiting for it;"
-                    + " for other work that is meant to wait, use bean(type) on a thread of the test");
-        }
         return result;
     }
 
