@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Timeout;
 @Proof
 class OperatedTopologiesIT extends ProcessTest {
 
-    private static final Duration SESSION = Duration.ofSeconds(4);
+    private static final Duration SESSION = Duration.ofSeconds(6);
     private static final String OPERATOR = "--management.endpoint.ha.access=unrestricted";
 
     private final DeskClient client = new DeskClient(Duration.ofSeconds(40));

@@ -16,10 +16,12 @@ import org.hatask.sample.cluster.Rotation.Target;
 import org.hatask.sample.pricing.Contracts;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /** All of ZooKeeper is gone for a while, under load: first it comes back with its data, then empty. */
 @Timeout(400)
 @Proof
+@Isolated("a booking that is held up looks like one after the end of the lease")
 class ZooKeeperRestartIT extends ProcessTest {
 
     private static final Duration SESSION = Duration.ofSeconds(2);
