@@ -12,8 +12,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.hatask.execute.PortableErrors;
 import org.hatask.execute.PortableValues;
-import org.hatask.test.HaClusterTest;
-import org.hatask.test.HaTestCluster;
+import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -21,7 +20,6 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 
 /** A call on the node that executes it, the same call from another node, and a durable task: nothing shows which it was. */
-@HaClusterTest(nodes = 2, classes = SameEverywhereTest.Application.class)
 @Timeout(180)
 class SameEverywhereTest {
 
@@ -67,7 +65,7 @@ class SameEverywhereTest {
     }
 
     @Configuration(proxyBeanMethods = false)
-    @EngineAlone
+    @WithoutLogin
     static class Application {
 
         @Bean
@@ -76,11 +74,20 @@ class SameEverywhereTest {
         }
     }
 
+    private static TestNodes nodes;
     private static List<Desk> desks;
 
     @BeforeAll
-    static void start(HaTestCluster nodes) {
-        desks = List.of(nodes.master().bean(Desk.class), nodes.workers().get(0).bean(Desk.class));
+    static void start() throws Exception {
+        nodes = new TestNodes(Application.class).startAll("n1", "n2");
+        desks = List.of(
+                nodes.bean(nodes.masterId(), Desk.class),
+                nodes.bean(nodes.workerIds().get(0), Desk.class));
+    }
+
+    @AfterAll
+    static void stop() throws Exception {
+        nodes.close();
     }
 
     @Test

@@ -15,8 +15,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.hatask.durable.TaskManager;
-import org.hatask.test.HaClusterTest;
-import org.hatask.test.HaTestCluster;
+import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
@@ -29,7 +28,6 @@ import org.springframework.scheduling.annotation.EnableScheduling;
 import org.springframework.scheduling.annotation.Scheduled;
 
 /** Planned times of schedules while masters come and go. */
-@HaClusterTest(nodes = 1, classes = SchedulesTest.Application.class)
 @Timeout(300)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class SchedulesTest {
@@ -88,7 +86,7 @@ class SchedulesTest {
 
     @Configuration(proxyBeanMethods = false)
     @EnableScheduling
-    @EngineAlone
+    @WithoutLogin
     static class Application {
 
         @Bean
@@ -97,13 +95,20 @@ class SchedulesTest {
         }
     }
 
-    private static HaTestCluster nodes;
+    private static TestNodes nodes;
 
     @BeforeAll
-    static void start(HaTestCluster cluster) {
-        nodes = cluster;
-        nodes.add("n2", "spring.threads.virtual.enabled=true");
-        nodes.add("n3", "spring.task.scheduling.pool.size=1");
+    static void start() throws Exception {
+        nodes = new TestNodes(Application.class);
+        nodes.start("n1");
+        nodes.start("n2", "spring.threads.virtual.enabled=true");
+        nodes.start("n3", "spring.task.scheduling.pool.size=1");
+        nodes.awaitAgreement();
+    }
+
+    @AfterAll
+    static void stop() throws Exception {
+        nodes.close();
     }
 
     @Test
@@ -111,10 +116,11 @@ class SchedulesTest {
     void noPlannedTimeIsLostAndNoneRunsTwiceWhenMastersStop() {
         await().until(() -> RUNS.size() >= 3);
         for (int round = 0; round < 2; round++) {
-            String master = nodes.master().id();
+            String master = nodes.masterId();
             nodes.stop(master);
-            nodes.master();
-            nodes.restart(master);
+            nodes.awaitAgreement();
+            nodes.start(master);
+            nodes.awaitAgreement();
             int before = RUNS.size();
             await().until(() -> RUNS.size() >= before + 3);
         }
@@ -139,22 +145,22 @@ class SchedulesTest {
 
     @Test
     void aLongRunHoldsUpNothingButItsOwnNextOne() {
-        HaSchedules schedules = nodes.node("n1").bean(HaSchedules.class);
+        HaSchedules schedules = nodes.bean("n1", HaSchedules.class);
         schedules.put("take-inventory", "all", Timing.atRate(Duration.ofSeconds(1)));
-        await().until(() -> INVENTORIES.get() > 0);
+        await().atMost(TestNodes.PATIENCE).until(() -> INVENTORIES.get() > 0);
         int before = RUNS.size();
 
-        await().until(() -> RUNS.size() >= before + 3);
+        await().atMost(TestNodes.PATIENCE).until(() -> RUNS.size() >= before + 3);
         assertThat(INVENTORIES).hasValue(1);
 
         LAST_ARTICLE.countDown();
-        await().until(() -> INVENTORIES.get() > 2);
+        await().atMost(TestNodes.PATIENCE).until(() -> INVENTORIES.get() > 2);
         schedules.remove("take-inventory", "all");
     }
 
     @Test
     void aRunThatIgnoresItsTimeoutGetsNoCompany() {
-        nodes.node("n1").bean(HaSchedules.class).put("archive", "all", Timing.atRate(Duration.ofSeconds(1)));
+        nodes.bean("n1", HaSchedules.class).put("archive", "all", Timing.atRate(Duration.ofSeconds(1)));
 
         try {
             await().during(Duration.ofSeconds(4)).until(() -> ARCHIVES.size() == 1);
@@ -164,13 +170,13 @@ class SchedulesTest {
 
         await().until(() -> ARCHIVES.size() > 1);
         assertThat(ARCHIVES).containsOnly("archives/0");
-        nodes.node("n1").bean(HaSchedules.class).remove("archive", "all");
+        nodes.bean("n1", HaSchedules.class).remove("archive", "all");
     }
 
     @Test
     @Order(Order.DEFAULT + 2) // It ends the runs that the others count.
     void theApplicationAndOperatorsSeeAndSteerThem() {
-        HaSchedules schedules = nodes.node("n1").bean(HaSchedules.class);
+        HaSchedules schedules = nodes.bean("n1", HaSchedules.class);
         await().untilAsserted(() -> assertThat(schedules.find("count-stock", ""))
                 .get()
                 .satisfies(schedule -> {
@@ -181,16 +187,14 @@ class SchedulesTest {
         schedules.put("greet", "customer 42", Timing.atRate(Duration.ofSeconds(1)), "Ann");
         await().until(() -> GREETED.getOrDefault("Ann", 0) >= 2);
         for (int i = 0; i < 300; i++) { // As nodes do that start while it runs.
-            nodes.node("n" + (1 + i % 3))
-                    .bean(HaSchedules.class)
+            nodes.bean("n" + (1 + i % 3), HaSchedules.class)
                     .put("greet", "customer 42", Timing.atRate(Duration.ofSeconds(1)), "Ann");
         }
-        assertThat(nodes.node("n2").bean(HaSchedules.class).remove("greet", "customer 42"))
+        assertThat(nodes.bean("n2", HaSchedules.class).remove("greet", "customer 42"))
                 .isTrue();
         await().untilAsserted(() ->
                 assertThat(schedules.list()).extracting(HaSchedule::task).containsExactly("count-stock"));
-        nodes.node("n3")
-                .bean(TaskManager.class)
+        nodes.bean("n3", TaskManager.class)
                 .schedules()
                 .order("count-stock", "", Timing.cron("0 0 2 * * *", ZoneId.of("UTC")));
         await().untilAsserted(() -> assertThat(schedules.find("count-stock", ""))

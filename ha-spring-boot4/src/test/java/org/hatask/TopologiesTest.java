@@ -33,7 +33,6 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 
 /** The architectures, each as a user sets it, with the operator's hand. */
-@HaClusterTest(classes = TopologiesTest.Application.class)
 @Timeout(180)
 class TopologiesTest {
 
@@ -124,9 +123,25 @@ class TopologiesTest {
         }
     }
 
+    @WithoutLogin
+    static class WebApplication {
+
+        @Bean
+        Desk desk(HaCluster cluster) {
+            return new Desk(cluster);
+        }
+    }
+
+    /** Over the real latch, lease and sockets: that is where a call would get lost. */
     @Proof
     @Test
-    void promotionsUnderLoadFailNoCallAndAreOneChangeOfMasterEach(HaTestCluster nodes) throws Exception {
+    void promotionsUnderLoadFailNoCallAndAreOneChangeOfMasterEach() throws Exception {
+        try (TestNodes nodes = new TestNodes(WebApplication.class)) {
+            promoteUnderLoad(nodes.startAll("n1", "n2", "n3"));
+        }
+    }
+
+    private void promoteUnderLoad(TestNodes nodes) {
         AtomicBoolean stop = new AtomicBoolean();
         Queue<Throwable> failures = new ConcurrentLinkedQueue<>();
         Queue<String> done = new ConcurrentLinkedQueue<>();
@@ -137,7 +152,7 @@ class TopologiesTest {
                         () -> {
                             while (!stop.get()) {
                                 try {
-                                    done.add(nodes.node(id).bean(Desk.class).master());
+                                    done.add(nodes.bean(id, Desk.class).master());
                                 } catch (Throwable e) {
                                     failures.add(e);
                                 }
@@ -146,23 +161,21 @@ class TopologiesTest {
                         threads));
             }
         }
-        long epoch = nodes.master().bean(HaCluster.class).epoch().orElseThrow();
-        for (String next : List.of(
-                nodes.workers().get(0).id(),
-                nodes.workers().get(1).id(),
-                nodes.master().id())) {
+        long epoch = nodes.mastership(nodes.masterId()).heldEpoch();
+        for (String next : List.of(nodes.workerIds().get(0), nodes.workerIds().get(1), nodes.masterId())) {
             done.clear();
             await().until(() -> done.size() > 20);
             long begin = System.nanoTime();
-            order(nodes, "n2", Kind.PROMOTE, next);
+            assertThat(nodes.order("n2", Kind.PROMOTE, next).result()).isEqualTo(Result.DONE);
             System.out.println("promotion under load " + (System.nanoTime() - begin) / 1_000_000 + " ms");
             await().until(() -> done.contains(next));
         }
         stop.set(true);
         callers.forEach(CompletableFuture::join);
+        nodes.awaitAgreement();
 
         assertThat(failures).isEmpty();
-        assertThat(nodes.master().bean(HaCluster.class).epoch().orElseThrow()).isEqualTo(epoch + 3);
+        assertThat(nodes.mastership(nodes.masterId()).heldEpoch()).isEqualTo(epoch + 3);
     }
 
     @Nested
