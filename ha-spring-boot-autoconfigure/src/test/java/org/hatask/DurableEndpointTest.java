@@ -143,7 +143,7 @@ class DurableEndpointTest {
                 json(get("?task=desk.note&limit=2&after=" + first.get("next").asText()));
 
         // A count is good for a while.
-        await().until(() -> json(get("")).get("counts").get("SUCCEEDED").asInt() >= 5);
+        await().until(() -> json(get("")).at("/counts/SUCCEEDED").asInt() >= 5);
         Set<String> ids = new HashSet<>();
         first.get("tasks").forEach(task -> ids.add(task.get("id").asText()));
         second.get("tasks").forEach(task -> ids.add(task.get("id").asText()));
@@ -201,16 +201,19 @@ class DurableEndpointTest {
         json(post("{\"action\": \"pause\", \"task\": \"desk.held\"}"));
         String id = tasks().submit("desk.held", "x").id();
         submitted("desk.note", TaskState.SUCCEEDED);
-        JsonNode overview = json(get(""));
-        assertThat(overview.get("paused").get(0).asText()).isEqualTo("desk.held");
-        Duration waited = Duration.between(tasks().find(id).orElseThrow().dueAt(), Instant.now());
-        assertThat(Duration.parse(overview.get("oldestDue").asText())).isBetween(Duration.ofMillis(1), waited);
+        assertThat(json(get("")).get("paused").toString()).contains("desk.held");
+        // A count is good for a while, so it may be older than the task.
+        await().untilAsserted(() -> {
+            String oldestDue = json(get("")).path("oldestDue").asText("PT0S");
+            Duration waited = Duration.between(tasks().find(id).orElseThrow().dueAt(), Instant.now());
+            assertThat(Duration.parse(oldestDue)).isBetween(Duration.ofMillis(1), waited);
+        });
         assertThat(tasks().find(id).orElseThrow().state()).isEqualTo(TaskState.PENDING);
 
         json(post("{\"action\": \"resume\", \"task\": \"desk.held\"}"));
 
         await().until(() -> tasks().find(id).orElseThrow().state() == TaskState.SUCCEEDED);
-        assertThat(json(get("")).has("oldestDue")).isFalse();
+        await().until(() -> !json(get("")).has("oldestDue"));
     }
 
     @Test
