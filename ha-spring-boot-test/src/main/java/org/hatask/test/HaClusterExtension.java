@@ -2,6 +2,7 @@ package org.hatask.test;
 
 import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.AfterEachCallback;
+import org.junit.jupiter.api.extension.BeforeEachCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.ExtensionContext.Namespace;
 import org.junit.jupiter.api.extension.ExtensionContext.Store;
@@ -9,7 +10,7 @@ import org.junit.jupiter.api.extension.ParameterContext;
 import org.junit.jupiter.api.extension.ParameterResolver;
 
 /** Gives tests their cluster, and ends it with what it was made for: a test, or all tests of a class. */
-final class HaClusterExtension implements ParameterResolver, AfterEachCallback, AfterAllCallback {
+final class HaClusterExtension implements ParameterResolver, BeforeEachCallback, AfterEachCallback, AfterAllCallback {
 
     private static final Namespace NAMESPACE = Namespace.create(HaClusterExtension.class);
 
@@ -33,6 +34,13 @@ final class HaClusterExtension implements ParameterResolver, AfterEachCallback, 
         store(context).put(HaTestCluster.class, cluster);
         cluster.start();
         return cluster;
+    }
+
+    @Override
+    public void beforeEach(ExtensionContext context) {
+        for (Object test : context.getRequiredTestInstances().getAllInstances()) {
+            IgnoredAnnotations.refuse(test.getClass(), context.getRequiredTestMethod());
+        }
     }
 
     @Override

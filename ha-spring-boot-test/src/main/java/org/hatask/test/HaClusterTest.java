@@ -15,7 +15,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  *
  * <p>The application is found, and each node's context made, as for {@code @SpringBootTest} with a mock web environment:
  * {@code @ActiveProfiles}, {@code @TestPropertySource}, {@code @Import}, {@code @TestConfiguration} and the like count for every node.
- * Nothing is injected into the test itself, as it is on no node.
+ * The test itself is on no node: injected fields, {@code @Sql} and the like are refused with what to write instead.
  */
 @Documented
 @Inherited

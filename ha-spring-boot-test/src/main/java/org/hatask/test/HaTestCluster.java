@@ -14,6 +14,7 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import org.hatask.HaCluster;
 import org.hatask.HaNode;
+import org.hatask.cluster.ClusterState;
 import org.hatask.cluster.Operations;
 import org.hatask.cluster.OperatorAction;
 import org.hatask.coordination.memory.MemoryServer;
@@ -24,7 +25,7 @@ import org.hatask.link.MemoryNetwork;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.context.ConfigurableApplicationContext;
-import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.test.context.TestContextAnnotationUtils;
 
 /**
  * The nodes of an application in one process, with all that can happen to them. A test of a class with {@link HaClusterTest} takes it as a
@@ -56,7 +57,7 @@ public final class HaTestCluster {
 
     HaTestCluster(Class<?> test) {
         this.test = test;
-        HaClusterTest found = AnnotatedElementUtils.findMergedAnnotation(test, HaClusterTest.class);
+        HaClusterTest found = TestContextAnnotationUtils.findMergedAnnotation(test, HaClusterTest.class);
         if (found == null) {
             throw new IllegalStateException(test.getName() + " takes a HaTestCluster, but has no @HaClusterTest");
         }
@@ -117,11 +118,10 @@ public final class HaTestCluster {
         properties.addAll(more);
         WayToTasks way = new WayToTasks(tasks);
         TaskObserver observer = runs.observer(node.id(), node::kill);
-        return new NodeProcess(
-                node.id(),
-                NodeBootstrapper.start(
-                        test, settings, properties, (context, configuration) -> share(context, way.store(), observer)),
-                way);
+        ConfigurableApplicationContext started = NodeBootstrapper.start(
+                test, settings, properties, (context, configuration) -> share(context, way.store(), observer));
+        runs.learn(started.getBean(ClusterState.class).view().self());
+        return new NodeProcess(node.id(), started, way);
     }
 
     private void share(ConfigurableApplicationContext context, TaskStore store, TaskObserver observer) {
@@ -198,9 +198,10 @@ public final class HaTestCluster {
 
     /**
      * The node that executes this task next dies when the method has returned, before anybody hears of it: what the method did is done, and
-     * it may be done again.
+     * it may be done again. The test fails at its end if no node has begun the task.
      *
      * @param task its name, such as {@code reports.nightly}
+     * @throws IllegalArgumentException if no node has had such a task
      */
     public void killAfter(String task) {
         runs.killAfter(task);
@@ -250,6 +251,9 @@ public final class HaTestCluster {
 
     /** Makes the node master, as an operator does. Returns when it leads. */
     public void promote(String id) {
+        if (node(id).running().isAway()) {
+            throw new IllegalStateException("Node " + id + " is paused or cut off: resume it first");
+        }
         node(id).bean(Operations.class)
                 .order(new Operations.Command(OperatorAction.Kind.PROMOTE, id, null, "test", null))
                 .join();
@@ -265,7 +269,11 @@ public final class HaTestCluster {
         clock.move(further);
     }
 
-    /** Where and how often the task was begun, in this order. */
+    /**
+     * Where and how often the task was begun, in this order.
+     *
+     * @throws IllegalArgumentException if no node has had such a task
+     */
     public List<Run> runsOf(String task) {
         return runs.of(task);
     }
@@ -294,5 +302,6 @@ public final class HaTestCluster {
     void close() {
         nodes.values().forEach(HaTestNode::kill);
         nodes.values().forEach(HaTestNode::awaitClosed);
+        runs.verifyKills();
     }
 }

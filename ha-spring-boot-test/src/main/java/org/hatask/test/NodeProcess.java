@@ -81,11 +81,18 @@ final class NodeProcess {
 
     /** The threads that hear of others stand still first, so that it does not know what it misses. */
     void pause() {
+        requireAwake();
         CompletableFuture<Void> over = new CompletableFuture<>();
         paused = over;
         hold(store.loop(), over);
         hold(port.reader(), over);
         cut();
+    }
+
+    private void requireAwake() {
+        if (!paused.isDone()) {
+            throw new IllegalStateException("Node " + id + " is paused: resume or kill it first");
+        }
     }
 
     private static void hold(Executor thread, CompletableFuture<Void> over) {
@@ -107,6 +114,7 @@ final class NodeProcess {
 
     /** Leaves in order. */
     void stop() {
+        requireAwake();
         context.stop();
         kill();
     }
@@ -116,6 +124,7 @@ final class NodeProcess {
         if (!dead.compareAndSet(false, true)) {
             return;
         }
+        log.info("Node {} has ended. What it logs while its context is closed reaches no other node", id);
         tasks.die();
         store.cut();
         port.close();
@@ -136,17 +145,24 @@ final class NodeProcess {
                 return; // The application has closed it.
             }
             context.getBean(TaskExecutor.class).close();
-            for (DataSource source :
-                    context.getBeansOfType(DataSource.class, false, false).values()) {
-                if (source instanceof AutoCloseable closeable) {
-                    closeable.close();
-                }
-            }
-        } catch (Exception e) {
+            context.getBeansOfType(DataSource.class, false, false).values().forEach(this::closePool);
+        } catch (RuntimeException e) {
             log.warn("Node {} does not end as it should", id, e);
         } finally {
             context.close();
             closed.complete(null);
+        }
+    }
+
+    private void closePool(DataSource source) {
+        try {
+            if (source instanceof AutoCloseable pool) {
+                pool.close();
+            } else if (source.isWrapperFor(AutoCloseable.class)) {
+                source.unwrap(AutoCloseable.class).close();
+            }
+        } catch (Exception e) {
+            log.warn("Node {} keeps the connections of {} until its context is closed: {}", id, source, e.toString());
         }
     }
 

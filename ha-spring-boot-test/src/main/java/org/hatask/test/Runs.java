@@ -5,7 +5,9 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.CopyOnWriteArrayList;
+import org.hatask.cluster.Node;
 import org.hatask.execute.Attempt;
 import org.hatask.execute.Outcome;
 import org.hatask.execute.TaskDefinition;
@@ -26,12 +28,43 @@ final class Runs {
     /** What the caller on this thread waits for. */
     private final ThreadLocal<@Nullable CompletableFuture<?>> caller = new ThreadLocal<>();
 
+    /** Of all nodes that there ever were. */
+    private final Set<String> names = new ConcurrentSkipListSet<>();
+
+    /** A node with hundreds of tasks does not tell their names. */
+    private volatile boolean knowsAllNames = true;
+
+    void learn(Node started) {
+        Map<String, Integer> tasks = started.tasks();
+        if (tasks == null) {
+            knowsAllNames = false;
+        } else {
+            names.addAll(tasks.keySet());
+        }
+    }
+
+    /** With a wrong name nobody would die and nothing would have run, and the test would pass for that. */
+    private void requireKnown(String task) {
+        if (knowsAllNames && !names.contains(task)) {
+            throw new IllegalArgumentException("There is no task " + task + ", but " + names);
+        }
+    }
+
     List<HaTestCluster.Run> of(String task) {
+        requireKnown(task);
         return all.stream().filter(run -> run.task().equals(task)).toList();
     }
 
     void killAfter(String task) {
+        requireKnown(task);
         deadly.add(task);
+    }
+
+    void verifyKills() {
+        if (!deadly.isEmpty()) {
+            throw new AssertionError("No node has died, as none has begun " + deadly
+                    + " since killAfter: call the task through its bean, and wait for it");
+        }
     }
 
     /** From now on this completes when a task begins that this thread calls. */
@@ -54,12 +87,13 @@ final class Runs {
             @Override
             public TaskObserver.Run begun(Attempt attempt, Origin origin) {
                 String task = attempt.task().name();
+                boolean last = deadly.remove(task);
                 all.add(new HaTestCluster.Run(task, nodeId, attempt.taskId(), attempt.number()));
                 CompletableFuture<?> begun = awaited.remove(attempt.taskId());
                 if (begun != null) {
                     begun.complete(null);
                 }
-                return deadly.remove(task) ? new LastRun(kill) : TaskObserver.Run.NONE;
+                return last ? new LastRun(kill) : TaskObserver.Run.NONE;
             }
         };
     }

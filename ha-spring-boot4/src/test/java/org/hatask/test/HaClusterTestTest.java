@@ -2,6 +2,7 @@ package org.hatask.test;
 
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import java.time.Duration;
@@ -19,6 +20,7 @@ import org.hatask.StaleEpochException;
 import org.hatask.TaskContext;
 import org.hatask.TaskOutcomeUnknownException;
 import org.hatask.test.HaTestCluster.Run;
+import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.springframework.beans.factory.annotation.Value;
@@ -173,5 +175,35 @@ class HaClusterTestTest {
         assertThat(cluster.node("n3").context().getEnvironment().getProperty("reports.version"))
                 .isEqualTo("2");
         assertThat(cluster.node("n1").bean(HaCluster.class).members()).hasSize(2);
+    }
+
+    @Test
+    void aReportIsMadeAlthoughItsNodeStandsStill(HaTestCluster cluster) {
+        var report = cluster.node("n1").call(Reports.class, reports -> reports.nightly("Monday"));
+
+        cluster.pause("n3");
+
+        assertThat(report).succeedsWithin(SOON);
+        cluster.resume("n3");
+        assertThat(cluster.node("n3").isMaster()).isFalse();
+    }
+
+    @Nested
+    class Mistakes {
+
+        @Test
+        void areToldInsteadOfHangingOrPassing(HaTestCluster cluster) {
+            assertThatThrownBy(() -> cluster.killAfter("nightly")).hasMessageContaining("reports.nightly");
+            assertThatThrownBy(() -> cluster.runsOf("nightly")).hasMessageContaining("reports.nightly");
+
+            cluster.pause("n1");
+            assertThatThrownBy(() -> cluster.pause("n1")).hasMessageContaining("n1 is paused");
+            assertThatThrownBy(() -> cluster.restart("n1")).hasMessageContaining("n1 is paused");
+            assertThatThrownBy(() -> cluster.promote("n1")).hasMessageContaining("n1 is paused");
+
+            cluster.killAfter("reports.once");
+            assertThatThrownBy(cluster.runs()::verifyKills).hasMessageContaining("none has begun [reports.once]");
+            cluster.node("n2").run(Reports.class, Reports::once);
+        }
     }
 }

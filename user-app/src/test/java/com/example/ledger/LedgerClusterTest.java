@@ -3,20 +3,34 @@ package com.example.ledger;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.example.ledger.JpaTransactionTest.Ledger;
+import javax.sql.DataSource;
 import org.hatask.HaTasks;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
 import org.hatask.test.HaTestNode;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.springframework.beans.factory.config.BeanPostProcessor;
+import org.springframework.context.annotation.Import;
+import org.springframework.jdbc.datasource.DelegatingDataSource;
 
 /** The nodes of a test share the database that Spring Boot makes in memory, and it outlives who has made it. */
 @HaClusterTest(
         nodes = 2,
         classes = JpaTransactionTest.Application.class,
         properties = {"spring.autoconfigure.exclude=", "spring.jpa.open-in-view=false"})
+@Import(LedgerClusterTest.WrapsThePool.class)
 @Timeout(120)
 class LedgerClusterTest {
+
+    /** As libraries do that trace statements. */
+    static class WrapsThePool implements BeanPostProcessor {
+
+        @Override
+        public Object postProcessAfterInitialization(Object bean, String name) {
+            return bean instanceof DataSource pool ? new DelegatingDataSource(pool) : bean;
+        }
+    }
 
     @Test
     void whatANodeHasWrittenIsThereWhenItIsDead(HaTestCluster cluster) {

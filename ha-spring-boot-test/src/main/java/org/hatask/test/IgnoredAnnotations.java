@@ -1,0 +1,70 @@
+package org.hatask.test;
+
+import java.lang.reflect.AnnotatedElement;
+import java.lang.reflect.Method;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.extension.ExtensionConfigurationException;
+import org.springframework.core.annotation.MergedAnnotations;
+import org.springframework.core.annotation.MergedAnnotations.SearchStrategy;
+import org.springframework.test.context.junit.jupiter.SpringExtension;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils;
+
+/** What Spring does for a test with its one context. With several nodes nobody does it, which is said rather than left to be found out. */
+final class IgnoredAnnotations {
+
+    private static final String BEAN = "take the bean from a node: cluster.node(\"n1\").bean(…)";
+
+    /** By name, as an application need not have them all; what is composed of one counts, too. */
+    private static final Map<String, String> INSTEAD = Map.of(
+            "org.springframework.beans.factory.annotation.Autowired", BEAN,
+            "jakarta.inject.Inject", BEAN,
+            "jakarta.annotation.Resource", BEAN,
+            "org.springframework.beans.factory.annotation.Value",
+                    "ask a node: cluster.node(\"n1\").context().getEnvironment()",
+            "org.springframework.test.context.jdbc.Sql",
+                    "name the script in spring.sql.init.data-locations, or run it with the DataSource of a node",
+            "org.springframework.transaction.annotation.Transactional",
+                    "remove it, as other nodes see only what is committed",
+            "org.springframework.security.test.context.support.WithSecurityContext",
+                    "set the user in the work that is given to call(…)");
+
+    private static final Map<String, String> INSTEAD_OF_FIELD = Map.of(
+            "org.springframework.test.context.bean.override.BeanOverride",
+            "replace it at the class, by @MockitoBean(types = …) or a @TestConfiguration, and " + BEAN);
+
+    private IgnoredAnnotations() {}
+
+    static void refuse(Class<?> test, Method method) {
+        if (hasContextOfItsOwn(test)) {
+            return;
+        }
+        refuse(test, INSTEAD);
+        refuse(method, INSTEAD);
+        ReflectionUtils.doWithFields(test, field -> {
+            refuse(field, INSTEAD);
+            refuse(field, INSTEAD_OF_FIELD);
+        });
+    }
+
+    private static boolean hasContextOfItsOwn(Class<?> test) {
+        return MergedAnnotations.search(SearchStrategy.TYPE_HIERARCHY)
+                .withEnclosingClasses(ClassUtils::isInnerClass)
+                .from(test)
+                .stream(ExtendWith.class)
+                .anyMatch(with -> List.of(with.getClassArray("value")).contains(SpringExtension.class));
+    }
+
+    private static void refuse(AnnotatedElement element, Map<String, String> instead) {
+        for (var annotation : MergedAnnotations.from(element, SearchStrategy.TYPE_HIERARCHY)) {
+            String advice = instead.get(annotation.getType().getName());
+            if (advice != null) {
+                throw new ExtensionConfigurationException(
+                        "@" + annotation.getRoot().getType().getSimpleName() + " at " + element
+                                + " does not work, as a @HaClusterTest is on none of its nodes. Instead, " + advice);
+            }
+        }
+    }
+}
