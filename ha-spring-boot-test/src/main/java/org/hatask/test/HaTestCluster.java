@@ -10,6 +10,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import org.hatask.HaCluster;
@@ -117,11 +119,21 @@ public final class HaTestCluster {
         hasDatabase = true;
         properties.addAll(more);
         WayToTasks way = new WayToTasks(tasks);
-        TaskObserver observer = runs.observer(node.id(), node::kill);
+        CompletableFuture<NodeProcess> process = new CompletableFuture<>();
+        TaskObserver observer = runs.observer(node.id(), () -> killOnceStarted(process));
         ConfigurableApplicationContext started = NodeBootstrapper.start(
                 test, settings, properties, (context, configuration) -> share(context, way.store(), observer));
         runs.learn(started.getBean(ClusterState.class).view().self());
-        return new NodeProcess(node.id(), started, way);
+        process.complete(new NodeProcess(node.id(), started, way));
+        return process.join();
+    }
+
+    /** A task may end while its node still starts. It waits for that, but not for ever: the start may be waiting for the task. */
+    private static void killOnceStarted(CompletableFuture<NodeProcess> process) {
+        process.thenAccept(NodeProcess::kill)
+                .copy()
+                .completeOnTimeout(null, PATIENCE.toSeconds(), TimeUnit.SECONDS)
+                .join();
     }
 
     private void share(ConfigurableApplicationContext context, TaskStore store, TaskObserver observer) {

@@ -16,6 +16,8 @@ import org.springframework.util.ReflectionUtils;
 final class IgnoredAnnotations {
 
     private static final String BEAN = "take the bean from a node: cluster.node(\"n1\").bean(…)";
+    private static final String MOCK =
+            "replace it at the class, by @MockitoBean(types = …) or a @TestConfiguration, and " + BEAN;
 
     /** By name, as an application need not have them all; what is composed of one counts, too. */
     private static final Map<String, String> INSTEAD = Map.of(
@@ -24,16 +26,19 @@ final class IgnoredAnnotations {
             "jakarta.annotation.Resource", BEAN,
             "org.springframework.beans.factory.annotation.Value",
                     "ask a node: cluster.node(\"n1\").context().getEnvironment()",
-            "org.springframework.test.context.jdbc.Sql",
-                    "name the script in spring.sql.init.data-locations, or run it with the DataSource of a node",
+            "org.springframework.test.context.jdbc.Sql", "run the script with the DataSource of a node",
             "org.springframework.transaction.annotation.Transactional",
                     "remove it, as other nodes see only what is committed",
             "org.springframework.security.test.context.support.WithSecurityContext",
-                    "set the user in the work that is given to call(…)");
+                    "set the user in the work that is given to call(…); the task itself has none");
 
     private static final Map<String, String> INSTEAD_OF_FIELD = Map.of(
             "org.springframework.test.context.bean.override.BeanOverride",
-            "replace it at the class, by @MockitoBean(types = …) or a @TestConfiguration, and " + BEAN);
+            MOCK,
+            "org.springframework.boot.test.mock.mockito.MockBean",
+            MOCK,
+            "org.springframework.boot.test.mock.mockito.SpyBean",
+            MOCK);
 
     private IgnoredAnnotations() {}
 

@@ -4,7 +4,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
-import java.util.concurrent.atomic.AtomicBoolean;
 import javax.sql.DataSource;
 import org.hatask.coordination.memory.MemoryStore;
 import org.hatask.execute.TaskExecutor;
@@ -29,8 +28,8 @@ final class NodeProcess {
     private final MemoryPort port;
     private final Set<CompletableFuture<?>> calls = ConcurrentHashMap.newKeySet();
     private final CompletableFuture<Void> closed = new CompletableFuture<>();
-    private final AtomicBoolean dead = new AtomicBoolean();
 
+    private volatile boolean dead;
     private volatile boolean away;
 
     /** Completes when it goes on after a pause. */
@@ -49,7 +48,7 @@ final class NodeProcess {
     }
 
     boolean isDead() {
-        return dead.get();
+        return dead;
     }
 
     /** Fails when this process dies before it is completed. */
@@ -119,15 +118,17 @@ final class NodeProcess {
         kill();
     }
 
-    /** Returns when nobody hears of it any more. */
+    /** Returns when nobody hears of it any more, also to the second of two who kill it at once. */
     void kill() {
-        if (!dead.compareAndSet(false, true)) {
-            return;
+        synchronized (this) {
+            if (dead) {
+                return;
+            }
+            dead = true;
+            tasks.die();
+            store.cut();
+            port.close();
         }
-        log.info("Node {} has ended. What it logs while its context is closed reaches no other node", id);
-        tasks.die();
-        store.cut();
-        port.close();
         paused.complete(null);
         calls.forEach(this::fail);
         Thread end = new Thread(this::close, "end of " + id);
@@ -140,6 +141,7 @@ final class NodeProcess {
      * the end of a context some libraries tidy up what is not theirs alone.
      */
     private void close() {
+        log.info("Node {} has ended. Its context is closed now, of which no other node hears", id);
         try {
             if (!context.isActive()) {
                 return; // The application has closed it.

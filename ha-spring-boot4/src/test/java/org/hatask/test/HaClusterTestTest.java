@@ -39,6 +39,8 @@ class HaClusterTestTest {
 
         private final HaCluster cluster;
         private final String version;
+        private static final CompletableFuture<Thread> STUBBORN = new CompletableFuture<>();
+        private static final CompletableFuture<Void> ENOUGH = new CompletableFuture<>();
 
         Reports(HaCluster cluster, String version) {
             this.cluster = cluster;
@@ -69,6 +71,12 @@ class HaClusterTestTest {
         public CompletableFuture<String> send(String report) {
             return CompletableFuture.completedFuture(
                     report + " sent by " + cluster.self().id());
+        }
+
+        @HaTask(role = Role.MASTER)
+        public void stubborn() {
+            STUBBORN.complete(Thread.currentThread());
+            ENOUGH.join();
         }
 
         @Scheduled(cron = "0 0 2 * * *")
@@ -188,6 +196,20 @@ class HaClusterTestTest {
         assertThat(cluster.node("n3").isMaster()).isFalse();
     }
 
+    @Test
+    void aTaskThatOutlivesItsNodeDoesNotKillTheNextStartOfIt(HaTestCluster cluster) throws Exception {
+        cluster.killAfter("reports.stubborn");
+        cluster.node("n1").run(Reports.class, Reports::stubborn);
+        Thread outliving = Reports.STUBBORN.get();
+        cluster.kill("n3");
+        cluster.restart("n3");
+
+        Reports.ENOUGH.complete(null);
+        outliving.join();
+
+        assertThat(cluster.node("n3").isRunning()).isTrue();
+    }
+
     @Nested
     class Mistakes {
 
@@ -204,6 +226,7 @@ class HaClusterTestTest {
             cluster.killAfter("reports.once");
             assertThatThrownBy(cluster.runs()::verifyKills).hasMessageContaining("none has begun [reports.once]");
             cluster.node("n2").run(Reports.class, Reports::once);
+            await().until(() -> !cluster.runsOf("reports.once").isEmpty());
         }
     }
 }
