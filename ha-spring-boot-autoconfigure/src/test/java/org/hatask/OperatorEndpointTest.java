@@ -180,11 +180,14 @@ class OperatorEndpointTest {
         try {
             await().until(() -> answers(503));
             for (String node : List.of("n1", "n2")) {
-                JsonNode status = json(status(node));
-                assertThat(status.path("level").asText()).isEqualTo("OUTAGE");
-                assertThat(status.path("canRun").path("MASTER").asBoolean(true)).isFalse();
-                assertThat(status.path("concerns").path(0).path("text").asText())
-                        .startsWith("There is no master. The last one was ");
+                await().untilAsserted(() -> {
+                    JsonNode status = json(status(node));
+                    assertThat(status.path("level").asText()).isEqualTo("OUTAGE");
+                    assertThat(status.path("canRun").path("MASTER").asBoolean(true))
+                            .isFalse();
+                    assertThat(status.path("concerns").path(0).path("text").asText())
+                            .startsWith("There is no master. The last one was ");
+                });
             }
         } finally {
             nodes.zooKeeper().restart();

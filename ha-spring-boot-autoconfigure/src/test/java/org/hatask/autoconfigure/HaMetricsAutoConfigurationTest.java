@@ -1,6 +1,7 @@
 package org.hatask.autoconfigure;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -244,11 +245,11 @@ public class HaMetricsAutoConfigurationTest {
                 .isEmpty());
         runner.withUserConfiguration(WithRegistry.class, WithReports.class).run(context -> {
             MeterRegistry registry = context.getBean(MeterRegistry.class);
-            assertThat(registry.get("ha.durable.tasks")
+            await().untilAsserted(() -> assertThat(registry.get("ha.durable.tasks")
                             .tag("state", "pending")
                             .gauge()
                             .value())
-                    .isZero();
+                    .isZero());
             Counter reassigned = registry.get("ha.durable.reassigned").counter();
             context.publishEvent(new TaskReassignedEvent("reports.report", "t1", "n2", TaskState.PENDING));
             assertThat(reassigned.count()).isOne();

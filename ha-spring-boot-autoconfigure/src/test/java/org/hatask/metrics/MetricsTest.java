@@ -173,11 +173,11 @@ class MetricsTest {
                     .isEqualTo(4);
             assertThat(scrape("n2").sum("ha_group_partitions", "group=accounts"))
                     .isEqualTo(4);
+            // n1 was there first, and had all of them.
+            assertThat(scrape("n1").sum("ha_group_master_changes_total", "group=accounts"))
+                    .isGreaterThanOrEqualTo(4);
+            assertThat(scrape("n1").sum("ha_tasks_runnable", "tasks=group")).isOne();
         });
-        // n1 was there first, and had all of them.
-        assertThat(scrape("n1").sum("ha_group_master_changes_total", "group=accounts"))
-                .isGreaterThanOrEqualTo(4);
-        assertThat(scrape("n1").sum("ha_tasks_runnable", "tasks=group")).isOne();
     }
 
     @Test
@@ -297,7 +297,7 @@ class MetricsTest {
 
     @Test
     void durableTasksAreCountedByState() throws Exception {
-        Scrape before = scrape("n1");
+        Scrape before = await().until(() -> scrape("n1"), counted -> !Double.isNaN(counted.sum("ha_durable_tasks")));
         double executed = durableExecutions();
 
         nodes.bean("n1", HaTasks.class).submit("desk.report", "x");

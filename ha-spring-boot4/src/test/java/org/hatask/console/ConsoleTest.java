@@ -277,9 +277,9 @@ class ConsoleTest {
         browser.awaitTrue("document.getElementById('durable-body').innerText.includes('page 7 of 40')");
         browser.awaitTrue("document.querySelectorAll('.spark polyline').length > 0");
 
-        assertThat(browser.text("#summary"))
+        await().untilAsserted(() -> assertThat(browser.text("#summary"))
                 .startsWith(nodes.masterId() + " leads epoch ")
-                .endsWith("3 nodes");
+                .endsWith("3 nodes"));
         assertThat(browser.text("#nodes-body")).contains("n1", "n2", "n3", "version 7.4.1", "MASTER", "WORKER", "UP");
         assertThat(browser.text("#changes")).contains("first master", "n1", "n2");
         assertThat(browser.evaluate("document.querySelectorAll('.reign').length")
@@ -289,7 +289,7 @@ class ConsoleTest {
         browser.awaitTrue("document.getElementById('running-body').innerText.includes('× the usual')");
         browser.awaitText("#running-body", "desk.report", "desk.price");
         assertThat(browser.text("#events-body")).contains("leads in epoch");
-        assertThat(browser.evaluate("document.title").asText()).isEqualTo("OK · test");
+        browser.awaitTrue("document.title === 'OK · test'");
         judge("ok", 375, true);
         judge("ok", 1920, false);
         judge("ok");
@@ -479,7 +479,8 @@ class ConsoleTest {
         awaitLevel("OUTAGE");
         awaitConcern("There is no master. The last one was " + master + ", in epoch");
         awaitConcern("ZooKeeper is out of reach");
-        assertThat(browser.text("#summary")).startsWith("MASTER ").contains(" cannot run", " since ");
+        await().untilAsserted(() ->
+                assertThat(browser.text("#summary")).startsWith("MASTER ").contains(" cannot run", " since "));
         try {
             judge("no-master");
         } finally {
@@ -512,7 +513,7 @@ class ConsoleTest {
 
         nodes.stop("leaving");
         awaitLevel("OLD DATA");
-        assertThat(browser.text("#summary")).contains("The node cannot be reached.", "old");
+        browser.awaitText("#summary", "The node cannot be reached.", "old");
         judge("old");
 
         open("n1");
