@@ -363,7 +363,7 @@ class HostilePeerTest {
     @Test
     void callsBeyondWhatALinkMayHaveUnderWayAreRefused() throws Exception {
         server.close();
-        server = start(TestNode.settings(Duration.ofSeconds(1), 32));
+        server = start(TestNode.unhurried(Duration.ofSeconds(1), 30));
         server.tasks.behaviours.put("echo", (attempt, argument) -> new CompletableFuture<Outcome>());
         CipherState sender = authenticate();
         List<byte[]> calls = new ArrayList<>();
@@ -416,6 +416,9 @@ class HostilePeerTest {
                     }
                 })
                 .build();
+        // Else five seconds, which the first handshake of a JVM may take.
+        config.getUserProperties()
+                .put("org.apache.tomcat.websocket.IO_TIMEOUT_MS", String.valueOf(TestNode.LONG.toMillis()));
         ContainerProvider.getWebSocketContainer()
                 .connectToServer(
                         dialled, config, LinkTransport.linkUri(server.node().uri()));

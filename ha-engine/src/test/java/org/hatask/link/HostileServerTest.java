@@ -54,6 +54,7 @@ class HostileServerTest {
 
     @Test
     void headersThatNeverEndTieUpNoThreadThatDials() throws Exception {
+        warmUp();
         List<Stranger> strangers = new ArrayList<>();
         for (int i = 0; i < STRANGERS; i++) {
             Stranger slow = keep(new Stranger("HTTP/1.1 101 Switching Protocols\r\n", "X-Slow: x\r\n", 50));
@@ -71,6 +72,7 @@ class HostileServerTest {
 
     @Test
     void headersThatComeFasterThanTheyAreReadAreNotKeptForLong() throws Exception {
+        warmUp();
         Stranger flood = keep(new Stranger(
                 "HTTP/1.1 101 Switching Protocols\r\n", ("X-" + "x".repeat(60) + ": x\r\n").repeat(1000), 0));
 
@@ -101,6 +103,11 @@ class HostileServerTest {
         if (answer.matches("(?s)HTTP/1.1 [0-9]{3} .*")) { // What is no HTTP, Java leaves open.
             awaitClosed(odd);
         }
+    }
+
+    /** A first link may take longer than it is waited for. To a third node, so that the honest one is still to be dialled. */
+    private void warmUp() {
+        node.awaitLink(keep(TestNode.start("c")).node());
     }
 
     private static void awaitClosed(Stranger stranger) {

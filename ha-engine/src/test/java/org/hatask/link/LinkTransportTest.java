@@ -63,6 +63,7 @@ class LinkTransportTest {
     void callReachesTheOtherNodeAndItsResultComesBack() {
         TestNode a = start("a");
         TestNode b = start("b");
+        long before = System.nanoTime();
 
         assertThat(TestTasks.get(a.call(b, "hello"))).isEqualTo(new Outcome.Succeeded("hello"));
 
@@ -70,10 +71,9 @@ class LinkTransportTest {
             assertThat(attempt.callerNode()).isEqualTo("a");
             assertThat(attempt.number()).isEqualTo(1);
             assertThat(attempt.epoch()).isEqualTo(7);
-            assertThat(attempt.deadlineNanos() - System.nanoTime())
-                    .isBetween(
-                            Duration.ofSeconds(20).toNanos(),
-                            Duration.ofSeconds(31).toNanos());
+            assertThat(Duration.ofNanos(attempt.deadlineNanos() - before)).isGreaterThan(Duration.ofSeconds(29));
+            assertThat(Duration.ofNanos(attempt.deadlineNanos() - System.nanoTime()))
+                    .isLessThan(Duration.ofSeconds(31));
         });
     }
 
@@ -288,8 +288,8 @@ class LinkTransportTest {
     @Test
     void pendingCallIsUnknownAtOnceWhenTheOtherServerStops() {
         // Long before anybody could miss a heartbeat.
-        TestNode a = start("a", TestNode.settings(Duration.ofSeconds(20), 32));
-        TestNode b = start("b", TestNode.settings(Duration.ofSeconds(20), 32));
+        TestNode a = start("a", TestNode.unhurried(Duration.ofSeconds(20), 3));
+        TestNode b = start("b", TestNode.unhurried(Duration.ofSeconds(20), 3));
         b.tasks.behaviours.put("echo", (attempt, argument) -> new CompletableFuture<>());
         CompletableFuture<Outcome> call = a.call(b, "x");
         await().until(() -> b.tasks.executed.size() == 1);
@@ -316,8 +316,9 @@ class LinkTransportTest {
 
     @Test
     void silentPeerIsFoundOutAfterThreeHeartbeats() {
-        TestNode a = start("a", QUICK);
-        TestNode b = start("b", QUICK);
+        // Time enough to make two large calls between the last sign of life and the end of the link.
+        TestNode a = start("a", TestNode.unhurried(Duration.ofSeconds(2), 3));
+        TestNode b = start("b");
         FreezableProxy proxy = keep(new FreezableProxy(b.port()));
         Node behindProxy = b.behind(proxy.port());
         b.tasks.behaviours.put("echo", (attempt, argument) -> new CompletableFuture<>());
@@ -332,9 +333,9 @@ class LinkTransportTest {
         CompletableFuture<Outcome> halfSent = a.call(behindProxy, large);
         CompletableFuture<Outcome> queued = a.call(behindProxy, large);
 
-        assertThat(TestTasks.get(sent)).isEqualTo(new Outcome.Unknown("no sign of life from b for 3 s", false, 1));
+        assertThat(TestTasks.get(sent)).isEqualTo(new Outcome.Unknown("no sign of life from b for 6 s", false, 1));
         assertThat(TestTasks.get(halfSent)).isInstanceOf(Outcome.Unknown.class);
-        assertThat(TestTasks.get(queued)).isEqualTo(new Outcome.NotSent("no sign of life from b for 3 s"));
+        assertThat(TestTasks.get(queued)).isEqualTo(new Outcome.NotSent("no sign of life from b for 6 s"));
         assertThat(reachable.join()).isFalse();
         assertThat(b.tasks.executed).hasSize(1);
     }
@@ -360,8 +361,10 @@ class LinkTransportTest {
         toB.freeze();
 
         // Well before the patience with an accepted link ends, which is four times as long.
-        await().atMost(Duration.ofSeconds(10)).until(() -> !a.transport.isReachable(behindProxy));
-        assertThat(a.transport.links()).isEmpty();
+        await().atMost(Duration.ofSeconds(10)).untilAsserted(() -> {
+            assertThat(a.transport.isReachable(behindProxy)).isFalse();
+            assertThat(a.transport.links()).isEmpty();
+        });
     }
 
     @Test
@@ -371,7 +374,7 @@ class LinkTransportTest {
         FreezableProxy proxy = keep(new FreezableProxy(b.port()));
         Node behindProxy = b.behind(proxy.port());
         a.transport.retainOnly(List.of(a.node(), behindProxy));
-        TestTasks.get(a.call(behindProxy, "x"));
+        a.awaitLink(behindProxy);
         proxy.freeze();
         await().until(() -> !a.transport.isReachable(behindProxy));
         assertThat(a.transport.links()).isEmpty();
@@ -388,8 +391,10 @@ class LinkTransportTest {
         TestNode b = start("b", QUICK);
         FreezableProxy proxy = keep(new FreezableProxy(b.port()));
         Node behindProxy = b.behind(proxy.port());
-        TestTasks.get(a.call(behindProxy, "x"));
+        a.awaitLink(behindProxy);
         proxy.freeze();
+        // This call ends when the pause has begun; the link is gone a moment before that.
+        TestTasks.get(a.call(behindProxy, "in vain"));
         await().until(() -> a.transport.links().isEmpty());
         await().until(() -> a.transport.isReachable(behindProxy));
 
@@ -416,7 +421,7 @@ class LinkTransportTest {
 
     @Test
     void fullQueueMeansNotSent() {
-        TestNode a = start("a", TestNode.settings(Duration.ofSeconds(5), 32));
+        TestNode a = start("a", TestNode.unhurried(Duration.ofSeconds(5), 6));
         TestNode b = start("b");
         FreezableProxy proxy = keep(new FreezableProxy(b.port()));
         Node behindProxy = b.behind(proxy.port());
@@ -437,7 +442,8 @@ class LinkTransportTest {
     @Test
     void processThatWasPausedItselfDoesNotBlameItsPeers() {
         TestNode a = start("a");
-        TestNode b = start("b");
+        // No sign of life meanwhile: it would get the true time, a minute before that of the tick.
+        TestNode b = start("b", TestNode.unhurried(Duration.ofHours(1), 3));
         TestTasks.get(a.call(b, "x"));
 
         a.transport.tick(System.nanoTime() + Duration.ofSeconds(60).toNanos());
@@ -448,8 +454,8 @@ class LinkTransportTest {
 
     @Test
     void heartbeatsCarryTheNodesReportAndKeepAnIdleLinkOpen() {
-        TestNode a = start("a", QUICK);
-        TestNode b = start("b", QUICK);
+        TestNode a = start("a", TestNode.unhurried(Duration.ofSeconds(1), 3));
+        TestNode b = start("b", TestNode.unhurried(Duration.ofMillis(500), 6));
         TestTasks.get(a.call(b, "x"));
         LinkInfo first = a.transport.links().get(0);
 
@@ -630,7 +636,7 @@ class LinkTransportTest {
     @Test
     void nodeThatGoesAwayGetsNoNewCallsAndFinishesTheOldOnes() {
         TestNode a = start("a");
-        TestNode b = start("b");
+        TestNode b = start("b", TestNode.patient(TestNode.LONG, Duration.ofSeconds(1), 32, Duration.ofSeconds(10)));
         CompletableFuture<Outcome> result = new CompletableFuture<>();
         b.tasks.behaviours.put("echo", (attempt, argument) -> result);
         CompletableFuture<Outcome> running = a.call(b, "x");
@@ -649,8 +655,8 @@ class LinkTransportTest {
 
     @Test
     void linkToDepartedProcessIsClosedOnceNothingIsUnderWay() {
-        TestNode a = start("a", QUICK);
-        TestNode b = start("b", QUICK);
+        TestNode a = start("a", TestNode.unhurried(Duration.ofSeconds(1), 30));
+        TestNode b = start("b", TestNode.unhurried(Duration.ofSeconds(1), 30));
         CompletableFuture<Outcome> result = new CompletableFuture<>();
         b.tasks.behaviours.put("echo", (attempt, argument) -> result);
         CompletableFuture<Outcome> running = a.call(b, "x");

@@ -1,5 +1,6 @@
 package org.hatask.link;
 
+import static org.awaitility.Awaitility.await;
 import static org.hatask.cluster.NodeBuilder.aNode;
 
 import java.nio.charset.StandardCharsets;
@@ -95,10 +96,20 @@ final class TestNode implements AutoCloseable {
     }
 
     static LinkSettings settings(Duration heartbeat, int maxHandshakes) {
+        return settings(Duration.ofSeconds(3), heartbeat, 3, maxHandshakes);
+    }
+
+    /** The same with time to connect: the first link of a JVM takes seconds on a busy machine. */
+    static LinkSettings unhurried(Duration heartbeat, int missedHeartbeats) {
+        return settings(LONG, heartbeat, missedHeartbeats, 32);
+    }
+
+    private static LinkSettings settings(
+            Duration connectTimeout, Duration heartbeat, int missedHeartbeats, int maxHandshakes) {
         return new LinkSettings(
-                Duration.ofSeconds(3),
+                connectTimeout,
                 heartbeat,
-                3,
+                missedHeartbeats,
                 16 * 1024 * 1024,
                 64 * 1024 * 1024,
                 LinkSettings.shareOfHeap(16 * 1024 * 1024),
@@ -146,6 +157,11 @@ final class TestNode implements AutoCloseable {
 
     CompletableFuture<Outcome> call(Node target, String argument) {
         return transport.send(target, TestTasks.attempt(UUID.randomUUID().toString()), TestTasks.bytes(argument));
+    }
+
+    /** Calls until a link stands, for a node that gives up a dial sooner than a first one may take. */
+    void awaitLink(Node target) {
+        await().until(() -> TestTasks.get(call(target, "x")) instanceof Outcome.Succeeded);
     }
 
     void stopServer() {
