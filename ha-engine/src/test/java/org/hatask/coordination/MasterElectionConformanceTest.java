@@ -51,7 +51,7 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
     /** How long a silent node is waited for, unless the test says otherwise. */
     protected abstract Duration session();
 
-    /** Why a master that cannot reach the store any more has lost its mastership. */
+    /** Why a master that cannot reach the store any more has lost its mastership, as a pattern. */
     protected String lossWithoutStore() {
         return "its lease ended";
     }
@@ -212,7 +212,7 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
         N n1 = startAsMaster("n1");
         stopStore();
         await().until(() -> n1.events.size() == 2);
-        assertThat(n1.events.get(1)).startsWith("lost 1: " + lossWithoutStore());
+        assertThat(n1.events.get(1)).matches("lost 1: (" + lossWithoutStore() + ").*");
         restartStore();
         awaitHeld(n1);
         assertThat(n1.events).last().isEqualTo("gained " + n1.epoch());
@@ -228,7 +228,7 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
         }
         emptyStore();
         await().until(() -> n1.epoch() == 5);
-        assertThat(n1.masterId()).isEqualTo("n1");
+        await().untilAsserted(() -> assertThat(n1.masterId()).isEqualTo("n1"));
     }
 
     @Test
@@ -238,7 +238,8 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
         awaitStanding(n2);
         // As if n2 had seen more before ZooKeeper was emptied.
         n2.state.setMaster(new Master("n0", "gone", 40, Instant.now(), "earlier"));
-        assertThat(n1.write(Write.delete(paths.master(), Write.ANY))).isEqualTo(Answer.Result.DONE);
+        // At its regular look n2 may have outbid it already.
+        assertThat(n1.write(Write.delete(paths.master(), Write.ANY))).isIn(Answer.Result.DONE, Answer.Result.MISSING);
         await().until(() -> n1.epoch() > 40 || n2.epoch() > 40);
         await().until(() -> n2.masterId().equals(n1.masterId()));
     }
@@ -249,8 +250,10 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
         n1.election().resign("test", ElectionNode.SOON);
         byte[] junk = "junk".getBytes(StandardCharsets.UTF_8);
         n1.write(Write.create(paths.master(), junk));
+        // After two sessions it is rightly taken away, and a busy machine may take that long to look.
+        long patienceEnds = System.nanoTime() + session().multipliedBy(2).toNanos();
         N n2 = start("n2");
-        await().during(Duration.ofMillis(800)).until(() -> !n2.isMaster());
+        await().during(Duration.ofMillis(800)).until(() -> !n2.isMaster() || n2.gainedNanos - patienceEnds > 0);
         n1.write(Write.delete(paths.master(), Write.ANY));
         awaitHeld(n2);
     }

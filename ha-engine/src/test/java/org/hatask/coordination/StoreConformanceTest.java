@@ -167,7 +167,7 @@ public abstract class StoreConformanceTest {
             await().until(() -> onLoop(b, copy::all).isEmpty());
             assertThat(read(b, own)).isNull();
             if (!inOrder) {
-                await().until(() -> a.session() != null && session(a).id() != former);
+                await().until(a::session, next -> next != null && next.id() != former);
             }
         }
     }

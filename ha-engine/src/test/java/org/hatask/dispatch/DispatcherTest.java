@@ -55,6 +55,7 @@ class DispatcherTest {
 
     private final CompletableFuture<Outcome> answer = new CompletableFuture<>();
     private volatile CompletableFuture<Outcome> asked = new CompletableFuture<>();
+    private volatile Runnable whenAsked = () -> {};
     private final FakeFitness fitness = new FakeFitness();
     private final Node self = node("n1");
     private final ClusterState cluster = new ClusterState(self, Runnable::run);
@@ -80,6 +81,7 @@ class DispatcherTest {
 
             @Override
             public CompletableFuture<Outcome> ask(Node target, Attempt attempt, long callId) {
+                whenAsked.run();
                 return asked;
             }
 
@@ -256,11 +258,10 @@ class DispatcherTest {
                 thrown.complete(e);
             }
         });
-        caller.start();
-        await().until(() -> fitness.sent.contains(asked));
+        // The answer is there at once, so the interrupt meets the pause. This thread might come after the last one.
+        whenAsked = caller::interrupt;
 
-        await().until(() -> caller.getState() == Thread.State.WAITING);
-        caller.interrupt();
+        caller.start();
 
         assertThat(thrown).succeedsWithin(PATIENCE).isInstanceOf(CancellationException.class);
         caller.join();

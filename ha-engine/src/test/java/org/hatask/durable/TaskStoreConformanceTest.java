@@ -324,7 +324,7 @@ abstract class TaskStoreConformanceTest {
 
     @Test
     void aWorkerIsExpiredWhenItsLeaseHasRunOut() {
-        store.register("w.1", Duration.ofMillis(200));
+        registerBriefly("w.1", Duration.ofMillis(200));
         register("w.2");
         eventually(() -> {
             store.expire(store.now().plusSeconds(60));
@@ -335,7 +335,7 @@ abstract class TaskStoreConformanceTest {
 
     @Test
     void aWorkerThatRenewsLateButBeforeItIsExpiredGoesOn() {
-        store.register("w.1", Duration.ofMillis(1));
+        registerBriefly("w.1", Duration.ofMillis(1));
         Instant start = store.now();
         eventually(() -> assertThat(store.now()).isAfter(start.plusMillis(5)));
         assertThat(store.renew("w.1", LEASE)).isTrue();
@@ -690,6 +690,13 @@ abstract class TaskStoreConformanceTest {
         TaskRecord kept = find(changed.id());
         assertThat(kept).isEqualTo(changed.withVersion(changed.version() + 1));
         return kept;
+    }
+
+    /** For so short a lease a database is given only a second to answer. */
+    private void registerBriefly(String worker, Duration lease) {
+        Awaitility.await()
+                .ignoreException(StoreUnavailableException.class)
+                .untilAsserted(() -> store.register(worker, lease));
     }
 
     void register(String worker) {

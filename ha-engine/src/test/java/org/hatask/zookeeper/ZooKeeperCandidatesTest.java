@@ -50,7 +50,7 @@ class ZooKeeperCandidatesTest {
         scene.start("n2");
 
         await().until(() -> scene.node("n2").isWarm());
-        assertThat(scene.node("n1").epoch()).isEqualTo(1);
+        await().untilAsserted(() -> assertThat(scene.node("n1").epoch()).isEqualTo(1));
     }
 
     @Test

@@ -32,8 +32,7 @@ abstract class DatabaseServerStoreTest extends JdbcStoreConformanceTest {
     void aServerThatHangsEndsWhatIsHeldAndIsFoundAgain() throws Exception {
         sessionTimeout = SHORT_SESSION;
         JdbcStore a = (JdbcStore) connect("a");
-        StoreSession session = session(a);
-        assertThat(session.holds()).isTrue();
+        StoreSession session = await().until(a::session, current -> current != null && current.holds());
         AutoCloseable frozen = server.freeze();
         try {
             await().pollDelay(SHORT_SESSION).until(() -> true);
@@ -42,7 +41,7 @@ abstract class DatabaseServerStoreTest extends JdbcStoreConformanceTest {
         } finally {
             frozen.close();
         }
-        await().until(() -> a.session() != null && session(a).holds());
+        await().until(a::session, current -> current != null && current.holds());
         await().until(() -> a.status().problem() == null);
     }
 

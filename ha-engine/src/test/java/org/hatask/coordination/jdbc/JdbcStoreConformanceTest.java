@@ -15,6 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import javax.sql.DataSource;
 import org.hatask.cluster.Coordination.State;
+import org.hatask.coordination.Entry;
 import org.hatask.coordination.Store;
 import org.hatask.coordination.StoreConformanceTest;
 import org.hatask.coordination.StoreSession;
@@ -126,11 +127,9 @@ abstract class JdbcStoreConformanceTest extends StoreConformanceTest {
         sessionTimeout = SHORT_SESSION;
         Gate gate = new Gate(newPool(dataSource()));
         JdbcStore a = newStore("a", gate);
-        await().until(() -> a.session() != null);
-        StoreSession session = session(a);
         String own = a.paths().members() + "/a";
-        assertThat(write(a, Write.createOwned(own, text(""))).isDone()).isTrue();
-        assertThat(session.holds()).isTrue();
+        // In so short a session a statement has one second, which a busy machine may miss.
+        StoreSession session = await().until(a::session, current -> current != null && takes(current, own));
         CompletableFuture<Boolean> heldAtItsEnd = new CompletableFuture<>();
         session(b).watchEnd(own, () -> heldAtItsEnd.complete(session.holds()));
 
@@ -140,10 +139,16 @@ abstract class JdbcStoreConformanceTest extends StoreConformanceTest {
         await().untilAsserted(() ->
                 assertThat(a.status().problem()).contains("ledger").contains("of its pool are in use"));
         gate.open();
-        await().until(() -> a.session() != null && session(a) != session);
+        await().until(a::session, next -> next != null && next != session);
         await().until(() -> a.status().problem() == null);
-        assertThat(a.status().state()).isEqualTo(State.CONNECTED);
+        await().until(() -> a.status().state() == State.CONNECTED);
         close(a);
+    }
+
+    private static boolean takes(StoreSession session, String path) {
+        session.write(List.of(Write.createOwned(path, text("")))).join();
+        Entry found = session.read(List.of(path)).join().entry(0);
+        return found != null && found.owner() == session.id() && session.holds();
     }
 
     @Test

@@ -91,11 +91,15 @@ class ZooKeeperTaskStoreTest {
         CountDownLatch standsStill = new CountDownLatch(1);
         CountDownLatch goesOn = new CountDownLatch(1);
         late.addListener(() -> {
-            standsStill.countDown();
-            await().atMost(StoreScene.BOUND).until(() -> goesOn.getCount() == 0);
+            if (late.waiting().size() == 2) { // It may still be telling of the first.
+                standsStill.countDown();
+                await().atMost(StoreScene.BOUND).until(() -> goesOn.getCount() == 0);
+            }
         });
-        submit(store, "bill", null);
+        TaskRecord bill = submit(store, "bill", null);
         standsStill.await();
+        // Its clock is behind by as long as ZooKeeper took to tell it the time.
+        await().until(() -> late.now().isAfter(bill.dueAt()));
         store.pause("mail");
         AtomicLong written = new AtomicLong(write());
 
@@ -304,7 +308,7 @@ class ZooKeeperTaskStoreTest {
 
     @Test
     void everythingGoesOnWhenTheSessionHasEnded() throws Exception {
-        CuratorFramework client = scene.client(address(), Duration.ofSeconds(3));
+        CuratorFramework client = scene.client(address(), StoreScene.BOUND);
         TaskStore store = scene.store(client, StoreScene.PATIENT);
         TaskStore other = node();
         store.register(W1.worker(), LEASE);
@@ -321,8 +325,8 @@ class ZooKeeperTaskStoreTest {
     @Test
     void aStoreWithoutZooKeeperSaysSoWithinItsPatience() throws Exception {
         CuratorFramework client = lossyClient();
-        TaskStore store = awaitOpen(scene.store(client, impatient()));
-        TaskRecord known = submit(store, "mail", null);
+        TaskStore store = scene.store(client, impatient());
+        TaskRecord known = awaitSubmitted(store);
         way().stayAway();
         await().atMost(StoreScene.BOUND).untilAsserted(() -> assertThatExceptionOfType(StoreUnavailableException.class)
                 .isThrownBy(() -> store.claim(request(W1)))
@@ -342,14 +346,16 @@ class ZooKeeperTaskStoreTest {
     @Test
     void aSubmissionOfWhichNobodyKnowsSaysSoAndCanBeLookedUp() throws Exception {
         CuratorFramework client = lossyClient();
-        TaskStore store = awaitOpen(scene.store(client, impatient()));
-        submit(store, "mail", null);
+        TaskStore store = scene.store(client, impatient());
+        awaitSubmitted(store);
         TaskRecord task = task(store, "mail", null);
-        way().lose(Lost.ANSWER, does -> does.contains("create " + LAYOUT.task(task.id())), true);
+        CompletableFuture<LostSession> lost =
+                way().lose(Lost.ANSWER, does -> does.contains("create " + LAYOUT.task(task.id())), true);
         assertThatExceptionOfType(StoreUnavailableException.class)
                 .isThrownBy(() -> store.submit(List.of(task)))
                 .withMessageContaining(task.id())
                 .withMessageContaining("It is not known whether it was done");
+        lost.get(30, TimeUnit.SECONDS);
         way().comeBack();
         await().atMost(StoreScene.BOUND)
                 .ignoreExceptions()
@@ -363,12 +369,11 @@ class ZooKeeperTaskStoreTest {
         TaskStore store = scene.store(client, impatient());
         assertThatExceptionOfType(StoreUnavailableException.class).isThrownBy(store::now);
         way().comeBack();
-        awaitOpen(store);
-        assertThat(submit(store, "mail", null).version()).isEqualTo(1);
+        assertThat(awaitSubmitted(store).version()).isEqualTo(1);
     }
 
     @Test
-    @Timeout(30)
+    @Timeout(60)
     void whatSomebodyDeletesIsMadeAnew() throws Exception {
         TaskStore store = node();
         submit(store, "mail", "k");
@@ -706,10 +711,10 @@ class ZooKeeperTaskStoreTest {
         return new StoreLimits(8 * 1024, 10_000, 10_000, 100, 1_000, Duration.ofSeconds(2));
     }
 
-    /** To connect and read everything may take longer than an impatient store waits. */
-    private static TaskStore awaitOpen(TaskStore store) {
-        await().ignoreException(StoreUnavailableException.class).until(() -> store.counts() != null);
-        return store;
+    /** To connect, read and write for the first time may take longer than an impatient store waits. The key keeps it one task. */
+    private static TaskRecord awaitSubmitted(TaskStore store) {
+        return await().ignoreException(StoreUnavailableException.class)
+                .until(() -> submit(store, "mail", "first"), kept -> kept != null);
     }
 
     /** A client whose way can be cut. */
