@@ -38,7 +38,7 @@ import org.springframework.context.annotation.Configuration;
  * Strategies between nodes that live: n1 only calls; n2 has one thread, room for one more call and double weight; n3 stands in
  * another zone.
  */
-@HaClusterTest(nodes = 0, classes = BalancingTest.Application.class)
+@HaClusterTest(nodes = 0, classes = BalancingTest.Application.class, properties = TestNodes.PATIENT_LINKS)
 @Timeout(120)
 class BalancingTest {
 
@@ -124,6 +124,11 @@ class BalancingTest {
         return nodes.node("n1").bean(Dispatcher.class).explain(task(name), null);
     }
 
+    private static boolean hasInFlight(String id, double tasks) {
+        return explain("desk.leastActive").nodes().stream()
+                .anyMatch(node -> node.id().equals(id) && Double.valueOf(tasks).equals(node.score()));
+    }
+
     /** A key that belongs to n2. */
     private static String keyOfN2() {
         return Stream.iterate(1, i -> i + 1)
@@ -170,10 +175,13 @@ class BalancingTest {
     @Test
     void leastActiveKnowsFromHeartbeatsWhatOthersHaveStarted() throws Exception {
         CompletableFuture<String> held = holdOnN2("n3", "least-active");
-        await().until(() -> explain("desk.leastActive").nodes().stream()
-                .anyMatch(node -> node.id().equals("n2") && Double.valueOf(1).equals(node.score())));
+        Map<String, Long> share = share(() -> {
+            // A call that is over still counts for a moment, and in a heartbeat until the next one.
+            await().pollDelay(Duration.ZERO).until(() -> hasInFlight("n2", 1) && hasInFlight("n3", 0));
+            return desk("n1").leastActive();
+        });
 
-        assertThat(share(() -> desk("n1").leastActive())).isEqualTo(Map.of("n3", 30L));
+        assertThat(share).isEqualTo(Map.of("n3", 30L));
 
         Desk.latch("least-active").countDown();
         assertThat(held.get(30, TimeUnit.SECONDS)).isEqualTo("n2");

@@ -34,7 +34,7 @@ import org.springframework.scheduling.annotation.EnableScheduling;
 import org.springframework.scheduling.annotation.Scheduled;
 
 /** Calls between three nodes that live: where they go, what comes back. */
-@HaClusterTest(classes = ClusterTest.Application.class)
+@HaClusterTest(classes = ClusterTest.Application.class, properties = TestNodes.PATIENT_LINKS)
 @Timeout(120)
 class ClusterTest {
 

@@ -91,6 +91,7 @@ class EcosystemTest {
         nodes = new TestNodes(
                 Application.class,
                 TestNodes.EVERYTHING,
+                TestNodes.PATIENT_LINKS,
                 EXPOSED,
                 "management.health.circuitbreakers.enabled=true",
                 "resilience4j.circuitbreaker.configs.default.register-health-indicator=true",

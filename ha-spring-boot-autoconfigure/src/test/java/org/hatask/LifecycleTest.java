@@ -135,6 +135,9 @@ class LifecycleTest {
 
         @Scheduled(fixedDelay = 1)
         void loop() {
+            if (stopping) {
+                return; // Fired once more before the scheduler heard of the stop.
+            }
             for (int left = CALLS_AFTER_THE_STOP; left > 0; ) {
                 boolean counts = stopping;
                 call(counts);
@@ -319,10 +322,11 @@ class LifecycleTest {
         TestNodes nodes = nodes().startAll("n1", "n2");
         String other = nodes.workerIds().get(0);
         Desk desk = nodes.bean(other, Desk.class);
+        String master = nodes.masterId();
 
         nodes.zooKeeper().stop();
         // The lease ends by itself.
-        await().until(() -> !nodes.mastership(nodes.masterId()).isHeld());
+        await().until(() -> !nodes.mastership(master).isHeld());
         for (int i = 0; i < 50; i++) {
             assertThat(desk.any()).isIn("n1", "n2");
         }

@@ -149,6 +149,9 @@ class SameEverywhereTest {
 
     @Test
     void aTimeoutGivesTheSameError() {
+        // The way there stands, so that its time is not spent on that.
+        desks.forEach(desk -> desk.echo("hello"));
+
         List<CompletableFuture<Throwable>> errors = desks.stream()
                 .map(desk -> CompletableFuture.supplyAsync(() -> catchThrowable(desk::tooSlow)))
                 .toList();

@@ -483,6 +483,11 @@ class SameOnEveryNodeTest {
     /** All at once: their time is long enough for each to begin on a busy machine. */
     @Test
     void whatTakesTooLongEndsInATimeoutWhereverItIsExecuted() {
+        // The way there stands, so that their time is not spent on that.
+        for (String node : List.of("caller", "executor")) {
+            nodes.node(node).bean(Context.class).seen();
+            nodes.node(node).bean(Context.class).later().join();
+        }
         Map<String, CompletableFuture<Object>> outcomes = new HashMap<>();
         Map<String, Deed> deeds = Map.of(
                 "a task that takes too long",

@@ -38,6 +38,9 @@ public final class TestNodes implements AutoCloseable {
     /** The property with the cluster's key, so that no test leaves one in the home directory. */
     public static final String KEY = "ha.security.key=F/zHe+TieDOBbeqnl1cGavDvMQzHFqXdPvEvlWY/9Uk=";
 
+    /** Property of a test that counts where attempts go: the first link of a JVM is slow, and a call would go elsewhere meanwhile. */
+    public static final String PATIENT_LINKS = "ha.link.connect-timeout=20s";
+
     /** Property of an application with metrics, traces, clients and all of the actuator. */
     public static final String EVERYTHING = Boot.NO_DATABASE;
 

@@ -107,7 +107,9 @@ class AddressElsewhereTest {
                 } catch (Exception e) {
                     throw new IllegalStateException(e);
                 } finally {
-                    heard.add(all.toByteArray());
+                    if (all.size() > 0) { // A slow node may give a connection up before it has greeted.
+                        heard.add(all.toByteArray());
+                    }
                 }
             }
         }

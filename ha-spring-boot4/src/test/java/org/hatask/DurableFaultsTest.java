@@ -213,6 +213,11 @@ class DurableFaultsTest {
                 .status()
                 .canRun()
                 .get(HaReport.Work.DURABLE)));
+        for (FlakyStore line : LINES.values()) {
+            // Whose claims had failed says after the first good one that this is over, so before the second.
+            Claiming.set(line, Line.WHOLE);
+            Claiming.set(line, Line.WHOLE);
+        }
         int before = output.toString().length();
 
         LINES.get("n1").set(Line.CUT);

@@ -114,7 +114,8 @@ class DurableMastersTest {
             ZooKeeper twin = new ZooKeeper(
                     nodes.zooKeeper().getConnectString(), 10_000, event -> {}, session.id(), session.password());
             try {
-                await().until(() -> twin.getState().isConnected());
+                // The session may have run out by itself meanwhile.
+                await().until(twin::getState, state -> state.isConnected() || !state.isAlive());
             } finally {
                 twin.close();
             }

@@ -34,6 +34,9 @@ class DurablePlacesTest {
     @Component("desk")
     static class Desk {
 
+        @HaTask(delivery = Delivery.DURABLE)
+        public void warmUp(String trade) {}
+
         @HaTask(delivery = Delivery.DURABLE, timeout = "300ms")
         public void deaf(String trade) {
             RAN.add(trade);
@@ -52,6 +55,10 @@ class DurablePlacesTest {
     @Test
     void taskForWhichThereIsNoThreadIsNotTakenAndDoesNotTimeOut(HaTestCluster cluster) {
         HaTasks tasks = cluster.node("n1").bean(HaTasks.class);
+        // The first task of a cold node may be given up before its method has begun.
+        String warmUp = tasks.submit("desk.warmUp", "none").id();
+        await().until(() -> tasks.find(warmUp).orElseThrow().state() == TaskState.SUCCEEDED);
+
         String first = tasks.submit("desk.deaf", "first").id();
         await().until(() -> RAN.contains("first"));
         String second = tasks.submit("desk.deaf", "second").id();

@@ -244,6 +244,8 @@ class MetricsTest {
 
     @Test
     void anUnknownOutcomeIsToldFromAFailure() {
+        // The way there stands, so that its time is not spent on that.
+        desk("n1").quote("x");
         String[] unknown = {"task=desk.late", "outcome=unknown"};
         Scrape before = scrape("n1");
         Scrape workerBefore = scrape("n2");

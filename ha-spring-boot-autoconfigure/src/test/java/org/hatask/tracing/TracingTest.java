@@ -32,6 +32,7 @@ import org.hatask.HaTasks;
 import org.hatask.Retry;
 import org.hatask.Role;
 import org.hatask.TaskContext;
+import org.hatask.TestNodes;
 import org.hatask.WithoutLogin;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
@@ -51,6 +52,7 @@ import org.springframework.context.annotation.Configuration;
         classes = TracingTest.Application.class,
         properties = {
             Boot.NO_DATABASE,
+            TestNodes.PATIENT_LINKS,
             "spring.test.observability.auto-configure=true",
             "management.tracing.enabled=true",
             "management.tracing.sampling.probability=1.0",

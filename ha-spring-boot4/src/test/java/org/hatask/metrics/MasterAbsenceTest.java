@@ -11,6 +11,7 @@ import java.util.concurrent.TimeUnit;
 import org.hatask.EngineAlone;
 import org.hatask.HaTask;
 import org.hatask.Operator;
+import org.hatask.Role;
 import org.hatask.autoconfigure.HaEndpointAutoConfiguration;
 import org.hatask.autoconfigure.HaMetricsAutoConfiguration;
 import org.hatask.cluster.OperatorAction;
@@ -37,8 +38,8 @@ class MasterAbsenceTest {
 
         static final CountDownLatch closed = new CountDownLatch(1);
 
-        /** Deaf to interrupts. */
-        @HaTask
+        /** Deaf to interrupts. Called in place: a first call over a link may be given up before it has begun. */
+        @HaTask(role = Role.MASTER)
         public void deaf() {
             boolean open = true;
             while (open) {
@@ -117,8 +118,8 @@ class MasterAbsenceTest {
 
     @Test
     void aStuckTaskIsCountedWhileItIsStuck() {
-        CompletableFuture<Void> stuck = CompletableFuture.runAsync(
-                () -> nodes.node("n1").bean(Desk.class).deaf());
+        CompletableFuture<Void> stuck =
+                CompletableFuture.runAsync(() -> nodes.master().bean(Desk.class).deaf());
 
         await().untilAsserted(() -> assertThat(sum("ha_tasks_stuck")).isOne());
         assertThat(sum("ha_tasks_overdue")).isOne();
