@@ -17,8 +17,8 @@ import java.util.concurrent.ConcurrentHashMap;
  */
 final class TcpProxy implements AutoCloseable {
 
-    private static final int CONNECT_MILLIS = 1_000;
-    private static final int A_MOMENT_MILLIS = 1_000;
+    private static final int CONNECT_MILLIS = 10_000;
+    private static final int CLOSE_MILLIS = 10_000;
 
     private final String name;
     private final InetSocketAddress target;
@@ -89,7 +89,7 @@ final class TcpProxy implements AutoCloseable {
                 door.close();
                 door = null;
                 // Until its system call has returned, the kernel goes on listening.
-                doorman.join(A_MOMENT_MILLIS);
+                doorman.join(CLOSE_MILLIS);
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -30,6 +30,7 @@ class TcpProxyTest {
     @BeforeEach
     void open() throws IOException {
         server = new ServerSocket(FreePorts.one(), 10, InetAddress.getLoopbackAddress());
+        server.setSoTimeout(SOON_MILLIS);
         proxy = new TcpProxy(
                 "a>b",
                 Ports.loopback(FreePorts.one()),

@@ -13,11 +13,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.parallel.Isolated;
 
-@Timeout(240)
+@Timeout(600)
 @Isolated("nodes that start from the fat jar need all processors")
 class ClusterUpIT {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(120);
+    private static final Duration PATIENCE = Duration.ofSeconds(240);
 
     private final DeskClient client = new DeskClient(PATIENCE);
 

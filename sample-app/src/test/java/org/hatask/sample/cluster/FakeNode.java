@@ -15,26 +15,29 @@ import org.hatask.sample.cluster.Rotation.Target;
 /** A node that answers what it is told to. */
 final class FakeNode implements AutoCloseable {
 
+    private record Reply(int status, String body) {}
+
     private final String id;
     private final HttpServer server;
     private final ExecutorService threads = Executors.newCachedThreadPool();
-    private volatile int status = 200;
-    private volatile String body = "{}";
+    private volatile Reply reply = new Reply(200, "{}");
     private volatile String ha = "{}";
 
     FakeNode(String id) throws IOException {
         this.id = id;
         server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), FreePorts.one()), 0);
         server.setExecutor(threads);
-        server.createContext("/", exchange -> answer(exchange, status, body));
+        server.createContext("/", exchange -> {
+            Reply now = reply;
+            answer(exchange, now.status(), now.body());
+        });
         server.createContext("/actuator/ha", exchange -> answer(exchange, 200, ha));
         server.createContext("/actuator/health", exchange -> answer(exchange, 200, "{}"));
         server.start();
     }
 
     FakeNode answering(int newStatus, String newBody) {
-        status = newStatus;
-        body = newBody;
+        reply = new Reply(newStatus, newBody);
         return this;
     }
 

@@ -48,10 +48,9 @@ class LoadTest {
         load.pricing(1, PAUSE).booking(1, PAUSE);
         await(() -> ranOn("n1") > 5);
         first.close();
-        await(() -> ranOn("n2") > 5);
+        await(() -> ranOn("n2") > 5 && !load.acknowledged().isEmpty());
         load.close();
         assertThat(load.calls()).noneMatch(Load.Call::failed).anyMatch(call -> call.resends() > 0);
-        assertThat(load.acknowledged()).isNotEmpty();
     }
 
     @Test
