@@ -166,7 +166,7 @@ class DurableTasksIT extends ProcessTest {
         }
         assertThat(acknowledged)
                 .as("every submission is acknowledged in the end")
-                .hasSize(tasks);
+                .hasSizeGreaterThanOrEqualTo(tasks);
         Map<String, Task> found = awaitEnds();
         Instant ended = Instant.now();
 
@@ -177,7 +177,7 @@ class DurableTasksIT extends ProcessTest {
                 "FIGURE durable tasks, %s: %d submitted in %s, all over %s later: %s in %d attempts; %d kills, %d submissions sent"
                         + " again, refused: %s",
                 store,
-                tasks,
+                acknowledged.size(),
                 millis(start, submitted),
                 millis(submitted, ended),
                 byState,
@@ -185,7 +185,7 @@ class DurableTasksIT extends ProcessTest {
                 kills,
                 sentAgain.get(),
                 refusals);
-        judge(tasks, kills, found);
+        judge(acknowledged.size(), kills, found);
         judgeSchedules();
     }
 
@@ -249,7 +249,7 @@ class DurableTasksIT extends ProcessTest {
 
     /** As a client would: to the same node as long as it answers, then to another. */
     private void submitUntilAcknowledged(int number) {
-        while (!givenUp) {
+        while (!givenUp && !Thread.currentThread().isInterrupted()) {
             NodeProcess node = submitter;
             try {
                 Task task = client.submit(node, task(number), number, number * 31 % longestMillis);
@@ -294,9 +294,7 @@ class DurableTasksIT extends ProcessTest {
                     .as("another node than " + node.id() + " is ready")
                     .isTrue();
             if (i == 0) { // On a slow machine all later ones may meet nodes that start, or have nothing left to do.
-                assertThat(Waiting.until(PATIENCE, () -> freezesInATask(node)))
-                        .as(node.id() + " executes a task")
-                        .isTrue();
+                freezeInATask(node, submitters);
             }
             say(
                     "kill -9 of %s (%s) after %d acknowledged, %s",
@@ -309,6 +307,19 @@ class DurableTasksIT extends ProcessTest {
             node.start();
             Waiting.pause(Duration.ofMillis(1500 + random.nextInt(3000)));
         }
+    }
+
+    /** Of a backlog faster nodes may take all. Then more are submitted, one by one: of those each node must get its part. */
+    private void freezeInATask(NodeProcess node, List<Thread> submitters) {
+        boolean frozen = Waiting.until(PATIENCE, () -> {
+            if (submitters.stream().noneMatch(Thread::isAlive)) {
+                submitUntilAcknowledged(acknowledged.size());
+            }
+            return freezesInATask(node);
+        });
+        assertThat(frozen)
+                .as("%s executes one of %d tasks; refused: %s", node.id(), acknowledged.size(), refusals)
+                .isTrue();
     }
 
     /** Whether it now stands still in the middle of a task; if not, it goes on. */
@@ -344,7 +355,7 @@ class DurableTasksIT extends ProcessTest {
     private Map<String, Task> awaitEnds() {
         Map<String, Task> over = new HashMap<>();
         List<String> laidAside = new ArrayList<>();
-        boolean all = Waiting.until(TASKS_END, () -> {
+        Waiting.until(TASKS_END, () -> {
             List<String> open = acknowledged.values().stream()
                     .filter(id -> !over.containsKey(id))
                     .toList();
@@ -358,9 +369,6 @@ class DurableTasksIT extends ProcessTest {
         });
         if (!laidAside.isEmpty()) {
             say("laid aside after two deaths, and retried: %s", laidAside);
-        }
-        if (!all) {
-            cluster.nodes().forEach(node -> System.out.println(node.tail()));
         }
         assertThat(acknowledged.values().stream().filter(id -> !over.containsKey(id)))
                 .as("tasks that are not over " + TASKS_END + " later")

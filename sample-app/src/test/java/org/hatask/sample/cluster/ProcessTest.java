@@ -29,6 +29,8 @@ import org.hatask.sample.pricing.Contracts;
 import org.hatask.sample.pricing.OptionContract;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.extension.AfterTestExecutionCallback;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * Three nodes and a ZooKeeper, each a process of its own, or three nodes that host the quorum themselves; with callers that
@@ -51,6 +53,14 @@ abstract class ProcessTest {
     MasterWatch watch;
     Rotation rotation;
     Load load;
+
+    /** The logs go with the cluster, and what fails once may not fail again. */
+    @RegisterExtension
+    final AfterTestExecutionCallback logsOfAFailure = test -> {
+        if (test.getExecutionException().isPresent() && cluster != null) {
+            cluster.nodes().forEach(node -> System.out.println(node.tail()));
+        }
+    };
 
     void startCluster(Duration session, String... moreProperties) {
         startCluster(session, CALL_PATIENCE, moreProperties);
@@ -277,9 +287,6 @@ abstract class ProcessTest {
                         writers.equals(watch.masters().get(epoch)),
                         "only the master wrote in epoch " + epoch,
                         writers.toString()));
-        if (!verdict.broken().isEmpty()) {
-            cluster.nodes().forEach(node -> System.out.println(node.tail()));
-        }
         assertThat(verdict.broken()).isEmpty();
         return audit;
     }
