@@ -308,8 +308,10 @@ public final class DatabaseServer implements AutoCloseable {
     private static ProcessBuilder builder(Path directory, List<String> command) {
         List<String> all = new ArrayList<>(isRoot() ? AS_NOBODY : List.of());
         all.addAll(command);
-        return new ProcessBuilder(all)
-                .directory(directory.toFile())
+        ProcessBuilder builder = new ProcessBuilder(all);
+        // A MariaDB or MySQL that starts deletes all temporary tables that it finds there, also those of other servers.
+        builder.environment().put("TMPDIR", directory.toString());
+        return builder.directory(directory.toFile())
                 .redirectErrorStream(true)
                 .redirectOutput(ProcessBuilder.Redirect.appendTo(
                         directory.resolve("log").toFile()));

@@ -51,7 +51,7 @@ final class SharedServers implements ExecutionCondition, ParameterResolver {
         try {
             return new Running(DatabaseServer.of(kind));
         } catch (Exception e) {
-            throw new IllegalStateException(kind + " cannot be started", e);
+            throw new IllegalStateException(kind + " cannot be started: " + e.getMessage(), e);
         }
     }
 }
