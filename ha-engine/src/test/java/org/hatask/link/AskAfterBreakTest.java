@@ -197,11 +197,11 @@ class AskAfterBreakTest {
     @Test
     void aCallThatHadNotArrivedAsAWholeIsSentAgain() {
         ending.complete(new Outcome.Succeeded("done"));
-        proxy.freeze();
-        CompletableFuture<Object> result = call("x".repeat(8 * 1024 * 1024));
-        await().until(() -> a.transport.links().get(0).pending() == 1);
+        proxy.hold();
+        CompletableFuture<Object> result = call("x".repeat(4 * Outbox.PART));
+        await().until(() -> proxy.heldBytes() > Outbox.PART);
 
-        proxy.thaw();
+        proxy.pass();
         proxy.cut();
 
         assertThat(result).succeedsWithin(SOON).isEqualTo("done");
