@@ -4,6 +4,7 @@ import java.lang.reflect.Parameter;
 import java.util.List;
 import java.util.Locale;
 import org.hatask.HaException;
+import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.event.ApplicationContextInitializedEvent;
 import org.springframework.boot.context.properties.bind.Name;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
@@ -16,11 +17,16 @@ import org.springframework.core.env.ConfigurableEnvironment;
 
 /**
  * Ends the start at a property below {@code ha} that does not exist: a misspelt one would have no effect, and a node would go by a default
- * that nobody chose. What is below {@code ha.tasks} is looked at when the tasks are known, see {@link TaskSettings}.
+ * that nobody chose. So would a switch that is neither true nor false. What is below {@code ha.tasks} is looked at when the tasks are
+ * known, see {@link TaskSettings}.
  */
 final class SettingNames implements ApplicationListener<ApplicationContextInitializedEvent> {
 
     private static final ConfigurationPropertyName HA = ConfigurationPropertyName.of("ha");
+
+    /** They decide which beans there are, and for those conditions "off", "no" and "0" are as good as "true". */
+    private static final List<String> SWITCHES =
+            List.of("ha.enabled", "ha.console.enabled", "ha.election.crash-takeover");
 
     @Override
     public void onApplicationEvent(ApplicationContextInitializedEvent event) {
@@ -32,6 +38,13 @@ final class SettingNames implements ApplicationListener<ApplicationContextInitia
                 known.stream().filter(HA::isAncestorOf).forEach(SettingNames::check);
             }
         });
+        SWITCHES.forEach(name -> checkSwitch(name, environment.getProperty(name)));
+    }
+
+    private static void checkSwitch(String name, @Nullable String value) {
+        if (value != null && !value.equalsIgnoreCase("true") && !value.equalsIgnoreCase("false")) {
+            throw new InvalidSwitchException(name, value);
+        }
     }
 
     private static void check(ConfigurationPropertyName property) {
@@ -52,6 +65,12 @@ final class SettingNames implements ApplicationListener<ApplicationContextInitia
         return other != null
                 ? other.value()
                 : setting.getName().replaceAll("([A-Z])", "-$1").toLowerCase(Locale.ROOT);
+    }
+
+    private static final class InvalidSwitchException extends HaException {
+        InvalidSwitchException(String name, String value) {
+            super("The property " + name + " is '" + value + "'.", "Write true or false.", null);
+        }
     }
 
     /** Nothing has this name. */

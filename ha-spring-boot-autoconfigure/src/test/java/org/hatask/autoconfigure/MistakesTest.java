@@ -111,6 +111,13 @@ class MistakesTest {
         assertEndsTheStart(output, setting.substring(0, setting.indexOf('=')).replaceAll("\\[.*", ""), setting);
     }
 
+    /** Spring Boot binds these words to false, but its conditions take them for true. */
+    @ParameterizedTest
+    @ValueSource(strings = {"ha.enabled=off", "ha.console.enabled=no", "ha.election.crash-takeover=0"})
+    void aSwitchThatWouldBeOnAndOffAtOnce(String setting, CapturedOutput output) {
+        assertEndsTheStart(output, "Write true or false", setting);
+    }
+
     static List<String> misspelt() throws IOException {
         return properties().keySet().stream()
                 .map(name -> name.substring(0, name.length() - 1))
