@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.hatask.link.LinkServer;
@@ -45,6 +46,7 @@ class LoneNodeTest {
 
         private final HaCluster cluster;
         private final AtomicInteger ticks = new AtomicInteger();
+        private final List<String> refilled = new CopyOnWriteArrayList<>();
 
         Shop(HaCluster cluster) {
             this.cluster = cluster;
@@ -64,6 +66,15 @@ class LoneNodeTest {
         @HaTask(delivery = Delivery.DURABLE)
         public CompletableFuture<String> deliver(String article) {
             return CompletableFuture.completedFuture(article + " delivered");
+        }
+
+        @HaTask(delivery = Delivery.DURABLE)
+        public void refill(String article) {
+            refilled.add(article);
+        }
+
+        List<String> refilled() {
+            return refilled;
         }
 
         @Scheduled(cron = "* * * * * *")
@@ -121,6 +132,24 @@ class LoneNodeTest {
             assertThat(shop.deliver("tea").get(60, TimeUnit.SECONDS)).isEqualTo("tea delivered");
             assertThat(tasks.list("shop.deliver", Set.of(), 10)).hasSize(1);
             await().until(() -> shop.ticks() > 0);
+        }
+
+        @Test
+        void itKeepsSchedulesThatAreMadeWhileItRuns(@Autowired HaSchedules schedules) {
+            schedules.put("shop.refill", "tea", Timing.atRate(Timing.SHORTEST), "tea");
+
+            await().until(() -> shop.refilled().contains("tea"));
+            assertThat(schedules.remove("shop.refill", "tea")).isTrue();
+        }
+    }
+
+    @Nested
+    @SpringBootTest(classes = Application.class, webEnvironment = WebEnvironment.NONE, properties = Boot.NO_DATABASE)
+    class WithoutTheWeb {
+
+        @Test
+        void itLeadsAllTheSame(@Autowired Shop shop) {
+            assertThat(shop.lead()).isTrue();
         }
     }
 

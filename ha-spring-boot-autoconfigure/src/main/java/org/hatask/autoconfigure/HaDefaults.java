@@ -79,8 +79,11 @@ final class HaDefaults implements ApplicationListener<ApplicationEnvironmentPrep
         if (AheadOfTimeCheck.isAheadOfTime()) {
             environment.getPropertySources().addLast(new MapPropertySource("ha-ahead-of-time", AHEAD_OF_TIME));
         }
-        if (environment.getPropertySources().contains(OF_TESTS) && !environment.containsProperty(ENABLED)) {
-            environment.getPropertySources().addLast(new MapPropertySource("ha-test", Map.of(ENABLED, "false")));
+        if (environment.getPropertySources().contains(OF_TESTS)) {
+            // Only the test itself says otherwise: not the application's files, nor the variables of a machine.
+            environment
+                    .getPropertySources()
+                    .addAfter(OF_TESTS, new MapPropertySource("ha-test", Map.of(ENABLED, "false")));
         }
         Map<String, Object> defaults = new HashMap<>(LOG_LEVELS);
         if (!isSet(environment, INCLUDE) && isForDevelopment(environment) && canTellWhoAsks()) {

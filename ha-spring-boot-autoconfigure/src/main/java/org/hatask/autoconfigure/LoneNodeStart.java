@@ -6,6 +6,8 @@ import java.util.concurrent.TimeUnit;
 import org.hatask.cluster.ClusterState;
 import org.hatask.coordination.Loop;
 import org.hatask.lifecycle.MasterRole;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.context.SmartLifecycle;
 
 /**
@@ -13,6 +15,8 @@ import org.springframework.context.SmartLifecycle;
  * on the node's own life cycle, and so follows it.
  */
 final class LoneNodeStart implements SmartLifecycle {
+
+    private static final Logger log = LoggerFactory.getLogger(LoneNodeStart.class);
 
     private static final Duration AT_MOST = Duration.ofSeconds(10);
     private static final Duration PAUSE = Duration.ofMillis(1);
@@ -31,6 +35,8 @@ final class LoneNodeStart implements SmartLifecycle {
 
     @Override
     public void start() {
+        log.info("ha.enabled=false, as in any @SpringBootTest that does not set it: this node is a cluster of its own."
+                + " It leads and runs all schedules, whatever other instances of the application do");
         loop.execute(this::look);
         leads.completeOnTimeout(null, AT_MOST.toMillis(), TimeUnit.MILLISECONDS).join();
         running = true;

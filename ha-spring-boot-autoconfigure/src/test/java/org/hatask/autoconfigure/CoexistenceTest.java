@@ -243,8 +243,9 @@ class CoexistenceTest {
         assertThat(inTest("ha.enabled", "true").getProperty("ha.enabled")).isEqualTo("true");
     }
 
+    /** Of an application whose own configuration joins a cluster. */
     private static MockEnvironment inTest(String property, String value) {
-        MockEnvironment environment = new MockEnvironment();
+        MockEnvironment environment = new MockEnvironment().withProperty("ha.enabled", "true");
         TestPropertySourceUtils.addInlinedPropertiesToEnvironment(environment, property + "=" + value);
         HaDefaults.add(environment);
         return environment;

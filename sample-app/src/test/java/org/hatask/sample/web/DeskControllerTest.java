@@ -1,5 +1,6 @@
 package org.hatask.sample.web;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.mockito.ArgumentMatchers.any;
 import static org.mockito.ArgumentMatchers.eq;
 import static org.mockito.BDDMockito.given;
@@ -12,6 +13,7 @@ import static org.springframework.test.web.servlet.result.MockMvcResultMatchers.
 import java.math.BigDecimal;
 import java.time.Instant;
 import java.util.List;
+import org.hatask.HaCluster;
 import org.hatask.NoMasterException;
 import org.hatask.NoNodeAvailableException;
 import org.hatask.RemoteTaskException;
@@ -26,12 +28,13 @@ import org.hatask.sample.pricing.Valuation;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.test.autoconfigure.web.servlet.WebMvcTest;
+import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Import;
 import org.springframework.http.MediaType;
 import org.springframework.test.context.bean.override.mockito.MockitoBean;
 import org.springframework.test.web.servlet.MockMvc;
 
-@WebMvcTest(controllers = DeskController.class, properties = "ha.enabled=false")
+@WebMvcTest(controllers = DeskController.class)
 @Import(Contracts.class)
 class DeskControllerTest {
 
@@ -46,6 +49,11 @@ class DeskControllerTest {
 
     @MockitoBean
     private BookingService booking;
+
+    @Test
+    void aSliceHasNothingOfTheCluster(@Autowired ApplicationContext context) {
+        assertThat(context.getBeanNamesForType(HaCluster.class)).isEmpty();
+    }
 
     @Test
     void valuationSaysWhichNodeMadeIt() throws Exception {

@@ -17,9 +17,7 @@ import org.springframework.test.web.servlet.MockMvc;
 class FaultControllerTest {
 
     @Nested
-    @WebMvcTest(
-            controllers = FaultController.class,
-            properties = {"ha.enabled=false", "desk.faults=true"})
+    @WebMvcTest(controllers = FaultController.class, properties = "desk.faults=true")
     class SwitchedOn {
 
         @Autowired
@@ -38,7 +36,7 @@ class FaultControllerTest {
     }
 
     @Nested
-    @WebMvcTest(controllers = FaultController.class, properties = "ha.enabled=false")
+    @WebMvcTest(controllers = FaultController.class)
     class ByDefault {
 
         @Autowired
