@@ -112,9 +112,9 @@ public final class NodeLifecycle implements SmartLifecycle {
         Duration left = drainTimeout.minusNanos(handedOver - start);
         if (!executor.awaitIdle(left.isNegative() ? Duration.ZERO : left)) {
             log.warn(
-                    "{} tasks still run after {} and will be interrupted: {}",
+                    "{} tasks still run after {} ms and will be interrupted: {}",
                     executor.inFlight(),
-                    drainTimeout,
+                    TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start),
                     executor.running());
         }
         try {
