@@ -55,7 +55,7 @@ public final class Schedules {
     private final Duration lease;
     private final Change change;
     private final Consumer<ScheduleMissedEvent> missed;
-    private boolean declared;
+    private volatile boolean declared;
     private long epoch;
 
     /** Changes a task, as often as somebody else is quicker; empty when there is none or the step cannot be made. */
@@ -104,6 +104,11 @@ public final class Schedules {
             }
         }
         declared = true;
+    }
+
+    /** Any thread may ask. */
+    boolean hasDeclared() {
+        return declared;
     }
 
     private List<TaskDefinition> planned() {

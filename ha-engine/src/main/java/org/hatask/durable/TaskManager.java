@@ -122,13 +122,23 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable {
         new Recurring(results::look, scheduler, watch).every(LOOK);
         supervising.every(SUPERVISE);
         WaitingWatch waiting = new WaitingWatch(store, parts.cluster(), parts.mastership());
-        if (parts.schedules() && store.isShared()) {
+        if (storesSchedules()) {
             new Recurring(schedules::declare, scheduler, watch).every(SUPERVISE);
             new Recurring(() -> schedules.lookAfter(waiting.names()), scheduler, watch).every(WATCH);
         }
         new Recurring(waiting::look, scheduler, watch).every(WATCH);
         running = new Running(watch, worker, results, schedules, waiting, scheduler);
         worker.start();
+    }
+
+    private boolean storesSchedules() {
+        return parts.schedules() && store().isShared();
+    }
+
+    /** Whether the store has what {@code @Scheduled} says on this node, which takes a moment after the start; true if it gets nothing. */
+    public boolean hasStoredSchedules() {
+        Running current = running;
+        return current == null || !storesSchedules() || current.schedules().hasDeclared();
     }
 
     /** Takes nothing more and gives back what has not begun. */

@@ -21,6 +21,7 @@ import org.hatask.cluster.Operations;
 import org.hatask.cluster.OperatorAction;
 import org.hatask.coordination.memory.MemoryServer;
 import org.hatask.durable.MemoryTaskStore;
+import org.hatask.durable.TaskManager;
 import org.hatask.durable.TaskStore;
 import org.hatask.execute.TaskObserver;
 import org.hatask.link.MemoryNetwork;
@@ -124,7 +125,10 @@ public final class HaTestCluster {
         ConfigurableApplicationContext started = NodeBootstrapper.start(
                 test, settings, properties, (context, configuration) -> share(context, way.store(), observer));
         runs.learn(started.getBean(ClusterState.class).view().self());
+        TaskManager manager = started.getBean(TaskManager.class);
         process.complete(new NodeProcess(node.id(), started, way));
+        // A schedule that is stored after the clock was moved begins at the new time, and has missed nothing.
+        until("node " + node.id() + " has stored its schedules", manager::hasStoredSchedules);
         return process.join();
     }
 
@@ -201,16 +205,19 @@ public final class HaTestCluster {
 
     /**
      * The node dies, without a word to anybody: its connections break, its tasks are interrupted, and what comes of them is lost. Returns when
-     * the others know it; its context is closed afterwards.
+     * the others know it and it can commit nothing any more; its context is closed afterwards.
      */
     public void kill(String id) {
-        node(id).running().kill();
+        NodeProcess process = node(id).running();
+        process.kill();
+        process.awaitHalted();
         awaitAgreement();
     }
 
     /**
-     * The node that executes this task next dies when the method has returned, before anybody hears of it: what the method did is done, and
-     * it may be done again. The test fails at its end if no node has begun the task.
+     * The node that executes this task next dies when the method has returned and its future, if any, is complete, before anybody hears
+     * of it: what the method did is done, and it may be done again.
+     * The test fails at its end if no node has begun the task.
      *
      * @param task its name, such as {@code reports.nightly}
      * @throws IllegalArgumentException if no node has had such a task
@@ -302,7 +309,7 @@ public final class HaTestCluster {
         });
     }
 
-    private static void until(String what, BooleanSupplier condition) {
+    static void until(String what, BooleanSupplier condition) {
         await(what)
                 .atMost(PATIENCE)
                 .pollDelay(Duration.ZERO)

@@ -119,10 +119,7 @@ public final class HaTestNode {
     }
 
     void start(List<String> properties) {
-        NodeProcess former = process;
-        if (former != null) {
-            former.closed().join();
-        }
+        awaitClosed();
         process = cluster.startProcess(this, properties);
     }
 
@@ -137,7 +134,7 @@ public final class HaTestNode {
     void awaitClosed() {
         NodeProcess current = process;
         if (current != null) {
-            current.closed().join();
+            current.awaitClosed();
         }
     }
 

@@ -27,6 +27,7 @@ final class NodeProcess {
     private final MemoryStore store;
     private final MemoryPort port;
     private final Set<CompletableFuture<?>> calls = ConcurrentHashMap.newKeySet();
+    private final CompletableFuture<Void> halted = new CompletableFuture<>();
     private final CompletableFuture<Void> closed = new CompletableFuture<>();
 
     private volatile boolean dead;
@@ -74,8 +75,8 @@ final class NodeProcess {
     void cut() {
         away = true;
         tasks.setCut(true);
-        store.cut();
         port.cut();
+        store.cut();
     }
 
     /** The threads that hear of others stand still first, so that it does not know what it misses. */
@@ -126,8 +127,9 @@ final class NodeProcess {
             }
             dead = true;
             tasks.die();
-            store.cut();
+            // In this order: else it could still tell a caller that it leads no more.
             port.close();
+            store.cut();
         }
         paused.complete(null);
         calls.forEach(this::fail);
@@ -151,6 +153,7 @@ final class NodeProcess {
         } catch (RuntimeException e) {
             log.warn("Node {} does not end as it should", id, e);
         } finally {
+            halted.complete(null);
             context.close();
             closed.complete(null);
         }
@@ -168,8 +171,13 @@ final class NodeProcess {
         }
     }
 
-    /** Completes when its context is closed. */
-    CompletableFuture<Void> closed() {
-        return closed;
+    /** After {@link #kill}: until its tasks are interrupted and its database is out of reach. */
+    void awaitHalted() {
+        HaTestCluster.until("node " + id + " has closed the connections to its database", halted::isDone);
+    }
+
+    /** After {@link #kill}. */
+    void awaitClosed() {
+        HaTestCluster.until("the context of node " + id + " is closed, with all its @PreDestroy", closed::isDone);
     }
 }

@@ -100,12 +100,10 @@ final class Runs {
 
     private record LastRun(Runnable kill) implements TaskObserver.Run {
 
+        /** Before anybody is answered; and not when the method returns, which may be with a future. */
         @Override
-        public void returned() {
+        public void ended(Outcome outcome, long tookNanos) {
             kill.run();
         }
-
-        @Override
-        public void ended(Outcome outcome, long tookNanos) {}
     }
 }

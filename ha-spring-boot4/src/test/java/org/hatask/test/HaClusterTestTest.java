@@ -14,6 +14,7 @@ import org.hatask.Delivery;
 import org.hatask.EngineAlone;
 import org.hatask.HaCluster;
 import org.hatask.HaTask;
+import org.hatask.HaTasks;
 import org.hatask.Retry;
 import org.hatask.Role;
 import org.hatask.StaleEpochException;
@@ -39,6 +40,7 @@ class HaClusterTestTest {
 
         private final HaCluster cluster;
         private final String version;
+        private final CompletableFuture<String> printed = new CompletableFuture<>();
         private static final CompletableFuture<Thread> STUBBORN = new CompletableFuture<>();
         private static final CompletableFuture<Void> ENOUGH = new CompletableFuture<>();
 
@@ -71,6 +73,15 @@ class HaClusterTestTest {
         public CompletableFuture<String> send(String report) {
             return CompletableFuture.completedFuture(
                     report + " sent by " + cluster.self().id());
+        }
+
+        @HaTask(role = Role.MASTER, retry = @Retry(maxAttempts = 2))
+        public CompletableFuture<String> print() {
+            return TaskContext.current().attempt() == 1 ? printed : CompletableFuture.completedFuture("again");
+        }
+
+        CompletableFuture<String> printed() {
+            return printed;
         }
 
         @HaTask(role = Role.MASTER)
@@ -148,6 +159,20 @@ class HaClusterTestTest {
     }
 
     @Test
+    void aTaskThatReturnsAFutureIsDoneWhenThatIsComplete(HaTestCluster cluster) {
+        CompletableFuture<String> printed = cluster.master().bean(Reports.class).printed();
+        cluster.killAfter("reports.print");
+
+        var result = cluster.node("n1").bean(Reports.class).print();
+        await().until(() -> printed.getNumberOfDependents() > 0 || printed.isDone());
+        assertThat(cluster.node("n3").isRunning()).isTrue();
+        printed.complete("once");
+
+        assertThat(result).succeedsWithin(SOON).isEqualTo("again");
+        assertThat(cluster.node("n3").isRunning()).isFalse();
+    }
+
+    @Test
     void aPausedMasterFindsItselfDeposedAndOneThatIsCutOffStops(HaTestCluster cluster) {
         cluster.pause("n3");
         HaTestNode second = cluster.master();
@@ -166,14 +191,17 @@ class HaClusterTestTest {
 
     @Test
     void aScheduleMissesNothingWhileNobodyLeadsAndNodesOfTwoVersionsWorkTogether(HaTestCluster cluster) {
-        await().until(() -> cluster.node("n1")
-                        .bean(org.hatask.HaTasks.class)
-                        .list("reports.tidy", java.util.Set.of(), 10)
-                        .size()
-                == 1);
         cluster.killMaster();
         cluster.moveClock(Duration.ofDays(1));
         await().until(() -> cluster.runsOf("reports.tidy").size() == 1);
+
+        cluster.node("n1")
+                .bean(HaTasks.class)
+                .prepare("reports.send", "Monday")
+                .startAfter(Duration.ofHours(1))
+                .submit();
+        cluster.moveClock(Duration.ofHours(1));
+        await().until(() -> cluster.runsOf("reports.send").size() == 1);
 
         cluster.restart("n3", "reports.version=2");
         cluster.promote("n3");

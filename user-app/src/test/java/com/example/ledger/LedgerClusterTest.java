@@ -1,6 +1,7 @@
 package com.example.ledger;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.example.ledger.JpaTransactionTest.Ledger;
 import javax.sql.DataSource;
@@ -36,8 +37,10 @@ class LedgerClusterTest {
     void whatANodeHasWrittenIsThereWhenItIsDead(HaTestCluster cluster) {
         HaTestNode first = cluster.node("n2");
         first.bean(Ledger.class).book("a", first.bean(HaTasks.class), false);
+        DataSource pool = first.bean(DataSource.class);
 
         cluster.kill("n2");
+        assertThatThrownBy(pool::getConnection).hasMessageContaining("closed");
         cluster.restart("n2");
         cluster.stop("n2");
 
