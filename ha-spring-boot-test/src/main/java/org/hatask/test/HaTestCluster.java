@@ -11,7 +11,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import org.hatask.HaCluster;
@@ -21,7 +20,6 @@ import org.hatask.cluster.Operations;
 import org.hatask.cluster.OperatorAction;
 import org.hatask.coordination.memory.MemoryServer;
 import org.hatask.durable.MemoryTaskStore;
-import org.hatask.durable.TaskManager;
 import org.hatask.durable.TaskStore;
 import org.hatask.execute.TaskObserver;
 import org.hatask.link.MemoryNetwork;
@@ -39,7 +37,7 @@ import org.springframework.test.context.TestContextAnnotationUtils;
  */
 public final class HaTestCluster {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    static final Duration PATIENCE = Duration.ofSeconds(30);
 
     private final Class<?> test;
     private final HaClusterTest settings;
@@ -121,23 +119,12 @@ public final class HaTestCluster {
         properties.addAll(more);
         WayToTasks way = new WayToTasks(tasks);
         CompletableFuture<NodeProcess> process = new CompletableFuture<>();
-        TaskObserver observer = runs.observer(node.id(), () -> killOnceStarted(process));
+        TaskObserver observer = runs.observer(node.id(), process);
         ConfigurableApplicationContext started = NodeBootstrapper.start(
                 test, settings, properties, (context, configuration) -> share(context, way.store(), observer));
         runs.learn(started.getBean(ClusterState.class).view().self());
-        TaskManager manager = started.getBean(TaskManager.class);
         process.complete(new NodeProcess(node.id(), started, way));
-        // A schedule that is stored after the clock was moved begins at the new time, and has missed nothing.
-        until("node " + node.id() + " has stored its schedules", manager::hasStoredSchedules);
         return process.join();
-    }
-
-    /** A task may end while its node still starts. It waits for that, but not for ever: the start may be waiting for the task. */
-    private static void killOnceStarted(CompletableFuture<NodeProcess> process) {
-        process.thenAccept(NodeProcess::kill)
-                .copy()
-                .completeOnTimeout(null, PATIENCE.toSeconds(), TimeUnit.SECONDS)
-                .join();
     }
 
     private void share(ConfigurableApplicationContext context, TaskStore store, TaskObserver observer) {
@@ -205,7 +192,8 @@ public final class HaTestCluster {
 
     /**
      * The node dies, without a word to anybody: its connections break, its tasks are interrupted, and what comes of them is lost. Returns when
-     * the others know it and it can commit nothing any more; its context is closed afterwards.
+     * the others know it and its connection pools are closed; its context is closed afterwards. Through a data source that is no pool, a
+     * method that ignores the interrupt can still commit.
      */
     public void kill(String id) {
         NodeProcess process = node(id).running();
@@ -216,8 +204,8 @@ public final class HaTestCluster {
 
     /**
      * The node that executes this task next dies when the method has returned and its future, if any, is complete, before anybody hears
-     * of it: what the method did is done, and it may be done again.
-     * The test fails at its end if no node has begun the task.
+     * of it: what the method did is done, and it may be done again. Its other tasks are interrupted and its pools closed a moment later.
+     * The test fails at its end if no node has begun the task, or if the one that has still runs.
      *
      * @param task its name, such as {@code reports.nightly}
      * @throws IllegalArgumentException if no node has had such a task
@@ -319,8 +307,11 @@ public final class HaTestCluster {
     }
 
     void close() {
-        nodes.values().forEach(HaTestNode::kill);
-        nodes.values().forEach(HaTestNode::awaitClosed);
-        runs.verifyKills();
+        try {
+            runs.verifyKills();
+        } finally {
+            nodes.values().forEach(HaTestNode::kill);
+            nodes.values().forEach(HaTestNode::awaitClosed);
+        }
     }
 }

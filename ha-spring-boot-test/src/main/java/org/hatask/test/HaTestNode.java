@@ -120,7 +120,9 @@ public final class HaTestNode {
 
     void start(List<String> properties) {
         awaitClosed();
-        process = cluster.startProcess(this, properties);
+        NodeProcess started = cluster.startProcess(this, properties);
+        process = started;
+        started.awaitSchedules();
     }
 
     /** Ends it if it runs. */

@@ -6,6 +6,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import javax.sql.DataSource;
 import org.hatask.coordination.memory.MemoryStore;
+import org.hatask.durable.TaskManager;
 import org.hatask.execute.TaskExecutor;
 import org.hatask.link.MemoryPort;
 import org.jspecify.annotations.Nullable;
@@ -50,6 +51,13 @@ final class NodeProcess {
 
     boolean isDead() {
         return dead;
+    }
+
+    /** A schedule that is stored after the clock was moved begins at the new time, and has missed nothing. */
+    void awaitSchedules() {
+        HaTestCluster.until(
+                "node " + id + " has stored its schedules",
+                () -> dead || context.getBean(TaskManager.class).hasStoredSchedules());
     }
 
     /** Fails when this process dies before it is completed. */

@@ -7,6 +7,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
 import org.hatask.cluster.Node;
 import org.hatask.execute.Attempt;
 import org.hatask.execute.Outcome;
@@ -21,6 +22,9 @@ final class Runs {
 
     /** Tasks whose next node dies when the method has returned. */
     private final Set<String> deadly = ConcurrentHashMap.newKeySet();
+
+    /** What has begun of those. */
+    private final List<LastRun> lastRuns = new CopyOnWriteArrayList<>();
 
     /** Completed when an execution begins that a test has called for, by its id. */
     private final Map<String, CompletableFuture<?>> awaited = new ConcurrentHashMap<>();
@@ -65,6 +69,13 @@ final class Runs {
             throw new AssertionError("No node has died, as none has begun " + deadly
                     + " since killAfter: call the task through its bean, and wait for it");
         }
+        for (LastRun last : lastRuns) {
+            if (last.nodeRuns()) {
+                throw new AssertionError("Node " + last.run().node() + " has not died, as "
+                        + last.run().task()
+                        + " has not ended there: wait for it, or kill the node in the middle of it");
+            }
+        }
     }
 
     /** From now on this completes when a task begins that this thread calls. */
@@ -72,8 +83,8 @@ final class Runs {
         caller.set(begun);
     }
 
-    /** @param kill ends the node */
-    TaskObserver observer(String nodeId, Runnable kill) {
+    /** @param process completes when the node has started */
+    TaskObserver observer(String nodeId, CompletableFuture<NodeProcess> process) {
         return new TaskObserver() {
             @Override
             public Call called(TaskDefinition task, String taskId) {
@@ -87,23 +98,40 @@ final class Runs {
             @Override
             public TaskObserver.Run begun(Attempt attempt, Origin origin) {
                 String task = attempt.task().name();
-                boolean last = deadly.remove(task);
-                all.add(new HaTestCluster.Run(task, nodeId, attempt.taskId(), attempt.number()));
+                HaTestCluster.Run run = new HaTestCluster.Run(task, nodeId, attempt.taskId(), attempt.number());
+                TaskObserver.Run observed = deadly.remove(task) ? lastRun(run, process) : TaskObserver.Run.NONE;
+                all.add(run);
                 CompletableFuture<?> begun = awaited.remove(attempt.taskId());
                 if (begun != null) {
                     begun.complete(null);
                 }
-                return last ? new LastRun(kill) : TaskObserver.Run.NONE;
+                return observed;
             }
         };
     }
 
-    private record LastRun(Runnable kill) implements TaskObserver.Run {
+    private LastRun lastRun(HaTestCluster.Run run, CompletableFuture<NodeProcess> process) {
+        LastRun last = new LastRun(run, process);
+        lastRuns.add(last);
+        return last;
+    }
 
-        /** Before anybody is answered; and not when the method returns, which may be with a future. */
+    private record LastRun(HaTestCluster.Run run, CompletableFuture<NodeProcess> process) implements TaskObserver.Run {
+
+        boolean nodeRuns() {
+            return process.isDone() && !process.join().isDead();
+        }
+
+        /**
+         * Before anybody is answered; and not when the method returns, which may be with a future. A task may end while its node still
+         * starts. It waits for that, but not for ever: the start may be waiting for the task.
+         */
         @Override
         public void ended(Outcome outcome, long tookNanos) {
-            kill.run();
+            process.thenAccept(NodeProcess::kill)
+                    .copy()
+                    .completeOnTimeout(null, HaTestCluster.PATIENCE.toSeconds(), TimeUnit.SECONDS)
+                    .join();
         }
     }
 }

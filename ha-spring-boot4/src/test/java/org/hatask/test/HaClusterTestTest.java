@@ -255,6 +255,8 @@ class HaClusterTestTest {
             assertThatThrownBy(cluster.runs()::verifyKills).hasMessageContaining("none has begun [reports.once]");
             cluster.node("n2").run(Reports.class, Reports::once);
             await().until(() -> !cluster.runsOf("reports.once").isEmpty());
+            assertThatThrownBy(cluster.runs()::verifyKills).hasMessageContaining("reports.once has not ended");
+            cluster.kill(cluster.runsOf("reports.once").get(0).node());
         }
     }
 }
