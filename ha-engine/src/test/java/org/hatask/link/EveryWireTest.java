@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 import static org.hatask.cluster.NodeBuilder.aNode;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.IOException;
 import java.net.ServerSocket;
@@ -116,6 +117,19 @@ class EveryWireTest {
             assertThat(call(a, b.node(), argument)).as("%d bytes", size).isEqualTo(new Outcome.Succeeded(argument));
         }
         assertThat(a.links()).hasSize(1);
+    }
+
+    /** The sockets are asked: on a busy machine a call takes as long without Nagle's algorithm as with it. */
+    @ParameterizedTest
+    @EnumSource
+    void noPartOfAMessageWaitsUntilThePeerHasAcknowledgedTheOneBefore(Door door) {
+        assumeTrue(SocketOptions.canBeRead(), "the options of sockets can be read only on Linux for x86-64");
+        TestNode b = server(door);
+
+        call(caller(new TestTasks()), b.node(), "x");
+
+        // A table that changes while it is read may lack a line.
+        await().untilAsserted(() -> assertThat(SocketOptions.noDelay(b.port())).containsExactly(true, true));
     }
 
     @ParameterizedTest

@@ -246,22 +246,6 @@ class LinkTransportTest {
     }
 
     @Test
-    void noPartOfAMessageWaitsUntilThePeerHasAcknowledgedTheOneBefore() {
-        TestNode a = start("a");
-        TestNode b = start("b");
-        String large = "x".repeat(20_000);
-        Duration fastest = Duration.ofDays(1);
-        for (int i = 0; i < 100; i++) {
-            long start = System.nanoTime();
-            assertThat(TestTasks.get(a.call(b, large))).isEqualTo(new Outcome.Succeeded(large));
-            Duration took = Duration.ofNanos(System.nanoTime() - start);
-            fastest = took.compareTo(fastest) < 0 ? took : fastest;
-        }
-        // An acknowledgement alone takes 40 ms, of every message.
-        assertThat(fastest).isLessThan(Duration.ofMillis(40));
-    }
-
-    @Test
     void interruptedThreadsNeitherBreakTheLinkTheyCallOverNorTheOneTheyAnswerOver() {
         TestNode a = start("a");
         TestNode b = start("b");
