@@ -8,9 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.parallel.Isolated;
@@ -61,27 +59,14 @@ class ClusterUpIT {
             assertThat(children).noneMatch(ProcessHandle::isAlive);
             assertThat(run).doesNotExist();
             ports.requireFree();
-            assertThat(withoutErrorsOfZooKeeper(read(up))).doesNotContain("No such process", "Exception");
+            assertThat(withoutBrokenSocketOfZooKeeper(read(up))).doesNotContain("No such process", "Exception");
         }
         DeskCluster.delete(directory);
     }
 
-    /** All nodes end at once: a server may just be writing to its leader, and tells that as it tells a full disk. */
-    private static String withoutErrorsOfZooKeeper(String output) {
-        Set<String> inError = new HashSet<>();
-        StringBuilder rest = new StringBuilder();
-        for (String line : output.lines().toList()) {
-            String node = line.split(" \\| ", 2)[0];
-            if (line.matches("n\\d \\| \\S+ n\\d ERROR o(rg)?\\.a(pache)?\\.z.*")) {
-                inError.add(node);
-            } else if (line.matches("n\\d \\| \\d{4}-.*")) {
-                inError.remove(node);
-            }
-            if (!inError.contains(node)) {
-                rest.append(line).append('\n');
-            }
-        }
-        return rest.toString();
+    /** All nodes end at once: a ZooKeeper server may just be writing to its leader. */
+    private static String withoutBrokenSocketOfZooKeeper(String output) {
+        return output.replaceAll("ZooKeeperCriticalThread .*\\R(n\\d) \\| \\R\\1 \\| java\\.net\\.SocketException", "");
     }
 
     /** As {@code sample-app/cluster kill n2} does it in another terminal. */
