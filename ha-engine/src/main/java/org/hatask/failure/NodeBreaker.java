@@ -5,6 +5,8 @@ import io.github.resilience4j.circuitbreaker.CircuitBreaker.State;
 import io.github.resilience4j.circuitbreaker.CircuitBreakerConfig;
 import io.github.resilience4j.circuitbreaker.CircuitBreakerConfig.SlidingWindowType;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.hatask.NodeHealthChangedEvent.Status;
@@ -33,11 +35,17 @@ final class NodeBreaker {
 
     private static final Duration UNREACHABLE_AFTER = Duration.ofSeconds(1);
 
+    /** A status, and why it is not up. */
+    record Phase(Status status, @Nullable String reason) {}
+
     private final Node node;
     private final FailureSettings settings;
     private final LongSupplier nanoTime;
     private final CircuitBreaker breaker;
     private final CircuitBreakerConfig config;
+
+    /** What has ended since {@link #takePhases}: calls and the timer move it on without waiting until that is told. */
+    private final List<Phase> ended = new ArrayList<>();
 
     /** The breaker's as it was last seen: people may change it at any time. */
     private State state = State.CLOSED;
@@ -166,6 +174,7 @@ final class NodeBreaker {
         }
         moved |= moved();
         if (ramping && share(nanoTime.getAsLong()) >= 100) {
+            endPhase();
             ramping = false;
             settle();
             return true;
@@ -226,6 +235,7 @@ final class NodeBreaker {
         if (now == state) {
             return false;
         }
+        endPhase();
         State before = state;
         state = now;
         generation++;
@@ -248,6 +258,12 @@ final class NodeBreaker {
         }
         settle();
         return true;
+    }
+
+    private void endPhase() {
+        if (!unreachable) {
+            ended.add(new Phase(status(), reason));
+        }
     }
 
     private void settle() {
@@ -328,8 +344,15 @@ final class NodeBreaker {
         return unreachable;
     }
 
-    /** What is wrong, with the status it shows. */
-    synchronized Status status() {
+    /** Every phase since this was last asked, in their order; the last is the present one. */
+    synchronized List<Phase> takePhases() {
+        List<Phase> phases = new ArrayList<>(ended);
+        phases.add(new Phase(status(), reason()));
+        ended.clear();
+        return phases;
+    }
+
+    private Status status() {
         if (unreachable) {
             return Status.UNREACHABLE;
         }

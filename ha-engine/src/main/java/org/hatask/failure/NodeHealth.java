@@ -465,14 +465,14 @@ public final class NodeHealth implements Fitness {
                     (int) living.stream().filter(EjectionGuard.Standing::sick).count();
             listener.panicChanged(panic, sick, living.size());
         }
-        breakers.values().forEach(this::show);
+        for (NodeBreaker breaker : breakers.values()) {
+            breaker.takePhases().forEach(phase -> show(breaker.node(), phase.status(), phase.reason()));
+        }
     }
 
-    private void show(NodeBreaker breaker) {
-        String incarnation = breaker.node().incarnation();
+    private void show(Node node, Status status, @Nullable String reason) {
+        String incarnation = node.incarnation();
         Condition before = shown.get(incarnation);
-        Status status = breaker.status();
-        String reason = breaker.reason();
         if (before == null) {
             before = new Condition(Status.UP, null, clock.instant());
             shown.put(incarnation, before);
@@ -480,7 +480,7 @@ public final class NodeHealth implements Fitness {
         if (before.status() != status) {
             Condition after = new Condition(status, reason, clock.instant());
             shown.put(incarnation, after);
-            listener.healthChanged(breaker.node(), before, after);
+            listener.healthChanged(node, before, after);
         } else if (reason != null && !reason.equals(before.reason())) {
             shown.put(incarnation, new Condition(status, reason, before.since()));
         }

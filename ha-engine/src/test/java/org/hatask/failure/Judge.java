@@ -66,6 +66,10 @@ final class Judge implements HealthListener {
     List<Node> members;
     boolean panic;
     long nanos = -5_000_000_000L;
+
+    /** What other threads do whenever the judgement looks at the cluster, which is between any two of its steps. */
+    Runnable meanwhile = () -> {};
+
     private int tasks;
 
     Judge(int nodes) {
@@ -86,14 +90,18 @@ final class Judge implements HealthListener {
                 settings,
                 new NodeBreakers(registry, settings, () -> nanos, Clock.fixed(Instant.EPOCH, ZoneOffset.UTC)),
                 Duration.ofMinutes(10),
-                () -> new ClusterView(
-                        members.get(0), members, null, null, null, 0, Orders.NONE, new CompletableFuture<>()),
+                this::view,
                 node -> !unreachable.contains(node.id()),
                 words::values,
                 this,
                 () -> nanos,
                 Clock.fixed(Instant.EPOCH, ZoneOffset.UTC));
         health.tick();
+    }
+
+    private ClusterView view() {
+        meanwhile.run();
+        return new ClusterView(members.get(0), members, null, null, null, 0, Orders.NONE, new CompletableFuture<>());
     }
 
     static Node node(String id, String incarnation) {

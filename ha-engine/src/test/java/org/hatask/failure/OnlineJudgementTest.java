@@ -10,6 +10,8 @@ import static org.hatask.failure.Judge.QUOTE;
 import static org.hatask.failure.Judge.SUCCEEDED;
 import static org.hatask.failure.Judge.TIMED_OUT;
 
+import io.github.resilience4j.circuitbreaker.CircuitBreaker;
+import io.github.resilience4j.circuitbreaker.CircuitBreaker.State;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -17,6 +19,8 @@ import java.util.Deque;
 import java.util.List;
 import org.hatask.failure.Fitness.Trial;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * "An online system answers within 500 ms on average; a server is faulty when within one minute 80 % of the answers took
@@ -123,6 +127,34 @@ class OnlineJudgementTest {
         assertThat(judge.passSeconds(15).share("n2")).isEqualTo(50);
         assertThat(judge.passSeconds(15).share("n2")).isEqualTo(100);
         assertThat(judge.status("n2")).isEqualTo(UP);
+        assertThat(judge.changes)
+                .containsExactly("n2 UP -> SICK", "n2 SICK -> PROBING", "n2 PROBING -> RAMPING", "n2 RAMPING -> UP");
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"OPEN", "HALF_OPEN", "CLOSED"})
+    void aStatusIsToldAlthoughItIsOverBeforeItsThreadComesToTellIt(State overtaken) {
+        CircuitBreaker breaker = judge.registry.circuitBreaker("ha-task-n2");
+        Runnable moveOn = () -> {
+            if (breaker.getState() == State.HALF_OPEN) {
+                judge.calls(5, "n2", USUAL, SUCCEEDED);
+            } else {
+                judge.passSeconds(31);
+            }
+        };
+        breaker.getEventPublisher().onStateTransition(event -> {
+            if (event.getStateTransition().getToState() == overtaken) {
+                judge.meanwhile = () -> {
+                    judge.meanwhile = () -> {};
+                    moveOn.run();
+                };
+            }
+        });
+
+        judge.sicken("n2");
+        moveOn.run();
+        moveOn.run();
+
         assertThat(judge.changes)
                 .containsExactly("n2 UP -> SICK", "n2 SICK -> PROBING", "n2 PROBING -> RAMPING", "n2 RAMPING -> UP");
     }
