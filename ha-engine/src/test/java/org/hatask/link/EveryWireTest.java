@@ -174,6 +174,7 @@ class EveryWireTest {
 
     /** A container breaks its connection when the thread that writes to it is interrupted. */
     @Proof
+    @Timeout(600) // A hundred calls in a row, each with a limit of its own, and up to 2 s long on a busy machine.
     @ParameterizedTest
     @EnumSource
     void callersThatAreInterruptedWhileTheServerCallsBackHarmNeitherTheConnectionNorOthers(Door door) throws Exception {

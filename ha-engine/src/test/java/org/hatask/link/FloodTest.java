@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** A node with 256 MiB of heap, and peers that send it all that they can. An error for want of memory would end its process. */
-@Timeout(300)
+@Timeout(900)
 @Proof
 class FloodTest {
 

@@ -25,7 +25,8 @@ import org.springframework.util.FileSystemUtils;
  */
 public final class DatabaseServer implements AutoCloseable {
 
-    private static final Duration START = Duration.ofSeconds(90);
+    /** Beside another build MySQL has taken more than 90 s to make its data directory. */
+    private static final Duration START = Duration.ofMinutes(5);
 
     /**
      * Ends the server, and removes its data, when its own standard input ends: this process holds the other end. With every line
