@@ -25,8 +25,10 @@ import org.springframework.util.FileSystemUtils;
  */
 public final class DatabaseServer implements AutoCloseable {
 
+    private static final Duration START = Duration.ofSeconds(90);
+
     /** Beside another build MySQL has taken more than 90 s to make its data directory. */
-    private static final Duration START = Duration.ofMinutes(5);
+    private static final Duration INITIALIZATION = Duration.ofMinutes(5);
 
     /**
      * Ends the server, and removes its data, when its own standard input ends: this process holds the other end. With every line
@@ -298,7 +300,7 @@ public final class DatabaseServer implements AutoCloseable {
     private static void runToItsEnd(Path directory, String... command) throws Exception {
         Process process = builder(directory, List.of(command)).start();
         process.getOutputStream().close();
-        if (!process.waitFor(START.toSeconds(), TimeUnit.SECONDS) || process.exitValue() != 0) {
+        if (!process.waitFor(INITIALIZATION.toSeconds(), TimeUnit.SECONDS) || process.exitValue() != 0) {
             process.destroyForcibly().waitFor();
             String log = Files.readString(directory.resolve("log"));
             FileSystemUtils.deleteRecursively(directory);
