@@ -190,6 +190,8 @@ final class NodeBreaker {
         if (state != State.OPEN) {
             breaker.transitionToOpenState();
             moved();
+        } else if (!suspect) {
+            endPhase();
         }
         suspect = true;
         reason = why;
@@ -208,7 +210,9 @@ final class NodeBreaker {
     synchronized void quarantine(String why) {
         if (!isOrdered() && (state != State.OPEN || suspect)) {
             breaker.transitionToOpenState();
-            moved();
+            if (!moved()) {
+                endPhase();
+            }
             suspect = false;
             reason = why;
         }

@@ -334,6 +334,7 @@ public final class NodeHealth implements Fitness {
             if (breaker.isSick()) {
                 remember(breaker);
             }
+            show(breaker);
             shown.remove(breaker.node().incarnation());
             return true;
         });
@@ -465,9 +466,11 @@ public final class NodeHealth implements Fitness {
                     (int) living.stream().filter(EjectionGuard.Standing::sick).count();
             listener.panicChanged(panic, sick, living.size());
         }
-        for (NodeBreaker breaker : breakers.values()) {
-            breaker.takePhases().forEach(phase -> show(breaker.node(), phase.status(), phase.reason()));
-        }
+        breakers.values().forEach(this::show);
+    }
+
+    private void show(NodeBreaker breaker) {
+        breaker.takePhases().forEach(phase -> show(breaker.node(), phase.status(), phase.reason()));
     }
 
     private void show(Node node, Status status, @Nullable String reason) {

@@ -58,6 +58,44 @@ class BatchJudgementTest {
     }
 
     @Test
+    void aSuspicionIsToldAlthoughTheTaskIsGivenUpWithinTheSameTick() {
+        judge.begin("n2", BATCH).sent(new CompletableFuture<>());
+
+        judge.passSeconds(610);
+
+        assertThat(judge.changes).containsExactly("n2 UP -> SUSPECT", "n2 SUSPECT -> SICK");
+    }
+
+    @Test
+    void aSicknessIsToldAlthoughASuspicionOvertakesIt() {
+        whenTheBreakerOfN2Opens(() -> judge.words.put("n2", word("n2", "task x is stuck")));
+
+        judge.sicken("n2");
+
+        assertThat(judge.changes).containsExactly("n2 UP -> SICK", "n2 SICK -> SUSPECT");
+    }
+
+    @Test
+    void aSicknessIsToldAlthoughItsNodeLeavesAtOnce() {
+        whenTheBreakerOfN2Opens(() -> judge.members = List.of(judge.node("n1"), judge.node("n3")));
+
+        judge.sicken("n2");
+
+        assertThat(judge.changes).containsExactly("n2 UP -> SICK");
+    }
+
+    /** This happens and the timer fires, before the thread whose call opened the breaker comes to tell of it. */
+    private void whenTheBreakerOfN2Opens(Runnable happening) {
+        judge.registry
+                .circuitBreaker("ha-task-n2")
+                .getEventPublisher()
+                .onStateTransition(event -> judge.next(() -> {
+                    happening.run();
+                    judge.pass(Duration.ZERO);
+                }));
+    }
+
+    @Test
     void aTaskThatEndsAfterAllBringsItsServerBackThroughProbes() {
         Trial trial = judge.begin("n2", BATCH);
         judge.passSeconds(605);

@@ -67,9 +67,7 @@ final class Judge implements HealthListener {
     boolean panic;
     long nanos = -5_000_000_000L;
 
-    /** What other threads do whenever the judgement looks at the cluster, which is between any two of its steps. */
-    Runnable meanwhile = () -> {};
-
+    private Runnable meanwhile = () -> {};
     private int tasks;
 
     Judge(int nodes) {
@@ -97,6 +95,14 @@ final class Judge implements HealthListener {
                 () -> nanos,
                 Clock.fixed(Instant.EPOCH, ZoneOffset.UTC));
         health.tick();
+    }
+
+    /** Another thread does this when the judgement next looks at the cluster, as it does before it tells what has changed. */
+    void next(Runnable step) {
+        meanwhile = () -> {
+            meanwhile = () -> {};
+            step.run();
+        };
     }
 
     private ClusterView view() {

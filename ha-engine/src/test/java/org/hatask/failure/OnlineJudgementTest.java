@@ -144,10 +144,7 @@ class OnlineJudgementTest {
         };
         breaker.getEventPublisher().onStateTransition(event -> {
             if (event.getStateTransition().getToState() == overtaken) {
-                judge.meanwhile = () -> {
-                    judge.meanwhile = () -> {};
-                    moveOn.run();
-                };
+                judge.next(moveOn);
             }
         });
 
