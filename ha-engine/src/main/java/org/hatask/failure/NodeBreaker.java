@@ -199,6 +199,7 @@ final class NodeBreaker {
 
     /** What it was condemned for has ended: it returns through probes. */
     synchronized void acquit(String why) {
+        moved(); // What people have ordered meanwhile has ended the suspicion.
         if (suspect) {
             breaker.transitionToHalfOpenState();
             moved();
@@ -341,7 +342,10 @@ final class NodeBreaker {
 
     /** It cannot be reached. Known as such when that lasts: a node that stops in order is out of reach for a moment. */
     synchronized void notReached() {
-        unreachable |= nanoTime.getAsLong() - lastReached >= UNREACHABLE_AFTER.toNanos();
+        if (nanoTime.getAsLong() - lastReached >= UNREACHABLE_AFTER.toNanos()) {
+            endPhase();
+            unreachable = true;
+        }
     }
 
     synchronized boolean isUnreachable() {

@@ -101,6 +101,11 @@ public final class NodeBreakers {
         return registry.circuitBreaker(nameOf(node), config);
     }
 
+    /** One that people do not find. */
+    CircuitBreaker unlisted(Node node) {
+        return CircuitBreaker.of(nameOf(node), config);
+    }
+
     /** The application may have made its registry anew, as it does when its configuration is refreshed. */
     synchronized void keep(CircuitBreaker breaker) {
         String name = breaker.getName();

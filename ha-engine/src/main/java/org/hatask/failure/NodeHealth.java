@@ -29,8 +29,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A call enters {@link #inFlight} when it begins and leaves it when it ends; {@link #tick}, called a few times a second by
  * one timer, goes through them, so that a call is judged while it still hangs and none needs a timer of its own. The monitor of this
- * object guards who is left out and what is overdue; it is taken by the timer, and by a call only when that changes the state
- * of a node. Order of monitors: this one, a call's, a node's.
+ * object guards which nodes are known, who is left out and what is overdue; it is taken by the timer, and by a call only when that
+ * meets an unknown node or changes the state of one. Order of monitors: this one, a call's, a node's.
  */
 public final class NodeHealth implements Fitness {
 
@@ -166,15 +166,19 @@ public final class NodeHealth implements Fitness {
 
     private NodeBreaker breaker(Node node) {
         NodeBreaker known = breakers.get(node.incarnation());
-        return known != null ? known : breakers.computeIfAbsent(node.incarnation(), incarnation -> newBreaker(node));
+        return known != null ? known : meet(node);
+    }
+
+    /** It has joined since the last tick; or it has left since the caller chose it, and then what it answers tells nothing. */
+    private synchronized NodeBreaker meet(Node node) {
+        followMembers();
+        NodeBreaker member = breakers.get(node.incarnation());
+        return member != null ? member : new NodeBreaker(node, registered.unlisted(node), settings, nanoTime);
     }
 
     private NodeBreaker newBreaker(Node node) {
         NodeBreaker created = new NodeBreaker(node, registered.add(node), settings, nanoTime);
-        Departure former;
-        synchronized (leftUnwell) {
-            former = leftUnwell.remove(node.id());
-        }
+        Departure former = leftUnwell.remove(node.id());
         if (former != null && former.barred()) {
             created.bar();
             anyBarred = true;
@@ -324,7 +328,6 @@ public final class NodeHealth implements Fitness {
 
     private void followMembers() {
         List<Node> members = view.get().members();
-        members.forEach(this::breaker);
         breakers.values().removeIf(breaker -> {
             if (members.stream().anyMatch(breaker.node()::isSameProcessAs)) {
                 registered.keep(breaker.breaker());
@@ -338,14 +341,14 @@ public final class NodeHealth implements Fitness {
             shown.remove(breaker.node().incarnation());
             return true;
         });
+        // Only now: a new process begins with what the former of its name has left.
+        members.forEach(node -> breakers.computeIfAbsent(node.incarnation(), incarnation -> newBreaker(node)));
     }
 
     private void remember(NodeBreaker breaker) {
-        synchronized (leftUnwell) {
-            leftUnwell.put(breaker.node().id(), new Departure(String.valueOf(breaker.reason()), breaker.isBarred()));
-            if (leftUnwell.size() > REMEMBERED_RESTARTS) {
-                leftUnwell.remove(leftUnwell.keySet().iterator().next());
-            }
+        leftUnwell.put(breaker.node().id(), new Departure(String.valueOf(breaker.reason()), breaker.isBarred()));
+        if (leftUnwell.size() > REMEMBERED_RESTARTS) {
+            leftUnwell.remove(leftUnwell.keySet().iterator().next());
         }
     }
 

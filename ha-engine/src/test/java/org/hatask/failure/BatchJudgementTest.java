@@ -84,6 +84,18 @@ class BatchJudgementTest {
         assertThat(judge.changes).containsExactly("n2 UP -> SICK");
     }
 
+    @Test
+    void aSicknessIsToldAlthoughItsNodeIsOutOfReachAtOnce() {
+        whenTheBreakerOfN2Opens(() -> {
+            judge.unreachable.add("n2");
+            judge.nanos += Duration.ofSeconds(1).toNanos();
+        });
+
+        judge.sicken("n2");
+
+        assertThat(judge.changes).containsExactly("n2 UP -> SICK", "n2 SICK -> UNREACHABLE");
+    }
+
     /** This happens and the timer fires, before the thread whose call opened the breaker comes to tell of it. */
     private void whenTheBreakerOfN2Opens(Runnable happening) {
         judge.registry

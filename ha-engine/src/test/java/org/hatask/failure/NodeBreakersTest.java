@@ -16,6 +16,7 @@ import io.github.resilience4j.circuitbreaker.CircuitBreakerRegistry;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import org.hatask.cluster.Node;
 import org.junit.jupiter.api.Test;
 
 /** The nodes' circuit breakers as Resilience4j's users find them, and as they may change them. */
@@ -104,6 +105,48 @@ class NodeBreakersTest {
 
         assertThat(breaker("n2").getState()).isEqualTo(State.FORCED_OPEN);
         assertThat(allowed()).containsExactly("n1", "n3");
+    }
+
+    @Test
+    void soItDoesWhenTheNewProcessTakesThePlaceOfTheOldWithinOneTick() {
+        breaker("n2").transitionToForcedOpenState();
+        judge.pass(Duration.ZERO);
+
+        judge.members = List.of(judge.node("n1"), Judge.node("n2", "b"), judge.node("n3"));
+
+        assertThat(allowed()).as("before the timer fires").containsExactly("n1", "n3");
+        judge.pass(Duration.ZERO);
+        assertThat(allowed()).containsExactly("n1", "n3");
+    }
+
+    @Test
+    void aCallerThatStillGoesToAProcessThatHasLeftChangesNothing() {
+        Node gone = judge.node("n2");
+        breaker("n2").transitionToForcedOpenState();
+        judge.pass(Duration.ZERO);
+        judge.members = List.of(judge.node("n1"), judge.node("n3"));
+        judge.pass(Duration.ZERO);
+
+        judge.health.begin(gone, judge.attempt(QUOTE), true, judge.nanos).ended(BROKE, judge.nanos);
+        assertThat(names()).containsExactly("ha-task-n1", "ha-task-n3");
+        judge.members = List.of(judge.node("n1"), Judge.node("n2", "b"), judge.node("n3"));
+        judge.pass(Duration.ZERO);
+
+        assertThat(allowed()).containsExactly("n1", "n3");
+        assertThat(judge.changes).as("once of each process").containsExactly("n2 UP -> SICK", "n2 UP -> SICK");
+    }
+
+    @Test
+    void whatWasForcedOpenStaysSoWhenAStuckTaskEndsInTheSameMoment() {
+        judge.words.put("n2", new SelfReport("n2", judge.node("n2").incarnation(), "a task is stuck", List.of()));
+        judge.pass(Duration.ZERO);
+
+        breaker("n2").transitionToForcedOpenState();
+        judge.words.clear();
+        judge.pass(Duration.ZERO);
+
+        assertThat(allowed()).containsExactly("n1", "n3");
+        assertThat(judge.changes).containsExactly("n2 UP -> SUSPECT", "n2 SUSPECT -> SICK");
     }
 
     @Test
