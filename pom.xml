@@ -46,8 +46,8 @@
          No disk is waited for by the ZooKeeper servers of tests, which only processes survive. -->
     <test.jvm.options>"-Djava.io.tmpdir=${project.build.directory}" -Dzookeeper.forceSync=no</test.jvm.options>
     <!-- Tests start much and repeat little: the compiler for what is repeated takes two fifths of all processor time.
-         Nor are classes verified (those of user-app are), or the whole heap collected because more of them were loaded. -->
-    <test.jvm.compiler>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:ReservedCodeCacheSize=128m -XX:MetaspaceSize=256m -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</test.jvm.compiler>
+         The initial metaspace size avoids full collections while classes are loaded. -->
+    <test.jvm.compiler>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:ReservedCodeCacheSize=128m -XX:MetaspaceSize=256m</test.jvm.compiler>
 
     <!-- What is marked with @Proof waits for: mvn verify -Pproof -->
     <excludedGroups>proof</excludedGroups>

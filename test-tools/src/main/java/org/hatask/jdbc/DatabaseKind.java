@@ -17,7 +17,7 @@ public enum DatabaseKind {
     /** Debian has none. */
     MYSQL(
             "mysqld",
-            "Unpack MySQL's own archive as /usr/local/mysql, or install it there from conda-forge, as .ci/run does");
+            "Unpack MySQL's own archive as /usr/local/mysql, or install it there from conda-forge, as .ci/install does");
 
     private static final Path OF_DEBIAN_POSTGRESQL = Path.of("/usr/lib/postgresql");
 

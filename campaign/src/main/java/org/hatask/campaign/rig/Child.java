@@ -190,8 +190,7 @@ final class Child implements Server {
         String jar = System.getProperty("campaign.jar");
         if (unpacked != null) {
             command.add("-XX:SharedArchiveFile=" + Path.of(unpacked, "classes.jsa"));
-            command.addAll(List.of(
-                    "-XX:+UnlockDiagnosticVMOptions", "-XX:MetaspaceSize=128m", "-XX:-BytecodeVerificationRemote"));
+            command.add("-XX:MetaspaceSize=128m");
             command.addAll(List.of("-cp", Path.of(unpacked, "campaign.jar").toString(), Leash.class.getName()));
         } else if (jar != null) {
             command.addAll(List.of("-cp", jar, "-Dloader.main=" + Leash.class.getName()));

@@ -217,7 +217,6 @@ class ChildProcess implements AutoCloseable {
         String jar = System.getProperty("sample.jar");
         if (unpacked != null) {
             command.add("-XX:SharedArchiveFile=" + Path.of(unpacked, "classes.jsa"));
-            command.addAll(List.of("-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote"));
             command.add("-cp");
             command.add(Path.of(unpacked, "sample-app.jar") + moreClasses(jvmOptions));
             command.add(Leash.class.getName());
