@@ -7,7 +7,6 @@ spring:
     username: ${DESK_DB_USER:sa}
     password: ${DESK_DB_PASSWORD:}
     hikari:
-      maximum-pool-size: 8
       connection-timeout: 5000 # ms
   sql:
     init:
@@ -37,8 +36,6 @@ ha:
     initialize-schema: always # the desk has no migrations
   task-store:
     type: jdbc # in the desk's own database, so that a trade and the order to confirm it are one transaction
-  durable:
-    concurrency: 4 # of confirmations, which share the connections with the bookings
 
 desk:
   lattice-steps: 400

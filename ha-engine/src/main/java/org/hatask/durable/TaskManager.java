@@ -45,7 +45,7 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable {
     private static final int TRIES = 20;
 
     private final Supplier<TaskStore> stores;
-    private final WorkerSettings settings;
+    private final Supplier<WorkerSettings> workerSettings;
     private final Parts parts;
     private final AtomicLong lastId = new AtomicLong();
     private volatile @Nullable Running running;
@@ -77,10 +77,13 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable {
             WaitingWatch waiting,
             ScheduledExecutorService scheduler) {}
 
-    /** @param stores gives the store, the same one every time; not asked as long as there is no durable task */
-    public TaskManager(Supplier<TaskStore> stores, WorkerSettings settings, Parts parts) {
+    /**
+     * @param stores gives the store, the same one every time; not asked as long as there is no durable task
+     * @param workerSettings called at the start, and only if there is a durable task
+     */
+    public TaskManager(Supplier<TaskStore> stores, Supplier<WorkerSettings> workerSettings, Parts parts) {
         this.stores = stores;
-        this.settings = settings;
+        this.workerSettings = workerSettings;
         this.parts = parts;
     }
 
@@ -90,6 +93,7 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable {
         if (running != null || registry.all().stream().noneMatch(TaskDefinition::isRecorded)) {
             return;
         }
+        WorkerSettings settings = workerSettings.get();
         TaskStore store = store();
         CustomizableThreadFactory threads = new CustomizableThreadFactory("ha-durable-");
         threads.setDaemon(true);
@@ -106,10 +110,18 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable {
                 settings.lease(),
                 this::change,
                 parts.events()::accept);
+        TaskStore reserved = store instanceof ReservedAccess access ? access.reserved() : store;
         TaskWorker worker = new TaskWorker(
-                store, watch, settings, parts, registry, schedules::insteadOfRunning, System::nanoTime, results::tell);
+                reserved,
+                watch,
+                settings,
+                parts,
+                registry,
+                schedules::insteadOfRunning,
+                System::nanoTime,
+                results::tell);
         TaskSupervisor supervisor = new TaskSupervisor(
-                store, worker.lease(), settings.retention(), System::nanoTime, parts.events()::accept, this::wake);
+                reserved, worker.lease(), settings.retention(), System::nanoTime, parts.events()::accept, this::wake);
         // The cluster may have changed before anybody listened, but then nothing of it was this node's concern.
         Recurring supervising = new Recurring(supervisor::supervise, scheduler, watch);
         parts.cluster().addListener((before, after) -> {

@@ -4,6 +4,7 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import org.hatask.jdbc.Database;
+import org.hatask.jdbc.Schema;
 
 /** Makes rows of a fence, and says how its table is made. */
 final class FenceRows {
@@ -22,8 +23,13 @@ final class FenceRows {
         });
     }
 
-    /** The shipped script for this database. */
+    /** Returns the schema of a fence table. */
+    static Schema schema(String table) {
+        return new Schema(FenceRows.class, JdbcFence.DEFAULT_TABLE, table);
+    }
+
+    /** Returns the script that creates the table. */
     static String ddl(Database database, String table) {
-        return database.ddlFor(FenceRows.class).replace(JdbcFence.DEFAULT_TABLE, table);
+        return schema(table).script(database);
     }
 }

@@ -1,17 +1,10 @@
 package org.hatask.jdbc;
 
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Savepoint;
 import java.sql.Statement;
 import java.util.Locale;
-import java.util.regex.Matcher;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-import org.springframework.core.io.ClassPathResource;
 
 /** Which database a connection leads to, as far as anything here depends on it. */
 public enum Database {
@@ -24,11 +17,6 @@ public enum Database {
             "(TIMESTAMPDIFF(MICROSECOND, TIMESTAMP '1970-01-01 00:00:00', UTC_TIMESTAMP(3)) DIV 1000)"),
     /** Any other; script and clock are those which come closest to the standard. */
     OTHER(H2.script, H2.now);
-
-    private static final Logger log = LoggerFactory.getLogger(Database.class);
-
-    /** More than any script has tables. */
-    private static final int CREATION_TRIES = 10;
 
     private final String script;
     private final String now;
@@ -132,49 +120,15 @@ public enum Database {
         return this == MYSQL;
     }
 
-    /** Where the script that makes the tables for this class stands on the class path. */
-    public String scriptFor(Class<?> user) {
-        return user.getPackageName().replace('.', '/') + "/" + script;
-    }
-
-    /** The script that makes the tables for this class. */
-    public String ddlFor(Class<?> user) {
-        try {
-            return new ClassPathResource(scriptFor(user), user.getClassLoader())
-                    .getContentAsString(StandardCharsets.UTF_8)
-                    .strip();
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
+    /** Limits the time of a statement. Does nothing in H2, whose driver would keep the limit for the whole session. */
+    public void setTimeout(Statement statement, int seconds) throws SQLException {
+        if (this != H2) {
+            statement.setQueryTimeout(seconds);
         }
     }
 
-    /** The same script for tables whose names begin with {@code wanted} instead of {@code usual}. */
-    public String ddlFor(Class<?> user, String usual, String wanted) {
-        String plainName = wanted.substring(wanted.lastIndexOf('.') + 1);
-        return ddlFor(user)
-                .replace("INDEX IF NOT EXISTS " + usual, "INDEX IF NOT EXISTS " + plainName)
-                .replaceAll("(?<=TABLE IF NOT EXISTS |ON )" + usual, Matcher.quoteReplacement(wanted));
-    }
-
-    /**
-     * Runs that script, on a connection where every statement commits by itself. Several nodes may do so at once. If it fails, what
-     * looks for the tables next tells whether they are there.
-     */
-    public void createTables(Connection connection, Class<?> user, String usual, String wanted) {
-        String[] script =
-                ddlFor(user, usual, wanted).replaceAll("(?m)^--.*$", "").split(";");
-        for (int attempt = 1; attempt <= CREATION_TRIES; attempt++) {
-            try (Statement statement = connection.createStatement()) {
-                for (String one : script) {
-                    if (!one.isBlank()) {
-                        statement.execute(one);
-                    }
-                }
-                return;
-            } catch (SQLException e) {
-                // In PostgreSQL all but one of those who make a table at the same moment fail; then it is there.
-                log.debug("Creating {} failed at attempt {}", wanted, attempt, e);
-            }
-        }
+    /** Returns the file name of the schema scripts for this database. */
+    String script() {
+        return script;
     }
 }

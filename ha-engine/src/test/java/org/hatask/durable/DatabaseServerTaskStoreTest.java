@@ -36,7 +36,7 @@ abstract class DatabaseServerTaskStoreTest extends JdbcTaskStoreConformanceTest 
 
     @Test
     void aServerThatHangsKeepsNobodyForEver() throws Exception {
-        JdbcTaskStore hasty = new JdbcTaskStore(pool, settings(Duration.ofSeconds(1)));
+        JdbcTaskStore hasty = open(pool, settings(Duration.ofSeconds(1)));
         TaskRecord task = submit(task("mail").build(newest));
         awaitFound(hasty, task);
         AutoCloseable frozen = server.freeze();
@@ -65,7 +65,7 @@ abstract class DatabaseServerTaskStoreTest extends JdbcTaskStoreConformanceTest 
         TaskInHand held = new TaskInHand("w.1", mock(TaskDefinition.class), running, 0);
         try (LossyRelay relay = new LossyRelay(server);
                 HikariDataSource lossy = newPool(relay.dataSource())) {
-            JdbcTaskStore store = new JdbcTaskStore(lossy, settings());
+            JdbcTaskStore store = open(lossy, settings());
             assertThat(store.find(List.of(task.id()))).containsExactly(running);
             try (ChangeWriter writer = new ChangeWriter(store, "ha-durable-writer")) {
                 CompletableFuture<Void> lost = relay.loseAnswerTo(lastRequestOfAChange(task));
@@ -86,7 +86,7 @@ abstract class DatabaseServerTaskStoreTest extends JdbcTaskStoreConformanceTest 
         TaskRecord keyed = task("mail").key("k").build(newest);
         try (LossyRelay relay = new LossyRelay(server);
                 HikariDataSource lossy = newPool(relay.dataSource())) {
-            JdbcTaskStore store = new JdbcTaskStore(lossy, settings());
+            JdbcTaskStore store = open(lossy, settings());
             assertThat(store.find(List.of(plain.id()))).isEmpty();
             for (TaskRecord task : List.of(plain, keyed)) {
                 // With a key it is a transaction.

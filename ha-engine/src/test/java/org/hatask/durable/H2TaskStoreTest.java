@@ -29,7 +29,7 @@ class H2TaskStoreTest extends JdbcTaskStoreConformanceTest {
     void theTablesAreMadeByThemselvesWithAnyName() {
         jdbc.execute("CREATE SCHEMA IF NOT EXISTS ops");
         JdbcTaskStore store =
-                new JdbcTaskStore(pool, new JdbcStoreSettings("ledger", "ops.job$1", 1000, Duration.ofSeconds(30)));
+                open(pool, new JdbcStoreSettings("ledger", "ops.job$1", 1000, Duration.ofSeconds(30), false));
         store.afterPropertiesSet();
         store.afterPropertiesSet();
         TaskRecord task =
@@ -42,8 +42,7 @@ class H2TaskStoreTest extends JdbcTaskStoreConformanceTest {
 
     @Test
     void aDatabaseThatCannotBeReachedYetDoesNotEndTheStart() {
-        JdbcTaskStore store =
-                new JdbcTaskStore(new DriverManagerDataSource("jdbc:h2:tcp://127.0.0.1:1/none"), settings());
+        JdbcTaskStore store = open(new DriverManagerDataSource("jdbc:h2:tcp://127.0.0.1:1/none"), settings());
         store.afterPropertiesSet();
         assertThatExceptionOfType(StoreUnavailableException.class)
                 .isThrownBy(store::now)

@@ -2,11 +2,13 @@ package org.hatask.durable;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.assertj.core.api.Assertions.assertThatNoException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.zaxxer.hikari.HikariDataSource;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -15,6 +17,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.TimeZone;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -40,6 +43,7 @@ import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.core.io.ByteArrayResource;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
 import org.springframework.jdbc.datasource.init.ResourceDatabasePopulator;
@@ -50,8 +54,16 @@ import org.springframework.transaction.support.TransactionTemplate;
 abstract class JdbcTaskStoreConformanceTest extends TaskStoreConformanceTest {
 
     private static final int MAX_PAYLOAD = 1024 * 1024;
-    private static final List<String> TABLES =
-            List.of("ha_task", "ha_task_history", "ha_task_key", "ha_task_worker", "ha_task_paused", "application");
+    private static final List<String> TABLES = List.of(
+            "ha_task",
+            "ha_task_history",
+            "ha_task_key",
+            "ha_task_worker",
+            "ha_task_paused",
+            "ha_task_schema",
+            "application");
+
+    private final List<JdbcTaskStore> opened = new CopyOnWriteArrayList<>();
 
     HikariDataSource pool;
     JdbcTemplate jdbc;
@@ -68,7 +80,7 @@ abstract class JdbcTaskStoreConformanceTest extends TaskStoreConformanceTest {
     }
 
     static JdbcStoreSettings settings(Duration timeout) {
-        return new JdbcStoreSettings("ledger", "ha_task", MAX_PAYLOAD, timeout);
+        return new JdbcStoreSettings("ledger", "ha_task", MAX_PAYLOAD, timeout, false);
     }
 
     static HikariDataSource newPool(DataSource of) {
@@ -86,10 +98,17 @@ abstract class JdbcTaskStoreConformanceTest extends TaskStoreConformanceTest {
         transaction = new TransactionTemplate(new DataSourceTransactionManager(pool));
         TABLES.forEach(table -> jdbc.execute("DROP TABLE IF EXISTS " + table));
         jdbc.execute("CREATE TABLE application (number INTEGER)");
-        run(database().ddlFor(JdbcTaskStore.class));
-        newest = new JdbcTaskStore(pool, settings());
+        run(settings().schema().script(database()));
+        newest = open(pool, settings());
         newest.afterPropertiesSet();
         return newest;
+    }
+
+    /** Returns a store that is closed after the test. */
+    JdbcTaskStore open(DataSource dataSource, JdbcStoreSettings settings) {
+        JdbcTaskStore store = new JdbcTaskStore(dataSource, settings);
+        opened.add(store);
+        return store;
     }
 
     void run(String script) {
@@ -98,7 +117,7 @@ abstract class JdbcTaskStoreConformanceTest extends TaskStoreConformanceTest {
 
     @Override
     TaskStore sameStore() {
-        return new JdbcTaskStore(pool, settings());
+        return open(pool, settings());
     }
 
     /** A new store asks the database; one that counts on is behind by as long as its answer took. */
@@ -109,6 +128,7 @@ abstract class JdbcTaskStoreConformanceTest extends TaskStoreConformanceTest {
 
     @AfterEach
     void closePool() {
+        opened.forEach(JdbcTaskStore::close);
         pool.close();
     }
 
@@ -160,7 +180,7 @@ abstract class JdbcTaskStoreConformanceTest extends TaskStoreConformanceTest {
     void aSubmissionInATransactionTakesNoSecondConnection() throws Exception {
         try (HikariDataSource small = newPool(dataSource())) {
             small.setMaximumPoolSize(1);
-            JdbcTaskStore store = new JdbcTaskStore(small, settings());
+            JdbcTaskStore store = open(small, settings());
             store.afterPropertiesSet();
             Instant before = store.now();
             Thread.sleep(1100); // Until what was read of the clock is too old to count on.
@@ -292,7 +312,7 @@ abstract class JdbcTaskStoreConformanceTest extends TaskStoreConformanceTest {
 
     @Test
     void aDataSourceThatHandsOutTheTransactionsConnectionIsLookedThrough() {
-        JdbcTaskStore store = new JdbcTaskStore(new TransactionAwareDataSourceProxy(pool), settings());
+        JdbcTaskStore store = open(new TransactionAwareDataSourceProxy(pool), settings());
         TaskRecord task = task("mail").build(store);
         transaction.executeWithoutResult(status -> {
             store.submit(List.of(task));
@@ -312,7 +332,7 @@ abstract class JdbcTaskStoreConformanceTest extends TaskStoreConformanceTest {
             strict.setAutoCommit(false);
             strict.setTransactionIsolation(isolation);
             strict.setMaximumPoolSize(2);
-            JdbcTaskStore store = new JdbcTaskStore(strict, settings());
+            JdbcTaskStore store = open(strict, settings());
             store.afterPropertiesSet();
             store.register("w.1", LEASE);
             store.submit(List.of(task("mail").build(store)));
@@ -348,7 +368,7 @@ abstract class JdbcTaskStoreConformanceTest extends TaskStoreConformanceTest {
         TimeZone usual = TimeZone.getDefault();
         try {
             TimeZone.setDefault(TimeZone.getTimeZone("Pacific/Honolulu"));
-            JdbcTaskStore store = new JdbcTaskStore(pool, settings());
+            JdbcTaskStore store = open(pool, settings());
             assertThat(Duration.between(store.now(), Instant.now()).abs()).isLessThan(Duration.ofMinutes(1));
             TaskRecord task = submit(task("mail").build(store));
             register("w.1");
@@ -570,7 +590,7 @@ abstract class JdbcTaskStoreConformanceTest extends TaskStoreConformanceTest {
         AtomicInteger completed = new AtomicInteger();
         int nodes = 4;
         inParallel(nodes, number -> {
-            JdbcTaskStore store = new JdbcTaskStore(pool, settings());
+            JdbcTaskStore store = open(pool, settings());
             Lease me = new Lease("w." + number, "n" + number);
             store.register(me.worker(), LEASE);
             int submitted = 0;
@@ -704,10 +724,10 @@ abstract class JdbcTaskStoreConformanceTest extends TaskStoreConformanceTest {
     @ValueSource(strings = {"ha_task", "ha_task_history", "ha_task_key", "ha_task_worker", "ha_task_paused"})
     void aMissingTableIsNamedWithTheScriptThatMakesIt(String table) {
         jdbc.execute("DROP TABLE " + table);
-        String script = database().scriptFor(JdbcTaskStore.class);
+        String script = settings().schema().scriptLocation(database());
         if (database() != Database.H2) {
             assertThatExceptionOfType(TaskTablesException.class)
-                    .isThrownBy(() -> new JdbcTaskStore(pool, settings()).afterPropertiesSet())
+                    .isThrownBy(() -> open(pool, settings()).afterPropertiesSet())
                     .withMessageContaining("ledger")
                     .withMessageContaining(script);
         }
@@ -725,7 +745,7 @@ abstract class JdbcTaskStoreConformanceTest extends TaskStoreConformanceTest {
             if (database() == Database.H2) {
                 own.setConnectionInitSql("SET LOCK_TIMEOUT 1500"); // Nothing else ends its wait for a row.
             }
-            JdbcTaskStore hasty = new JdbcTaskStore(own, settings(Duration.ofSeconds(1)));
+            JdbcTaskStore hasty = open(own, settings(Duration.ofSeconds(1)));
             transaction.executeWithoutResult(status -> {
                 jdbc.queryForList("SELECT id FROM ha_task FOR UPDATE");
                 assertThatThrownBy(() -> inOtherThread(() -> hasty.replace(List.of(task.cancel(task.submittedAt())))))
@@ -738,21 +758,60 @@ abstract class JdbcTaskStoreConformanceTest extends TaskStoreConformanceTest {
     }
 
     @Test
-    void aPoolWithoutAConnectionToSpareIsAStoreThatIsUnavailable() throws Exception {
+    void theStoreWorksWhileTheApplicationHoldsEveryConnectionOfItsPool() throws Exception {
         try (HikariDataSource small = newPool(dataSource())) {
             small.setMaximumPoolSize(1);
-            small.setMinimumIdle(1); // Opened with the pool, however long that takes.
-            small.setConnectionTimeout(300);
-            JdbcTaskStore store = new JdbcTaskStore(small, settings());
-            store.afterPropertiesSet();
             try (Connection taken = small.getConnection()) {
+                JdbcTaskStore store = open(small, settings());
+                store.afterPropertiesSet();
+                store.register("w.1", LEASE);
+                store.submit(List.of(task("mail").build(store)));
+                TaskRecord claimed =
+                        store.reserved().claim(request("w.1", ALL, 1)).get(0);
+
+                assertThat(store.renew("w.1", LEASE)).isTrue();
+                assertThat(store.reserved().replace(List.of(claimed.succeeded(store.now(), "1"))))
+                        .containsExactly(true);
                 assertThat(taken.isValid(10)).isTrue();
-                assertThatExceptionOfType(StoreUnavailableException.class)
-                        .isThrownBy(() -> store.find(List.of("x")))
-                        .withMessageContaining("ledger")
-                        .withMessageContaining("pool");
             }
         }
+    }
+
+    @Test
+    void missingTablesAreCreatedUnderAnyNameOnceTheDatabaseIsReachable() {
+        AtomicBoolean reachable = new AtomicBoolean();
+        DataSource late = new DelegatingDataSource(dataSource()) {
+            @Override
+            public Connection getConnection() throws SQLException {
+                if (!reachable.get()) {
+                    throw new SQLException("Connection refused", "08001");
+                }
+                return super.getConnection();
+            }
+        };
+        String table = "late" + System.nanoTime() % 1_000_000;
+        JdbcTaskStore store = open(late, new JdbcStoreSettings("ledger", table, 1000, Duration.ofSeconds(30), true));
+        store.afterPropertiesSet();
+
+        reachable.set(true);
+        eventually(() -> assertThatNoException().isThrownBy(() -> store.register("w.1", LEASE)));
+        store.submit(List.of(task("mail").build(store)));
+
+        assertThat(store.claim(request("w.1", ALL, 1))).hasSize(1);
+        assertThat(jdbc.queryForList("SELECT version FROM " + table + "_schema", Integer.class))
+                .containsExactly(1);
+    }
+
+    @Test
+    void tablesOfAnotherSchemaVersionAreRefusedUnlessTheyAreCompatible() {
+        jdbc.update("UPDATE ha_task_schema SET version = 2");
+        assertThatExceptionOfType(TaskTablesException.class)
+                .isThrownBy(() -> open(pool, settings()).afterPropertiesSet())
+                .withMessageContaining("schema version [2]")
+                .withMessageContaining("needs version 1");
+
+        jdbc.update("INSERT INTO ha_task_schema VALUES (1)");
+        assertThat(open(pool, settings()).paused()).isEmpty();
     }
 
     // Help

@@ -47,7 +47,7 @@ class MariaDbTaskStoreTest extends DatabaseServerTaskStoreTest {
         jdbc.execute("CREATE USER IF NOT EXISTS app");
         jdbc.execute("GRANT SELECT, INSERT, UPDATE, DELETE ON *.* TO app");
         try (HikariDataSource ofApp = newPool(new DriverManagerDataSource(server.url(), "app", ""))) {
-            JdbcTaskStore store = new JdbcTaskStore(ofApp, settings());
+            JdbcTaskStore store = open(ofApp, settings());
             TaskRecord task = submit(task("mail").build(store));
             jdbc.execute("SET GLOBAL read_only = 1");
             try {
@@ -58,6 +58,26 @@ class MariaDbTaskStoreTest extends DatabaseServerTaskStoreTest {
                 jdbc.execute("SET GLOBAL read_only = 0");
             }
             assertThat(store.replace(List.of(task.cancel(store.now())))).containsExactly(true);
+        }
+    }
+
+    @Test
+    void theStoreWorksThroughTheDriverOfMySql() {
+        String url = server.url().replace("jdbc:mariadb:", "jdbc:mysql:");
+        try (HikariDataSource other = newPool(new DriverManagerDataSource(url, server.user(), ""))) {
+            JdbcTaskStore store = open(other, settings());
+            store.afterPropertiesSet();
+            store.register("w.1", LEASE);
+            store.submit(
+                    List.of(task("mail").key("k").build(store), task("mail").build(store)));
+
+            List<TaskRecord> ended = store.claim(request("w.1", ALL, 10)).stream()
+                    .map(task -> task.succeeded(store.now(), "1"))
+                    .toList();
+
+            assertThat(store.replace(ended)).containsExactly(true, true);
+            store.tidy();
+            assertThat(ids("ha_task_history")).hasSize(2);
         }
     }
 
@@ -72,7 +92,7 @@ class MariaDbTaskStoreTest extends DatabaseServerTaskStoreTest {
             })
     void everyChangeCountsForItselfWhateverTheDriverTells(String parameters) {
         try (HikariDataSource other = newPool(server.dataSource(parameters))) {
-            JdbcTaskStore store = new JdbcTaskStore(other, settings());
+            JdbcTaskStore store = open(other, settings());
             List<TaskRecord> kept = store.submit(IntStream.range(0, 4)
                     .mapToObj(i -> task("mail").key("k" + i).build(store))
                     .toList());

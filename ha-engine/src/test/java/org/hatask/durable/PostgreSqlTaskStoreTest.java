@@ -24,7 +24,9 @@ import org.hatask.jdbc.DatabaseKind;
 import org.hatask.jdbc.DatabaseServer;
 import org.hatask.jdbc.LossyRelay;
 import org.hatask.jdbc.NeedsDatabase;
+import org.hatask.jdbc.ReadOnlySessions;
 import org.junit.jupiter.api.Test;
+import org.springframework.boot.test.system.CapturedOutput;
 
 @NeedsDatabase(DatabaseKind.POSTGRESQL)
 class PostgreSqlTaskStoreTest extends DatabaseServerTaskStoreTest {
@@ -57,7 +59,7 @@ class PostgreSqlTaskStoreTest extends DatabaseServerTaskStoreTest {
     @Test
     void batchesThatTheDriverWritesAnewAreKeptAsTheyAre() {
         try (HikariDataSource rewriting = newPool(server.dataSource("reWriteBatchedInserts=true"))) {
-            JdbcTaskStore store = new JdbcTaskStore(rewriting, settings());
+            JdbcTaskStore store = open(rewriting, settings());
             submit(task("mail").key("k2").build(newest));
             List<TaskRecord> kept = store.submit(IntStream.range(0, 5)
                     .mapToObj(i -> task("mail").key("k" + i).build(store))
@@ -84,13 +86,8 @@ class PostgreSqlTaskStoreTest extends DatabaseServerTaskStoreTest {
     @Test
     void theTablesCanHaveOtherNamesInASchemaOfTheirOwn() {
         jdbc.execute("CREATE SCHEMA IF NOT EXISTS ops");
-        run(database()
-                .ddlFor(JdbcTaskStore.class)
-                .replace("ON ha_task", "ON ops.job")
-                .replace("EXISTS ha_task", "EXISTS job")
-                .replace("TABLE IF NOT EXISTS job", "TABLE IF NOT EXISTS ops.job"));
         JdbcTaskStore store =
-                new JdbcTaskStore(pool, new JdbcStoreSettings("ledger", "ops.job", 1000, Duration.ofSeconds(30)));
+                open(pool, new JdbcStoreSettings("ledger", "ops.job", 1000, Duration.ofSeconds(30), true));
         store.afterPropertiesSet();
         TaskRecord task = store.submit(List.of(task("mail").build(store))).get(0);
         assertThat(pending(store)).containsExactly(task);
@@ -148,7 +145,9 @@ class PostgreSqlTaskStoreTest extends DatabaseServerTaskStoreTest {
                 HikariDataSource lossy = newPool(relay.dataSource())) {
             relay.loseAnswerTo(group.get(1).id());
 
-            assertOnlyTheSharedCommitFails(new JdbcTaskStore(lossy, settings()), group);
+            JdbcTaskStore store = open(lossy, settings());
+            store.afterPropertiesSet();
+            assertOnlyTheSharedCommitFails(store, group);
         }
 
         eventually(
@@ -156,9 +155,81 @@ class PostgreSqlTaskStoreTest extends DatabaseServerTaskStoreTest {
                         .hasSameSizeAs(group));
     }
 
+    @Test
+    void aNodeThatStartsDoesNotWaitForAnOpenSubmission(CapturedOutput output) {
+        JdbcStoreSettings creating = new JdbcStoreSettings("ledger", "ha_task", 1000, Duration.ofSeconds(30), true);
+        transaction.executeWithoutResult(status -> {
+            submit(task("mail").build(newest));
+            assertThat(inOtherThread(() -> open(pool, creating).paused())).isEmpty();
+        });
+
+        assertThat(output).doesNotContain("Indexes for");
+    }
+
+    @Test
+    void aMissingIndexIsReportedWhileItsTableIsBusyAndCreatedLater(CapturedOutput output) {
+        JdbcStoreSettings creating = new JdbcStoreSettings("ledger", "ha_task", 1000, Duration.ofSeconds(30), true);
+        jdbc.execute("DROP INDEX ha_task_held");
+        transaction.executeWithoutResult(status -> {
+            submit(task("mail").build(newest));
+            assertThat(inOtherThread(() -> open(pool, creating).paused())).isEmpty();
+        });
+        assertThat(output).contains("lock timeout").contains("CREATE INDEX CONCURRENTLY IF NOT EXISTS ha_task_held");
+
+        open(pool, creating).afterPropertiesSet();
+
+        assertThat(jdbc.queryForObject("SELECT to_regclass('ha_task_held') IS NOT NULL", Boolean.class))
+                .isTrue();
+    }
+
+    @Test
+    void leasesAndResultsDoNotWaitBehindBlockedSubmissions() {
+        register("w.1");
+        submit(task("mail").build(newest));
+        List<Future<?>> blocked = new ArrayList<>();
+        transaction.executeWithoutResult(status -> {
+            submit(task("mail").key("k").build(newest));
+            IntStream.range(0, 20)
+                    .mapToObj(i -> task("mail").key("k").build(newest))
+                    .toList()
+                    .forEach(task -> startSubmitter(newest, task, blocked));
+            eventually(() -> assertThat(jdbc.queryForList("SELECT pid FROM pg_locks WHERE NOT granted"))
+                    .hasSize(4));
+
+            assertThat(inOtherThread(() -> {
+                        TaskStore reserved = newest.reserved();
+                        TaskRecord claimed =
+                                reserved.claim(request("w.1", ALL, 1)).get(0);
+                        return newest.renew("w.1", LEASE)
+                                && reserved.replace(List.of(claimed.succeeded(reserved.now(), "1")))
+                                        .get(0);
+                    }))
+                    .isTrue();
+            assertThat(blocked).noneMatch(Future::isDone);
+        });
+        blocked.forEach(answer -> assertThat(answer).succeedsWithin(Duration.ofSeconds(30)));
+    }
+
+    @Test
+    void connectionsThatTurnedReadOnlyAreReplaced() {
+        ReadOnlySessions sessions = new ReadOnlySessions(dataSource());
+        try (HikariDataSource failingOver = newPool(sessions)) {
+            JdbcTaskStore store = open(failingOver, settings());
+            store.register("w.1", LEASE);
+            store.submit(List.of(task("mail").build(store)));
+            assertThat(store.reserved().claim(request("w.1", ALL, 1))).hasSize(1);
+
+            sessions.demoteOpenSessions();
+
+            assertThat(store.renew("w.1", LEASE)).isTrue();
+            store.submit(List.of(task("mail").build(store)));
+            assertThat(store.reserved().claim(request("w.1", ALL, 1))).hasSize(1);
+        }
+    }
+
     /** Submits each of the group on a thread of its own while all who may write wait for a lock, so that they share a commit. */
     private void assertOnlyTheSharedCommitFails(TaskStore store, List<TaskRecord> group) {
-        List<TaskRecord> early = IntStream.range(0, 6) // Twice GroupCommit.WRITERS
+        List<TaskRecord> early = IntStream.range(0, 4) // Twice GroupCommit.WRITERS
                 .mapToObj(i -> task("mail").build(newest))
                 .toList();
         List<Future<?>> alone = new ArrayList<>();

@@ -1,21 +1,14 @@
 package org.hatask.autoconfigure;
 
-import java.sql.SQLException;
 import java.util.Arrays;
 import java.util.List;
 import javax.sql.DataSource;
 import org.hatask.HaException;
-import org.hatask.jdbc.BorrowedConnection;
-import org.hatask.jdbc.Database;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 
 /** That data source of the application in which something of ours is kept. */
 record ApplicationDataSource(String name, ConfigurableListableBeanFactory beans) {
-
-    private static final Logger log = LoggerFactory.getLogger(ApplicationDataSource.class);
 
     /**
      * @param prefix of the properties {@code type} and {@code data-source} that lead here
@@ -59,19 +52,6 @@ record ApplicationDataSource(String name, ConfigurableListableBeanFactory beans)
     /** It was found by its name, so nothing else tells that it has to be closed later. */
     void isUsedBy(String bean) {
         beans.registerDependentBean(name, bean);
-    }
-
-    /** Makes the tables for this class, if the application wants that. */
-    void createTables(HaProperties.Jdbc settings, Class<?> user, String usual, String wanted) {
-        if (settings.initializeSchema() == HaProperties.InitializeSchema.ALWAYS) {
-            try (BorrowedConnection borrowed =
-                    new BorrowedConnection(dataSource().getConnection())) {
-                borrowed.setAutoCommit(true);
-                Database.of(borrowed.connection()).createTables(borrowed.connection(), user, usual, wanted);
-            } catch (SQLException e) {
-                log.warn("The tables {} cannot be made now: {}", wanted, e.getMessage());
-            }
-        }
     }
 
     /** There is no database to keep it in. */

@@ -26,6 +26,7 @@ import org.hatask.durable.DurableSchedules;
 import org.hatask.durable.DurableTasks;
 import org.hatask.durable.TaskManager;
 import org.hatask.durable.TaskStore;
+import org.hatask.durable.WorkerSettings;
 import org.hatask.execute.ArgumentCodec;
 import org.hatask.execute.ByValue;
 import org.hatask.execute.CallerContext;
@@ -33,11 +34,13 @@ import org.hatask.execute.ExecutorSettings;
 import org.hatask.execute.InvalidTaskException;
 import org.hatask.execute.StateCodec;
 import org.hatask.execute.TaskDefaults;
+import org.hatask.execute.TaskDefinition;
 import org.hatask.execute.TaskDefinitionFactory;
 import org.hatask.execute.TaskExecutor;
 import org.hatask.execute.TaskInvoker;
 import org.hatask.execute.TaskObserver;
 import org.hatask.execute.TaskOverride;
+import org.hatask.execute.TaskRegistry;
 import org.hatask.failure.NodeHealth;
 import org.hatask.lifecycle.ClusterEvents;
 import org.hatask.lifecycle.CrashTakeover;
@@ -302,7 +305,7 @@ public class HaAutoConfiguration {
             NodeLifecycle node) {
         TaskManager manager = new TaskManager(
                 SingletonSupplier.of(() -> store(beans)),
-                properties.durable().settings(executor.threads()),
+                () -> workerSettings(properties.durable(), executor, registrar.registry(), beans),
                 new TaskManager.Parts(
                         cluster,
                         masterships,
@@ -314,6 +317,13 @@ public class HaAutoConfiguration {
                         event -> threads.callbacks().execute(() -> events.publish(event))));
         node.setBeforeLeaving(manager::finish);
         return manager;
+    }
+
+    private static WorkerSettings workerSettings(
+            HaProperties.Durable durable, TaskExecutor executor, TaskRegistry tasks, BeanFactory beans) {
+        int names =
+                (int) tasks.all().stream().filter(TaskDefinition::isRecorded).count();
+        return durable.settings(DurableConcurrency.choose(durable.concurrency(), executor.threads(), names, beans));
     }
 
     /** The store is made late, but must not be closed before the manager has written its last. */

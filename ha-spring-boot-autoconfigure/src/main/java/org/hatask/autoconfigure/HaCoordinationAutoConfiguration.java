@@ -155,8 +155,6 @@ public class HaCoordinationAutoConfiguration {
                 HaProperties properties, ClusterName cluster, NodeIdentity identity, MeetingPlace place) {
             source.isUsedBy("haCoordinationStore");
             HaProperties.Coordination settings = properties.coordination();
-            source.createTables(
-                    properties.jdbc(), JdbcStore.class, JdbcCoordinationSettings.DEFAULT_TABLE, settings.table());
             return JdbcStore.over(
                     source.dataSource(),
                     new JdbcCoordinationSettings(
@@ -165,7 +163,8 @@ public class HaCoordinationAutoConfiguration {
                             source.name(),
                             place.address(),
                             settings.table(),
-                            settings.sessionTimeout()));
+                            settings.sessionTimeout(),
+                            properties.jdbc().createsTables()));
         }
     }
 

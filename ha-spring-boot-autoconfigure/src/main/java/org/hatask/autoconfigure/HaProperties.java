@@ -271,7 +271,12 @@ public record HaProperties(
     /**
      * @param initializeSchema in which databases the tables that are missing are made at the start
      */
-    public record Jdbc(@DefaultValue("embedded") InitializeSchema initializeSchema) {}
+    public record Jdbc(@DefaultValue("embedded") InitializeSchema initializeSchema) {
+
+        boolean createsTables() {
+            return initializeSchema == InitializeSchema.ALWAYS;
+        }
+    }
 
     /** In which databases tables are made. */
     public enum InitializeSchema {
@@ -514,7 +519,8 @@ public record HaProperties(
      * @param lease how long a node that the task store does not hear of keeps the durable tasks it has. A node that leaves the
      *     cluster without notice loses them earlier
      * @param concurrency how many durable tasks of one name a node executes at the same time while there are no others; several names
-     *     share up to twice as many, but no more than it has threads for. Default is ha.executor.threads
+     *     share up to twice as many, but no more than it has threads for. Default is two fifths of the
+     *     connection pool (4 with a pool of 10), and at most ha.executor.threads
      * @param pollInterval how often a node looks for durable tasks that are due
      * @param retention how long durable tasks are kept once they are over
      */
@@ -547,8 +553,8 @@ public record HaProperties(
                     "more than zero");
         }
 
-        WorkerSettings settings(int threads) {
-            return new WorkerSettings(lease, concurrency != null ? concurrency : threads, pollInterval, retention);
+        WorkerSettings settings(int effectiveConcurrency) {
+            return new WorkerSettings(lease, effectiveConcurrency, pollInterval, retention);
         }
     }
 

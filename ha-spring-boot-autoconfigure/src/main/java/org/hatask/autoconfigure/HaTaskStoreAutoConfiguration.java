@@ -85,12 +85,14 @@ public class HaTaskStoreAutoConfiguration {
             HaProperties.TaskStore settings = properties.taskStore();
             ApplicationDataSource source = ApplicationDataSource.find("ha.task-store", settings.dataSource(), beans);
             source.isUsedBy("haTaskStore");
-            source.createTables(
-                    properties.jdbc(), JdbcTaskStore.class, JdbcStoreSettings.DEFAULT_TABLE, settings.table());
             return new JdbcTaskStore(
                     source.dataSource(),
                     new JdbcStoreSettings(
-                            source.name(), settings.table(), settings.maxCharacters(), settings.statementTimeout()));
+                            source.name(),
+                            settings.table(),
+                            settings.maxCharacters(),
+                            settings.statementTimeout(),
+                            properties.jdbc().createsTables()));
         }
     }
 

@@ -14,6 +14,8 @@ import java.util.stream.Stream;
 public enum DatabaseKind {
     POSTGRESQL("postgres", "On Debian: apt-get install --no-install-recommends postgresql"),
     MARIADB("mariadbd", "On Debian: apt-get install --no-install-recommends mariadb-server"),
+    /** Started in front of a PostgreSQL server by {@link DatabaseServer#pgBouncer}. */
+    PGBOUNCER("pgbouncer", "On Debian: apt-get install --no-install-recommends pgbouncer"),
     /** Debian has none. */
     MYSQL(
             "mysqld",

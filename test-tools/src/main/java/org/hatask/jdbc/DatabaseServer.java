@@ -67,6 +67,7 @@ public final class DatabaseServer implements AutoCloseable {
     public static DatabaseServer of(DatabaseKind kind) throws Exception {
         return switch (kind) {
             case POSTGRESQL -> postgreSql();
+            case PGBOUNCER -> throw new IllegalArgumentException("PgBouncer needs a server: call pgBouncer on it");
             case MARIADB -> mariaDb();
             case MYSQL -> mySql();
         };
@@ -108,6 +109,34 @@ public final class DatabaseServer implements AutoCloseable {
                 "-c",
                 "fsync=" + (durable ? "on" : "off"));
         return new DatabaseServer(directory, "jdbc:postgresql://127.0.0.1:" + port + "/postgres", "test", process)
+                .awaitStart();
+    }
+
+    /**
+     * Starts PgBouncer in transaction mode in front of this PostgreSQL server. The caller closes it.
+     *
+     * @param sessions the number of server sessions that all clients share
+     */
+    public DatabaseServer pgBouncer(int sessions) throws Exception {
+        Path program = DatabaseKind.PGBOUNCER.server();
+        Path directory = newDirectory();
+        int port = FreePorts.one();
+        Path configuration =
+                Files.writeString(directory.resolve("pgbouncer.ini"), """
+                [databases]
+                postgres = host=127.0.0.1 port=%d user=%s
+                [pgbouncer]
+                listen_addr = 127.0.0.1
+                listen_port = %d
+                unix_socket_dir =
+                auth_type = any
+                pool_mode = transaction
+                default_pool_size = %d
+                ignore_startup_parameters = extra_float_digits
+                """.formatted(port(), user, port, sessions));
+        // QUIT: does not wait for clients.
+        Process process = start(directory, "QUIT", program.toString(), configuration.toString());
+        return new DatabaseServer(directory, "jdbc:postgresql://127.0.0.1:" + port + "/postgres", user, process)
                 .awaitStart();
     }
 

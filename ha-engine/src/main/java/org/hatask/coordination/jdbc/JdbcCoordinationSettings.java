@@ -1,6 +1,7 @@
 package org.hatask.coordination.jdbc;
 
 import java.time.Duration;
+import org.hatask.jdbc.Schema;
 
 /**
  * How a {@link JdbcStore} works.
@@ -11,13 +12,25 @@ import java.time.Duration;
  * @param address where the database is, for people
  * @param table name of the table of clusters, with its schema before a dot where it needs one; that of the sessions begins with it
  * @param sessionTimeout after which a silent node has lost its session
+ * @param createTables whether to create missing tables; H2 always gets them
  */
 public record JdbcCoordinationSettings(
-        String cluster, String nodeId, String dataSourceName, String address, String table, Duration sessionTimeout) {
+        String cluster,
+        String nodeId,
+        String dataSourceName,
+        String address,
+        String table,
+        Duration sessionTimeout,
+        boolean createTables) {
 
     /** Name of the table, unless configured. */
     public static final String DEFAULT_TABLE = "ha_coordination";
 
     /** The shortest session: a statement can be limited to whole seconds only, and must leave time for another one. */
     public static final Duration MIN_SESSION = Duration.ofSeconds(2);
+
+    /** Returns the schema of the coordination tables. */
+    public Schema schema() {
+        return new Schema(JdbcCoordinationSettings.class, DEFAULT_TABLE, table);
+    }
 }

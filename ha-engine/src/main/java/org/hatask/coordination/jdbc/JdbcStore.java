@@ -42,7 +42,7 @@ import org.slf4j.LoggerFactory;
  * that its node renews; once it has expired, by the database's clock, whoever sees it first deletes it, and the records it owned are
  * nobody's. Whether something has changed is asked now and then: often after a change, and more and more seldom in the quiet.
  *
- * <p>The loop owns all state. One statement is under way at a time, on a connection that is borrowed for it alone.
+ * <p>The loop owns all state. One statement is under way at a time, on a connection that only this store uses.
  */
 public final class JdbcStore implements Store, Coordination {
 
@@ -103,7 +103,7 @@ public final class JdbcStore implements Store, Coordination {
 
     private record Condition(State state, Instant since) {}
 
-    /** @param dataSource of the application: no more than one of its connections is used at a time, each for one statement */
+    /** @param dataSource of the application; the store opens one connection of its own to the same database */
     public static JdbcStore over(DataSource dataSource, JdbcCoordinationSettings settings) {
         JdbcTables tables = new JdbcTables(dataSource, settings);
         OwnThread loop = new OwnThread("ha-coordination");
@@ -112,7 +112,7 @@ public final class JdbcStore implements Store, Coordination {
             tables.require();
         } catch (SQLException e) {
             log.warn(
-                    "[{}] whether the tables of the cluster are there will show at the first use: {}",
+                    "[{}] the coordination tables could not be checked; trying again at their first use: {}",
                     settings.cluster(),
                     e.getMessage());
         }
@@ -133,6 +133,7 @@ public final class JdbcStore implements Store, Coordination {
         return new JdbcStore(settings, loop, line, new SecureRandom(), () -> {
             loop.close();
             statements.close();
+            tables.close();
         });
     }
 
@@ -352,7 +353,7 @@ public final class JdbcStore implements Store, Coordination {
         return one.compareTo(other) < 0 ? one : other;
     }
 
-    /** A pool without a free connection, and a database that hangs, say nothing. */
+    /** Reports a database that hangs, which causes no error until a timeout expires. */
     private void watchForSilence() {
         if (closed) {
             return;
@@ -362,8 +363,9 @@ public final class JdbcStore implements Store, Coordination {
         Duration waiting = asked == null ? Duration.ZERO : Duration.ofNanos(loop.nanoTime() - asked);
         if (waiting.compareTo(patience) >= 0) {
             String text = "the data source " + settings.dataSourceName() + " has given no answer for "
-                    + waiting.toMillis() + " ms: either all connections of its pool are in use, or the database at "
-                    + settings.address() + " hangs. A master whose session cannot be renewed stops its tasks";
+                    + waiting.toMillis() + " ms: the database at "
+                    + settings.address()
+                    + " hangs or accepts no connection. A master whose session cannot be renewed stops its tasks";
             if (problems.show(PROBLEM, text)) {
                 log.warn("[{}] {}", settings.cluster(), text);
             }

@@ -12,27 +12,32 @@ import java.util.Optional;
 import java.util.Set;
 import javax.sql.DataSource;
 import org.hatask.coordination.Contents;
-import org.hatask.jdbc.BorrowedConnection;
+import org.hatask.jdbc.ConnectionPool;
+import org.hatask.jdbc.ConnectionSource;
 import org.hatask.jdbc.Database;
+import org.hatask.jdbc.SqlStates;
 import org.jspecify.annotations.Nullable;
 
-/** The tables by SQL. For one thread. */
-final class JdbcTables implements Tables {
+/** Runs the statements of coordination on one connection of its own. For one thread at a time. */
+final class JdbcTables implements Tables, AutoCloseable {
 
     private static final Duration LONGER_THAN_STATEMENT = Duration.ofSeconds(1);
 
-    private final DataSource dataSource;
+    private final ConnectionPool pool;
     private final JdbcCoordinationSettings settings;
     private final String clusters;
     private final String sessions;
     private final int timeoutSeconds;
-    private boolean canLimit = true;
+
+    /** False until the tables were checked, and again after a statement has missed them. */
+    private boolean tablesChecked;
 
     /** Found out at the first connection, always to the same value. */
     private @Nullable Database database;
 
     JdbcTables(DataSource dataSource, JdbcCoordinationSettings settings) {
-        this.dataSource = dataSource;
+        this.pool = new ConnectionPool(
+                new ConnectionSource(dataSource, settings.dataSourceName()), 1, ConnectionPool.Kind.RESERVED);
         this.settings = settings;
         this.clusters = settings.table();
         this.sessions = settings.table() + "_session";
@@ -47,18 +52,27 @@ final class JdbcTables implements Tables {
     }
 
     private <T> T run(Work<T> work) throws SQLException {
-        try (BorrowedConnection borrowed = new BorrowedConnection(dataSource.getConnection())) {
-            if (canLimit) {
-                canLimit = borrowed.limit(1000 * timeoutSeconds + (int) LONGER_THAN_STATEMENT.toMillis());
+        try {
+            return pool.execute(LONGER_THAN_STATEMENT.plusSeconds(timeoutSeconds), connection -> {
+                database = connection.database();
+                if (!tablesChecked) {
+                    settings.schema().ensure(connection, settings.createTables(), probes());
+                    tablesChecked = true;
+                }
+                return work.in(connection.jdbc(), connection.database());
+            });
+        } catch (SQLException e) {
+            if (SqlStates.isAboutTables(e)) {
+                tablesChecked = false;
             }
-            borrowed.setAutoCommit(true);
-            Database known = database;
-            if (known == null) {
-                known = Database.of(borrowed.connection());
-                database = known;
-            }
-            return work.in(borrowed.connection(), known);
+            throw e;
         }
+    }
+
+    private List<String> probes() {
+        return List.of(
+                "SELECT cluster, revision, signed_at, records FROM " + clusters + " WHERE 1 = 0",
+                "SELECT id, cluster, node_id, expires_at FROM " + sessions + " WHERE 1 = 0");
     }
 
     private int update(String sql, Object... values) throws SQLException {
@@ -87,7 +101,7 @@ final class JdbcTables implements Tables {
             throws SQLException {
         PreparedStatement statement = connection.prepareStatement(sql.replace("{now}", kind.now()));
         try {
-            statement.setQueryTimeout(timeoutSeconds);
+            kind.setTimeout(statement, timeoutSeconds);
             for (int i = 0; i < values.length; i++) {
                 statement.setObject(i + 1, values[i]);
             }
@@ -103,7 +117,7 @@ final class JdbcTables implements Tables {
         try {
             return update(sql, values) > 0;
         } catch (SQLException e) {
-            if (e.getSQLState() != null && e.getSQLState().startsWith("40")) {
+            if (SqlStates.isRolledBack(e)) {
                 return false;
             }
             throw e;
@@ -223,41 +237,28 @@ final class JdbcTables implements Tables {
     }
 
     /**
-     * Makes the tables in H2, and makes sure of them in other databases.
+     * Checks the tables, and creates them if the settings allow it. If the database is unreachable, the first statement does that later.
      *
-     * @throws CoordinationTablesException when the database is there and the tables are not
+     * @throws CoordinationTablesException if the database is reachable and the tables are missing or have another version
      */
     void require() throws SQLException {
         try {
-            run((connection, kind) -> {
-                if (kind == Database.H2) {
-                    kind.createTables(connection, JdbcTables.class, JdbcCoordinationSettings.DEFAULT_TABLE, clusters);
-                }
-                for (String probe : List.of(
-                        "SELECT cluster, revision, signed_at, records FROM " + clusters + " WHERE 1 = 0",
-                        "SELECT id, cluster, node_id, expires_at FROM " + sessions + " WHERE 1 = 0")) {
-                    prepare(connection, kind, probe).executeQuery().close();
-                }
-                return true;
-            });
+            run((connection, kind) -> true);
         } catch (SQLException e) {
-            if (e.getSQLState() == null || !e.getSQLState().startsWith("42")) {
+            if (!SqlStates.isAboutTables(e)) {
                 throw e;
             }
             Database known = database;
             throw new CoordinationTablesException(
-                    "The tables " + clusters + " and " + sessions
-                            + ", by which the nodes of the cluster find each other (data"
-                            + " source " + settings.dataSourceName() + "), are missing or not as they must be: "
-                            + e.getMessage(),
-                    "Run the script " + (known == null ? Database.OTHER : known).scriptFor(JdbcTables.class)
-                            + " from the jar, for example as a migration"
-                            + (clusters.equals(JdbcCoordinationSettings.DEFAULT_TABLE)
-                                    ? ""
-                                    : ", with " + JdbcCoordinationSettings.DEFAULT_TABLE + " replaced by " + clusters)
-                            + ", or set ha.jdbc.initialize-schema=always. If they are there, look at their columns, and at"
-                            + " the rights of the user.",
+                    "The coordination tables " + clusters + " and " + sessions + " (data source "
+                            + settings.dataSourceName() + ") cannot be used: " + e.getMessage(),
+                    settings.schema().remedy(known == null ? Database.OTHER : known),
                     e);
         }
+    }
+
+    @Override
+    public void close() {
+        pool.close();
     }
 }

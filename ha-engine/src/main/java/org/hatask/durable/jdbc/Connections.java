@@ -3,55 +3,53 @@ package org.hatask.durable.jdbc;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.concurrent.atomic.AtomicBoolean;
 import javax.sql.DataSource;
-import org.hatask.jdbc.BorrowedConnection;
+import org.hatask.TaskStoreException;
+import org.hatask.jdbc.ConnectionPool;
 import org.hatask.jdbc.Database;
+import org.hatask.jdbc.OwnConnection;
+import org.hatask.jdbc.SqlStates;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.jdbc.CannotGetJdbcConnectionException;
 import org.springframework.jdbc.datasource.DataSourceUtils;
-import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * Where the store gets its connections from. Its own work is done on connections of its own, never in a transaction of the
- * application, whose snapshot would be old and whose locks would stay; with no transaction manager, since one for another
- * way of access to the same data source, such as JPA, would be disturbed. Only {@link #join} takes the application's.
- *
- * <p>Thread-safe.
+ * Runs the task store's statements on one pool of HA Task's own connections, and translates their errors. The statements are never part
+ * of an application's transaction, whose snapshot would be old and whose locks would stay. Thread-safe.
  */
-final class Connections {
+final class Connections implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(Connections.class);
 
-    /** How often a transaction is tried that the database gives up in favour of another. */
+    /** How often a transaction is tried that the database rolls back after a deadlock or a serialization failure. */
     private static final int TRIES = 5;
 
     private final DataSource dataSource;
+    private final ConnectionPool pool;
     private final JdbcStoreSettings settings;
     private final SqlErrors errors;
     private final Limit usualLimit;
 
-    /** Found out at the first connection, always to the same value. */
-    private volatile @Nullable Pool pool;
+    /** Set by the first connection, always to an equal value. */
+    private volatile @Nullable Sql sql;
 
-    private volatile boolean canLimit = true;
-
-    /** What the pool's connections are like. */
-    private record Pool(Sql sql, boolean autoCommit, int isolation) {}
+    /** Shared by all pools of a store. False until the tables were checked, and again after a statement has missed them. */
+    private final AtomicBoolean tablesChecked;
 
     /**
      * How long an answer may take.
      *
-     * @param networkMillis a little more than for a statement, which the database should end itself: then the connection can be used on
+     * @param network longer than the limit of a statement, so that the database cancels the statement first
      */
-    private record Limit(int statementSeconds, int networkMillis) {
+    private record Limit(int statementSeconds, Duration network) {
 
         static Limit of(Duration statement, Duration more) {
             int seconds = (int) Math.max(1, (statement.toMillis() + 999) / 1000);
-            return new Limit(seconds, Math.toIntExact(1000L * seconds + more.toMillis()));
+            return new Limit(seconds, more.plusSeconds(seconds));
         }
     }
 
@@ -61,36 +59,44 @@ final class Connections {
         TRANSACTION
     }
 
-    Connections(DataSource dataSource, JdbcStoreSettings settings) {
-        this.dataSource = unwrapped(dataSource);
+    Connections(DataSource dataSource, ConnectionPool pool, JdbcStoreSettings settings) {
+        this(dataSource, pool, settings, new AtomicBoolean());
+    }
+
+    private Connections(
+            DataSource dataSource, ConnectionPool pool, JdbcStoreSettings settings, AtomicBoolean tablesChecked) {
+        this.dataSource = dataSource instanceof org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy p
+                ? java.util.Objects.requireNonNull(p.getTargetDataSource())
+                : dataSource;
+        this.pool = pool;
         this.settings = settings;
+        this.tablesChecked = tablesChecked;
         errors = new SqlErrors(settings);
         usualLimit = Limit.of(settings.statementTimeout(), Duration.ofSeconds(5));
     }
 
-    /** Its own connections would otherwise be the application's again. */
-    private static DataSource unwrapped(DataSource given) {
-        DataSource target = given instanceof TransactionAwareDataSourceProxy proxy ? proxy.getTargetDataSource() : null;
-        return target == null ? given : target;
+    /** Returns connections to the same tables from another pool. */
+    Connections withPool(ConnectionPool other) {
+        return new Connections(dataSource, other, settings, tablesChecked);
     }
 
-    /** A statement that only reads, inserts, or changes one row by its key. */
+    /** Runs a statement that only reads, inserts, or changes one row by its key. */
     <T> T once(Work<T> work) {
         return run(Kind.ONCE, usualLimit, work);
     }
 
-    /** The same for what is of no use if it takes longer than this. */
+    /** Runs such a statement with a shorter time limit. */
     <T> T once(Duration atMost, Work<T> work) {
         Limit asked = Limit.of(atMost, Duration.ofSeconds(1));
         return run(Kind.ONCE, asked.statementSeconds() < usualLimit.statementSeconds() ? asked : usualLimit, work);
     }
 
-    /** One statement, at read committed. May be repeated. */
+    /** Runs one statement at READ COMMITTED. It may be repeated. */
     <T> T statement(Work<T> work) {
         return run(Kind.STATEMENT, usualLimit, work);
     }
 
-    /** Several statements in one transaction, at read committed. May be repeated from the start. */
+    /** Runs several statements in one transaction at READ COMMITTED. It may be repeated from the start. */
     <T> T transaction(Work<T> work) {
         return run(Kind.TRANSACTION, usualLimit, work);
     }
@@ -98,90 +104,71 @@ final class Connections {
     private <T> T run(Kind kind, Limit limit, Work<T> work) {
         for (int attempt = 1; ; attempt++) {
             try {
-                return tryOnce(kind, limit, work);
+                return pool.execute(limit.network(), connection -> runOn(connection, kind, limit, work));
             } catch (SQLException e) {
-                if (!SqlErrors.isRolledBack(e) || attempt == TRIES) {
-                    throw errors.of(e, knownDatabase());
+                // The pool has discarded a read-only connection. After a failover, a new connection reaches the new
+                // primary.
+                boolean repeat =
+                        SqlStates.isRolledBack(e) && attempt < TRIES || SqlStates.isReadOnly(e) && attempt == 1;
+                if (!repeat) {
+                    throw translate(e);
                 }
                 log.info(
-                        "The database gave a transaction of durable tasks up in favour of another; it is tried again: {}",
+                        "The database rolled back a transaction of the task store, which is repeated: {}",
                         e.getMessage());
             }
         }
     }
 
-    private <T> T tryOnce(Kind kind, Limit limit, Work<T> work) throws SQLException {
-        try (BorrowedConnection borrowed = new BorrowedConnection(dataSource.getConnection())) {
-            if (canLimit) {
-                canLimit = borrowed.limit(limit.networkMillis());
-            }
-            Pool usual = pool(borrowed.connection());
-            boolean committed = usual.isolation() == Connection.TRANSACTION_READ_COMMITTED;
-            boolean own = usual.autoCommit() && (kind == Kind.ONCE || kind == Kind.STATEMENT && committed);
-            if (!committed && kind != Kind.ONCE) {
-                borrowed.isolate(Connection.TRANSACTION_READ_COMMITTED, usual.isolation());
-            }
-            if (!own && usual.autoCommit()) {
-                borrowed.setAutoCommit(false);
-            }
-            Statements statements = new Statements(borrowed.connection(), usual.sql(), limit.statementSeconds());
-            return own ? work.in(statements) : commit(borrowed, work, statements);
+    private <T> T runOn(OwnConnection connection, Kind kind, Limit limit, Work<T> work) throws SQLException {
+        Sql known = sqlFor(connection.jdbc());
+        if (!tablesChecked.get()) {
+            settings.schema().ensure(connection, settings.createTables(), known.probes());
+            tablesChecked.set(true);
         }
+        Statements statements = new Statements(connection.jdbc(), known, limit.statementSeconds());
+        boolean autoCommit = kind == Kind.ONCE || kind == Kind.STATEMENT && connection.isReadCommitted();
+        return autoCommit ? work.in(statements) : connection.inTransaction(same -> work.in(statements));
     }
 
-    private <T> T commit(BorrowedConnection borrowed, Work<T> work, Statements statements) throws SQLException {
-        boolean done = false;
-        try {
-            T result = work.in(statements);
-            try {
-                borrowed.connection().commit();
-            } catch (SQLException e) {
-                if (SqlErrors.isRolledBack(e)) {
-                    throw e;
-                }
-                throw errors.unavailable(e);
-            }
-            done = true;
-            return result;
-        } finally {
-            if (!done) {
-                borrowed.rollBack();
-            }
-        }
-    }
-
-    private Pool pool(Connection own) throws SQLException {
-        Pool known = pool;
+    private Sql sqlFor(Connection connection) throws SQLException {
+        Sql known = sql;
         if (known == null) {
-            Sql sql = Sql.of(own, settings);
-            known = new Pool(sql, own.getAutoCommit(), own.getTransactionIsolation());
-            pool = known;
+            known = Sql.of(connection, settings);
+            sql = known;
         }
         return known;
     }
 
-    /** With a connection of its own, as those in a transaction do not show what the pool's are like. */
-    private Pool pool() throws SQLException {
-        Pool known = pool;
-        if (known != null) {
-            return known;
+    /** Creates missing tables if the settings allow it, and checks them, unless that was done before. */
+    void checkTables() {
+        if (!tablesChecked.get()) {
+            once(statements -> true);
         }
-        try (Connection own = dataSource.getConnection()) {
-            return pool(own);
-        }
-    }
-
-    private @Nullable Database knownDatabase() {
-        Pool known = pool;
-        return known == null ? null : known.sql().database;
     }
 
     Database database() {
-        try {
-            return pool().sql().database;
-        } catch (SQLException e) {
-            throw errors.of(e, knownDatabase());
+        Sql known = sql;
+        return (known != null ? known : once(Statements::sql)).database;
+    }
+
+    /** Returns the store's statements on a connection of the application. */
+    Statements statements(Connection connection) throws SQLException {
+        checkTables();
+        return new Statements(connection, sqlFor(connection), usualLimit.statementSeconds());
+    }
+
+    TaskStoreException translate(SQLException e) {
+        if (SqlStates.isAboutTables(e)) {
+            tablesChecked.set(false);
         }
+        Sql known = sql;
+        return errors.of(e, known == null ? null : known.database);
+    }
+
+    @Override
+    public void close() {
+        pool.close();
     }
 
     // The application's transaction
@@ -194,31 +181,16 @@ final class Connections {
         if (!TransactionSynchronizationManager.isActualTransactionActive()) {
             return false;
         }
-        boolean bound = TransactionSynchronizationManager.hasResource(dataSource);
-        try {
-            Pool usual = pool();
-            Connection connection = DataSourceUtils.getConnection(dataSource);
-            try {
-                // Where the pool's connections never commit by themselves, that says nothing; but a transaction has one
-                // already.
-                return !connection.getAutoCommit() && (usual.autoCommit() || bound);
-            } finally {
-                DataSourceUtils.releaseConnection(connection, dataSource);
-            }
-        } catch (SQLException e) {
-            throw errors.of(e, knownDatabase());
-        } catch (CannotGetJdbcConnectionException e) {
-            throw e.getCause() instanceof SQLException said ? errors.unavailable(said) : e;
-        }
+        return TransactionSynchronizationManager.hasResource(dataSource);
     }
 
     /** In the application's transaction. If that fails, the transaction cannot be committed, even when somebody catches it. */
     <T> T join(Work<T> work) {
         Connection connection = DataSourceUtils.getConnection(dataSource);
         try {
-            return work.in(new Statements(connection, pool().sql(), usualLimit.statementSeconds()));
+            return work.in(statements(connection));
         } catch (SQLException e) {
-            RuntimeException failure = errors.of(e, knownDatabase());
+            RuntimeException failure = translate(e);
             neverCommit(failure);
             throw failure;
         } catch (RuntimeException e) {

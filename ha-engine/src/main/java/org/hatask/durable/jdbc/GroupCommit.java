@@ -23,8 +23,8 @@ import org.hatask.execute.DaemonThreads;
  */
 final class GroupCommit {
 
-    /** Statements at a time. With fewer, submitters would wait long for each other where the database is far away. */
-    static final int WRITERS = 3;
+    /** The number of submitters that write directly, and the number of writer threads. Together they fit the connections for requests. */
+    static final int WRITERS = 2;
 
     /** Characters of arguments above which a commit is not what a task costs. */
     private static final int SMALL = 8192;

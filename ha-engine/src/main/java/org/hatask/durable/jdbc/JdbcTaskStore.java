@@ -14,12 +14,15 @@ import javax.sql.DataSource;
 import org.hatask.TaskStoreException;
 import org.hatask.durable.ClaimRequest;
 import org.hatask.durable.PayloadLimit;
+import org.hatask.durable.ReservedAccess;
 import org.hatask.durable.TaskCounts;
 import org.hatask.durable.TaskQuery;
 import org.hatask.durable.TaskRecord;
 import org.hatask.durable.TaskStore;
 import org.hatask.durable.WaitingTasks;
-import org.hatask.jdbc.Database;
+import org.hatask.jdbc.ConnectionPool;
+import org.hatask.jdbc.ConnectionPool.Kind;
+import org.hatask.jdbc.ConnectionSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.InitializingBean;
@@ -34,14 +37,22 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * tasks are in a table that stays small, since {@link #tidy} moves what has ended to a history. All times are of the database's
  * clock, in milliseconds since 1970, whatever the time zone of anybody.
  */
-public final class JdbcTaskStore implements TaskStore, InitializingBean {
+public final class JdbcTaskStore implements TaskStore, ReservedAccess, InitializingBean {
 
     private static final Logger log = LoggerFactory.getLogger(JdbcTaskStore.class);
 
     private static final Comparator<TaskRecord> LONGEST_DUE =
             Comparator.comparing(TaskRecord::dueAt).thenComparing(TaskRecord::id);
 
+    /** Connections for submissions outside a transaction, queries, operator commands and housekeeping. */
+    private static final int REQUEST_CONNECTIONS = 2 * GroupCommit.WRITERS;
+
+    /** Connections for claims, results and takeovers. */
+    private static final int WORKER_CONNECTIONS = 2;
+
     private final PayloadLimit limit;
+    private final Connections leases;
+    private final JdbcTaskStore reserved;
     private final Connections connections;
     private final DatabaseClock clock;
     private final Changes changes;
@@ -52,8 +63,28 @@ public final class JdbcTaskStore implements TaskStore, InitializingBean {
 
     /** @param dataSource of the transactions in which tasks are submitted */
     public JdbcTaskStore(DataSource dataSource, JdbcStoreSettings settings) {
+        this(dataSource, settings, Pools.open(dataSource, settings), false);
+    }
+
+    /** The three pools of a store. */
+    private record Pools(Connections requests, Connections worker, Connections leases) {
+
+        static Pools open(DataSource dataSource, JdbcStoreSettings settings) {
+            ConnectionSource source = new ConnectionSource(dataSource, settings.dataSourceName());
+            Connections requests = new Connections(
+                    dataSource, new ConnectionPool(source, REQUEST_CONNECTIONS, Kind.ON_DEMAND), settings);
+            return new Pools(
+                    requests,
+                    requests.withPool(new ConnectionPool(source, WORKER_CONNECTIONS, Kind.RESERVED)),
+                    requests.withPool(new ConnectionPool(source, 1, Kind.RESERVED)));
+        }
+    }
+
+    private JdbcTaskStore(DataSource dataSource, JdbcStoreSettings settings, Pools pools, boolean forWorker) {
         limit = new PayloadLimit(settings.maxPayload());
-        connections = new Connections(dataSource, settings);
+        connections = forWorker ? pools.worker() : pools.requests();
+        leases = pools.leases();
+        reserved = forWorker ? this : new JdbcTaskStore(dataSource, settings, pools, true);
         clock = new DatabaseClock(() -> connections.once(JdbcTaskStore::millis), System::nanoTime);
         history = new History(connections);
         changes = new Changes(connections, history);
@@ -61,36 +92,27 @@ public final class JdbcTaskStore implements TaskStore, InitializingBean {
         operators = new Operators(connections, setAside);
     }
 
+    @Override
+    public TaskStore reserved() {
+        return reserved;
+    }
+
     /**
-     * Makes the tables in H2, and makes sure of them in other databases, so that missing ones show at the start.
+     * Checks the tables, and creates them if the settings allow it. If the database is unreachable, the first statement does that later.
      *
-     * @throws TaskTablesException when the database is there and the tables are not
+     * @throws TaskTablesException if the database is reachable and the tables are missing or have another version
      */
     @Override
     public void afterPropertiesSet() {
         try {
-            if (connections.once(statements -> statements.sql().database) == Database.H2) {
-                makeTables();
-            }
-            connections.once(statements -> {
-                for (String probe : statements.sql().probes()) {
-                    statements.query(probe, Statements.Binder.NOTHING, row -> true);
-                }
-                return true;
-            });
+            connections.checkTables();
         } catch (TaskTablesException e) {
+            close();
             throw e;
         } catch (TaskStoreException e) {
-            log.warn("Whether the tables of durable tasks are there will show at the first use: {}", e.getMessage());
-        }
-    }
-
-    private void makeTables() {
-        try {
-            connections.once(statements -> statements.update(statements.sql().ddl(), Statements.Binder.NOTHING));
-        } catch (TaskStoreException e) {
-            // Two nodes at once, or no right to create them: what follows tells whether they are there.
-            log.debug("Creating the tables of durable tasks failed", e);
+            log.warn(
+                    "The tables of durable tasks could not be checked; trying again at their first use: {}",
+                    e.getMessage());
         }
     }
 
@@ -197,7 +219,7 @@ public final class JdbcTaskStore implements TaskStore, InitializingBean {
     public void register(String worker, Duration lease) {
         boolean known = renew(worker, lease);
         if (!known) {
-            connections.once(
+            leases.once(
                     limitOf(lease),
                     statements -> statements.update(
                             statements.sql().register,
@@ -207,7 +229,7 @@ public final class JdbcTaskStore implements TaskStore, InitializingBean {
 
     @Override
     public boolean renew(String worker, Duration lease) {
-        return connections.once(
+        return leases.once(
                         limitOf(lease),
                         statements -> statements.update(statements.sql().renew, parameters -> parameters
                                 .number(lease.toMillis())
@@ -320,5 +342,9 @@ public final class JdbcTaskStore implements TaskStore, InitializingBean {
     }
 
     @Override
-    public void close() {}
+    public void close() {
+        connections.close();
+        reserved.connections.close();
+        leases.close();
+    }
 }

@@ -5,10 +5,11 @@ import java.sql.DatabaseMetaData;
 import java.sql.SQLException;
 import java.util.Collections;
 import java.util.List;
-import java.util.Locale;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.hatask.durable.ClaimRequest;
 import org.hatask.jdbc.Database;
@@ -18,6 +19,8 @@ final class Sql {
 
     /** Most values that a list in a statement has. */
     static final int MAX_LIST = 512;
+
+    private static final Pattern MARIADB_VERSION = Pattern.compile("(\\d+)\\.(\\d+)\\.\\d+(-\\d+)?-MariaDB");
 
     /** For how long the plan of a statement is kept. */
     private static final int SECONDS_PLANNED = 2;
@@ -91,10 +94,13 @@ final class Sql {
     static Sql of(Connection connection, JdbcStoreSettings settings) throws SQLException {
         DatabaseMetaData data = connection.getMetaData();
         String product = data.getDatabaseProductName();
-        boolean maria =
-                data.getDatabaseProductVersion().toLowerCase(Locale.ROOT).contains("mariadb")
-                        || product.equalsIgnoreCase("mariadb");
-        int version = 100 * data.getDatabaseMajorVersion() + data.getDatabaseMinorVersion();
+        // MariaDB announces itself as "5.5.5-10.11.6-MariaDB", and MySQL's driver reports that as version 5.5.
+        Matcher mariaVersion = MARIADB_VERSION.matcher(data.getDatabaseProductVersion());
+        boolean namesMaria = mariaVersion.find();
+        boolean maria = namesMaria || product.equalsIgnoreCase("mariadb");
+        int version = namesMaria
+                ? 100 * Integer.parseInt(mariaVersion.group(1)) + Integer.parseInt(mariaVersion.group(2))
+                : 100 * data.getDatabaseMajorVersion() + data.getDatabaseMinorVersion();
         Database found = Database.of(connection);
         int oldest =
                 switch (found) {
@@ -343,11 +349,6 @@ final class Sql {
                 "SELECT task, idempotency_key, id FROM " + keys + " WHERE 1 = 0",
                 "SELECT worker, lease_end FROM " + workers + " WHERE 1 = 0",
                 "SELECT task FROM " + paused + " WHERE 1 = 0");
-    }
-
-    /** The script that makes the tables. */
-    String ddl() {
-        return database.ddlFor(Sql.class, JdbcStoreSettings.DEFAULT_TABLE, tasks);
     }
 
     private String plainName() {

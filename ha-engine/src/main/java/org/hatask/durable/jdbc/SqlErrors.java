@@ -4,6 +4,7 @@ import java.sql.SQLException;
 import org.hatask.TaskStoreException;
 import org.hatask.durable.StoreUnavailableException;
 import org.hatask.jdbc.Database;
+import org.hatask.jdbc.SqlStates;
 import org.jspecify.annotations.Nullable;
 import org.springframework.dao.DataAccessException;
 import org.springframework.dao.DataIntegrityViolationException;
@@ -28,7 +29,7 @@ final class SqlErrors {
      */
     TaskStoreException of(SQLException e, @Nullable Database database) {
         DataAccessException known = translator.translate("durable tasks", null, e);
-        if (isAboutTables(e) || known instanceof BadSqlGrammarException) {
+        if (SqlStates.isAboutTables(e) || known instanceof BadSqlGrammarException) {
             return tables(e, database);
         }
         return known instanceof DataIntegrityViolationException || isTooLarge(e)
@@ -41,7 +42,7 @@ final class SqlErrors {
 
     /** After it nothing is known, unless it says so. */
     StoreUnavailableException unavailable(SQLException e) {
-        if (isRolledBack(e) || isOfAbortedTransaction(e)) {
+        if (SqlStates.isRolledBack(e) || isOfAbortedTransaction(e)) {
             return new StoreUnavailableException(
                     "The database of durable tasks (data source " + settings.dataSourceName()
                             + ") rolled the transaction back: " + e.getMessage()
@@ -51,8 +52,8 @@ final class SqlErrors {
         return new StoreUnavailableException(
                 "The database of durable tasks (data source " + settings.dataSourceName()
                         + ") does not answer as it should: " + e.getMessage()
-                        + ". Whether it did what it was asked for is not known. Look whether it runs and accepts writes, whether"
-                        + " the pool has connections to spare (a task that waits for another holds one), and whether"
+                        + ". Whether it did what it was asked for is not known. Check that it runs, that it accepts writes and"
+                        + " new connections, and that"
                         + " ha.task-store.statement-timeout ("
                         + settings.statementTimeout().toMillis() + " ms) is enough.",
                 e);
@@ -62,20 +63,8 @@ final class SqlErrors {
         return new TaskTablesException(
                 "The tables of durable tasks (" + settings.table() + " and others whose names begin so, data source "
                         + settings.dataSourceName() + ") are missing or not as they must be: " + e.getMessage(),
-                "Run the script "
-                        + (database == null
-                                ? "for your database beside " + JdbcTaskStore.class.getName()
-                                : database.scriptFor(JdbcTaskStore.class))
-                        + " from the jar, for example as a migration"
-                        + (settings.table().equals(JdbcStoreSettings.DEFAULT_TABLE)
-                                ? ""
-                                : ", with " + JdbcStoreSettings.DEFAULT_TABLE + " replaced by " + settings.table())
-                        + ". If they are there, look at their columns, and at the rights of the user.",
+                settings.schema().remedy(database == null ? Database.OTHER : database),
                 e);
-    }
-
-    static boolean isAboutTables(SQLException e) {
-        return e.getSQLState() != null && e.getSQLState().startsWith("42");
     }
 
     /** What the drivers of MySQL and MariaDB do not even send. */
@@ -86,10 +75,5 @@ final class SqlErrors {
     /** An earlier statement of it, perhaps the application's, had failed. */
     private static boolean isOfAbortedTransaction(SQLException e) {
         return "25P02".equals(e.getSQLState());
-    }
-
-    /** The database gave this transaction up in favour of another: nothing was done, and it may be done again. */
-    static boolean isRolledBack(SQLException e) {
-        return e.getSQLState() != null && e.getSQLState().startsWith("40");
     }
 }

@@ -65,7 +65,7 @@ final class Statements {
         try (PreparedStatement prepared = connection.prepareStatement(statement)) {
             if (sql.database != Database.MYSQL) {
                 // MariaDB's driver would write the time before the statement, where a bulk may not have it.
-                prepared.setQueryTimeout(timeoutSeconds);
+                sql.database.setTimeout(prepared, timeoutSeconds);
             }
             for (V value : values) {
                 binder.bind(new Parameters(prepared), value);
@@ -81,7 +81,7 @@ final class Statements {
     private PreparedStatement prepare(String statement) throws SQLException {
         PreparedStatement prepared = connection.prepareStatement(statement);
         try {
-            prepared.setQueryTimeout(timeoutSeconds);
+            sql.database.setTimeout(prepared, timeoutSeconds);
             return prepared;
         } catch (SQLException e) {
             prepared.close();

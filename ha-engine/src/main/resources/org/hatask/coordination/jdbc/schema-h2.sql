@@ -14,3 +14,9 @@ CREATE TABLE IF NOT EXISTS ha_coordination_session (
     node_id    VARCHAR(255) NOT NULL,
     expires_at BIGINT       NOT NULL
 );
+
+-- The schema versions that these tables are compatible with. A node refuses to start if its version is not listed.
+CREATE TABLE IF NOT EXISTS ha_coordination_schema (
+    version INTEGER NOT NULL PRIMARY KEY
+);
+INSERT INTO ha_coordination_schema (version) SELECT 1 WHERE NOT EXISTS (SELECT 1 FROM ha_coordination_schema);

@@ -15,3 +15,9 @@ CREATE TABLE IF NOT EXISTS ha_coordination_session (
     node_id    VARCHAR(255) NOT NULL,
     expires_at BIGINT       NOT NULL
 ) ENGINE = InnoDB DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin;
+
+-- The schema versions that these tables are compatible with. A node refuses to start if its version is not listed.
+CREATE TABLE IF NOT EXISTS ha_coordination_schema (
+    version INTEGER NOT NULL PRIMARY KEY
+) ENGINE = InnoDB;
+INSERT INTO ha_coordination_schema (version) SELECT 1 FROM DUAL WHERE NOT EXISTS (SELECT 1 FROM ha_coordination_schema);

@@ -79,3 +79,9 @@ CREATE TABLE IF NOT EXISTS ha_task_worker (
 CREATE TABLE IF NOT EXISTS ha_task_paused (
     task             VARCHAR NOT NULL PRIMARY KEY
 );
+
+-- The schema versions that these tables are compatible with. A node refuses to start if its version is not listed.
+CREATE TABLE IF NOT EXISTS ha_task_schema (
+    version INTEGER NOT NULL PRIMARY KEY
+);
+INSERT INTO ha_task_schema (version) SELECT 1 WHERE NOT EXISTS (SELECT 1 FROM ha_task_schema);

@@ -5,8 +5,6 @@ import static org.awaitility.Awaitility.await;
 import static org.hatask.cluster.NodeBuilder.aNode;
 
 import com.zaxxer.hikari.HikariDataSource;
-import java.sql.Connection;
-import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -15,15 +13,16 @@ import java.util.Locale;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicLong;
+import javax.sql.DataSource;
 import org.hatask.Proof;
 import org.hatask.cluster.ClusterState;
 import org.hatask.cluster.MastershipListener;
 import org.hatask.cluster.Node;
 import org.hatask.coordination.StoreElection;
 import org.hatask.coordination.StoreMembership;
-import org.hatask.jdbc.Database;
 import org.hatask.jdbc.DatabaseKind;
 import org.hatask.jdbc.DatabaseServer;
+import org.hatask.jdbc.InterceptedDataSource;
 import org.hatask.jdbc.NeedsDatabase;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.parallel.Execution;
@@ -31,7 +30,6 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.jdbc.core.JdbcTemplate;
-import org.springframework.jdbc.datasource.DelegatingDataSource;
 
 /** What a cluster that does nothing asks of its database. */
 @Timeout(180)
@@ -58,34 +56,17 @@ class IdleCostTest {
         }
     }
 
-    /** Counts connections that are borrowed: each is for one statement. */
-    private final class Counting extends DelegatingDataSource {
-
-        Counting(HikariDataSource target) {
-            super(target);
-        }
-
-        @Override
-        public Connection getConnection() throws SQLException {
-            statements.incrementAndGet();
-            return super.getConnection();
-        }
-    }
-
     @Execution(ExecutionMode.CONCURRENT)
     @ParameterizedTest
     @CsvSource({"2, 12", "3, 18", "30, 90"})
     void aQuietClusterAsksLittle(int nodes, int mostPerSecond) throws Exception {
         String table = "ha_idle_" + nodes;
         try (HikariDataSource pool = new HikariDataSource()) {
-            pool.setDataSource(server.dataSource(""));
-            pool.setMaximumPoolSize(nodes);
-            try (Connection connection = pool.getConnection()) {
-                Database.POSTGRESQL.createTables(connection, JdbcTables.class, "ha_coordination", table);
-            }
+            pool.setDataSource(new InterceptedDataSource(server.dataSource(""), statements::incrementAndGet));
+            pool.setMaximumPoolSize(1);
             List<Member> members = new ArrayList<>();
             for (int i = 0; i < nodes; i++) {
-                members.add(start("n" + i, new Counting(pool), table));
+                members.add(start("n" + i, pool, table));
             }
             await().atMost(Duration.ofSeconds(90)).until(() -> members.stream().allMatch(member -> member.sees(nodes)));
             await().pollDelay(SESSION).until(() -> true);
@@ -113,11 +94,11 @@ class IdleCostTest {
         }
     }
 
-    private Member start(String id, Counting dataSource, String table) {
+    private Member start(String id, DataSource dataSource, String table) {
         Node node = aNode(id, "start-" + id).startedAt(Instant.now()).build();
         ClusterState state = new ClusterState(node, notifier);
-        JdbcStore store =
-                JdbcStore.over(dataSource, new JdbcCoordinationSettings("idle", id, "test", "test", table, SESSION));
+        JdbcStore store = JdbcStore.over(
+                dataSource, new JdbcCoordinationSettings("idle", id, "test", "test", table, SESSION, true));
         StoreMembership membership = new StoreMembership(store, state);
         StoreElection election =
                 new StoreElection(StoreElection.Strategy.OLDEST, store, state, new MastershipListener() {

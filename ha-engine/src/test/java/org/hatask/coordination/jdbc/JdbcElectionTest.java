@@ -3,20 +3,20 @@ package org.hatask.coordination.jdbc;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.zaxxer.hikari.HikariDataSource;
-import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
+import javax.sql.DataSource;
 import org.hatask.Proof;
 import org.hatask.cluster.Node;
 import org.hatask.cluster.OperatorAction.Kind;
 import org.hatask.cluster.OperatorAction.Result;
 import org.hatask.coordination.ElectionNode;
 import org.hatask.coordination.MasterElectionConformanceTest;
-import org.hatask.jdbc.Database;
+import org.hatask.jdbc.InterceptedDataSource;
 import org.junit.jupiter.api.BeforeEach;
 import org.springframework.jdbc.core.JdbcTemplate;
-import org.springframework.jdbc.datasource.DelegatingDataSource;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
 /**
  * What an election promises over a database. Each test has tables of its own. What differs from database to database
@@ -34,34 +34,20 @@ class JdbcElectionTest extends MasterElectionConformanceTest<ElectionNode> {
     private JdbcTemplate jdbc;
 
     @BeforeEach
-    void makeTables() throws SQLException {
+    void openPool() {
         pool = new HikariDataSource();
         pool.setJdbcUrl("jdbc:h2:mem:election;DB_CLOSE_DELAY=-1;LOCK_TIMEOUT=10000");
         pool.setMinimumIdle(0);
         jdbc = new JdbcTemplate(pool);
-        try (Connection connection = pool.getConnection()) {
-            Database.of(connection)
-                    .createTables(connection, JdbcTables.class, JdbcCoordinationSettings.DEFAULT_TABLE, table);
-        }
     }
 
-    /** The database as it may be away for this test. */
-    private final class Reached extends DelegatingDataSource {
-
-        private final String nodeId;
-
-        Reached(String nodeId) {
-            super(pool);
-            this.nodeId = nodeId;
-        }
-
-        @Override
-        public Connection getConnection() throws SQLException {
+    /** Returns the database as a node sees it: unreachable while the test says so. */
+    private DataSource reachedBy(String nodeId) {
+        return new InterceptedDataSource(new DriverManagerDataSource(pool.getJdbcUrl()), () -> {
             if (down || nodeId.equals(keptAway)) {
                 throw new SQLException("connection refused");
             }
-            return super.getConnection();
-        }
+        });
     }
 
     @Override
@@ -72,8 +58,8 @@ class JdbcElectionTest extends MasterElectionConformanceTest<ElectionNode> {
     @Override
     protected ElectionNode newNode(Node node, Duration session, ElectionNode.Strategy strategy) {
         JdbcStore store = JdbcStore.over(
-                new Reached(node.id()),
-                new JdbcCoordinationSettings("test", node.id(), "test", "test", table, session));
+                reachedBy(node.id()),
+                new JdbcCoordinationSettings("test", node.id(), "test", "test", table, session, true));
         return new ElectionNode(node, store, strategy, false);
     }
 
@@ -102,8 +88,8 @@ class JdbcElectionTest extends MasterElectionConformanceTest<ElectionNode> {
 
     @Override
     protected void closeStore() {
-        jdbc.execute("DROP TABLE " + table);
-        jdbc.execute("DROP TABLE " + table + "_session");
+        jdbc.execute("DROP TABLE IF EXISTS " + table);
+        jdbc.execute("DROP TABLE IF EXISTS " + table + "_session");
         pool.close();
     }
 

@@ -10,9 +10,11 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import javax.sql.DataSource;
 import org.hatask.cluster.Coordination.State;
 import org.hatask.coordination.Entry;
@@ -21,11 +23,11 @@ import org.hatask.coordination.StoreConformanceTest;
 import org.hatask.coordination.StoreSession;
 import org.hatask.coordination.Write;
 import org.hatask.jdbc.Database;
+import org.hatask.jdbc.InterceptedDataSource;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.springframework.jdbc.core.JdbcTemplate;
-import org.springframework.jdbc.datasource.DelegatingDataSource;
 
 /** What a store in a database promises beyond what every store does. */
 abstract class JdbcStoreConformanceTest extends StoreConformanceTest {
@@ -56,13 +58,13 @@ abstract class JdbcStoreConformanceTest extends StoreConformanceTest {
     @BeforeEach
     void makeTables() throws SQLException {
         jdbc = new JdbcTemplate(dataSource());
-        try (Connection connection = dataSource().getConnection()) {
-            createTables(connection, "ha_coordination");
-        }
+        createTables("ha_coordination");
     }
 
-    private void createTables(Connection connection, String table) {
-        database().createTables(connection, JdbcTables.class, "ha_coordination", table);
+    private void createTables(String table) throws SQLException {
+        try (JdbcTables tables = new JdbcTables(dataSource(), settings("a", table))) {
+            tables.require();
+        }
     }
 
     @AfterEach
@@ -82,7 +84,7 @@ abstract class JdbcStoreConformanceTest extends StoreConformanceTest {
     }
 
     private JdbcCoordinationSettings settings(String nodeId, String table) {
-        return new JdbcCoordinationSettings(cluster, nodeId, "ledger", "db:1", table, sessionTimeout);
+        return new JdbcCoordinationSettings(cluster, nodeId, "ledger", "db:1", table, sessionTimeout, true);
     }
 
     @Override
@@ -97,48 +99,42 @@ abstract class JdbcStoreConformanceTest extends StoreConformanceTest {
                 session(store).id());
     }
 
-    /** A pool that can be emptied by others. */
-    static final class Gate extends DelegatingDataSource {
+    @Test
+    void aSessionIsRenewedWhileTheApplicationHoldsEveryConnectionOfItsPool() throws Exception {
+        HikariDataSource pool = newPool(dataSource());
+        sessionTimeout = SHORT_SESSION;
+        try (Connection taken = pool.getConnection()) {
+            JdbcStore a = newStore("a", pool);
+            long id = await().until(a::session, Objects::nonNull).id();
+            String expiry = "SELECT expires_at FROM ha_coordination_session WHERE id = " + id;
+            long first = jdbc.queryForObject(expiry, Long.class);
 
-        private volatile CompletableFuture<Void> open = CompletableFuture.completedFuture(null);
+            await().until(() -> jdbc.queryForObject(expiry, Long.class) > first);
 
-        Gate(DataSource target) {
-            super(target);
-        }
-
-        void shut() {
-            open = new CompletableFuture<>();
-        }
-
-        void open() {
-            open.complete(null);
-        }
-
-        @Override
-        public Connection getConnection() throws SQLException {
-            open.join();
-            return super.getConnection();
+            assertThat(taken.isValid(10)).isTrue();
+            close(a);
         }
     }
 
     @Test
-    void whoGetsNoConnectionKnowsThatHisSessionIsOverBeforeTheOthersDoAndSaysWhy() throws Exception {
+    void aNodeWhoseStatementsHangLosesItsSessionBeforeOthersExpireItAndReportsWhy() throws Exception {
         Store b = connect("b");
         sessionTimeout = SHORT_SESSION;
-        Gate gate = new Gate(newPool(dataSource()));
-        JdbcStore a = newStore("a", gate);
+        AtomicReference<CompletableFuture<Void>> gate = new AtomicReference<>(CompletableFuture.completedFuture(null));
+        JdbcStore a = newStore("a", newPool(new InterceptedDataSource(dataSource(), () -> gate.get()
+                .join())));
         String own = a.paths().members() + "/a";
         // In so short a session a statement has one second, which a busy machine may miss.
         StoreSession session = await().until(a::session, current -> current != null && takes(current, own));
         CompletableFuture<Boolean> heldAtItsEnd = new CompletableFuture<>();
         session(b).watchEnd(own, () -> heldAtItsEnd.complete(session.holds()));
 
-        gate.shut();
+        gate.set(new CompletableFuture<>());
 
         assertThat(heldAtItsEnd.get(60, TimeUnit.SECONDS)).isFalse();
         await().untilAsserted(() ->
-                assertThat(a.status().problem()).contains("ledger").contains("of its pool are in use"));
-        gate.open();
+                assertThat(a.status().problem()).contains("ledger").contains("hangs"));
+        gate.get().complete(null);
         await().until(a::session, next -> next != null && next != session);
         await().until(() -> a.status().problem() == null);
         await().until(() -> a.status().state() == State.CONNECTED);
@@ -175,9 +171,8 @@ abstract class JdbcStoreConformanceTest extends StoreConformanceTest {
             CompletableFuture<?>[] nodes = new CompletableFuture<?>[3];
             for (int i = 0; i < nodes.length; i++) {
                 nodes[i] = CompletableFuture.runAsync(() -> {
-                    try (Connection connection = dataSource().getConnection()) {
-                        createTables(connection, table);
-                        new JdbcTables(dataSource(), settings("a", table)).require();
+                    try {
+                        createTables(table);
                     } catch (SQLException e) {
                         throw new IllegalStateException(e);
                     }
@@ -186,6 +181,7 @@ abstract class JdbcStoreConformanceTest extends StoreConformanceTest {
             CompletableFuture.allOf(nodes).get(60, TimeUnit.SECONDS);
             jdbc.execute("DROP TABLE " + table);
             jdbc.execute("DROP TABLE " + table + "_session");
+            jdbc.execute("DROP TABLE " + table + "_schema");
         }
     }
 
@@ -200,6 +196,7 @@ abstract class JdbcStoreConformanceTest extends StoreConformanceTest {
         } finally {
             jdbc.execute("DROP TABLE other");
             jdbc.execute("DROP TABLE IF EXISTS other_session");
+            jdbc.execute("DROP TABLE IF EXISTS other_schema");
         }
     }
 

@@ -209,7 +209,7 @@ public final class SimulatedDatabase implements SimulatedStore, Tables {
         Pool(SimulatedProcess process) {
             this.process = process;
             this.store = new JdbcStore(
-                    new JdbcCoordinationSettings("simulated", "", "simulated", "nowhere", "", sessionTimeout),
+                    new JdbcCoordinationSettings("simulated", "", "simulated", "nowhere", "", sessionTimeout, false),
                     process,
                     this,
                     simulation.random,

@@ -15,7 +15,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class SqlTest {
 
     private static final JdbcStoreSettings SETTINGS =
-            new JdbcStoreSettings("ledger", "ha_task", 1000, Duration.ofSeconds(10));
+            new JdbcStoreSettings("ledger", "ha_task", 1000, Duration.ofSeconds(10), false);
 
     @ParameterizedTest
     @CsvSource({
@@ -23,6 +23,7 @@ class SqlTest {
         "PostgreSQL, 12.0, 12, 0, POSTGRESQL",
         "MySQL, 8.0.36, 8, 0, MYSQL",
         "MySQL, 10.11.6-MariaDB, 10, 11, MYSQL",
+        "MySQL, 5.5.5-10.11.6-MariaDB-0+deb12u1, 5, 5, MYSQL",
         "MariaDB, 11.4.2-MariaDB, 11, 4, MYSQL",
         "H2, 2.3.232 (2024-08-11), 2, 3, H2"
     })
@@ -37,6 +38,7 @@ class SqlTest {
         "PostgreSQL, 11.22, 11, 22",
         "MySQL, 5.7.44, 5, 7",
         "MySQL, 10.5.23-MariaDB, 10, 5",
+        "MySQL, 5.5.5-10.5.23-MariaDB, 5, 5",
         "MariaDB, 10.5.23-MariaDB, 10, 5",
         "H2, 1.4.200, 1, 4",
         "Apache Derby, 10.16.1.1, 10, 16"

@@ -1,0 +1,92 @@
+package org.hatask.autoconfigure;
+
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Stream;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.boot.jdbc.metadata.CompositeDataSourcePoolMetadataProvider;
+import org.springframework.boot.jdbc.metadata.DataSourcePoolMetadata;
+import org.springframework.boot.jdbc.metadata.DataSourcePoolMetadataProvider;
+import org.springframework.util.ClassUtils;
+
+/**
+ * Fits {@code ha.durable.concurrency} to the application's connection pool. Any durable task may hold a connection for as long as it runs,
+ * and no annotation shows that reliably.
+ */
+final class DurableConcurrency {
+
+    private static final Logger log = LoggerFactory.getLogger(DurableConcurrency.class);
+
+    private static final boolean POOL_METADATA_PRESENT = ClassUtils.isPresent(
+            "org.springframework.boot.jdbc.metadata.DataSourcePoolMetadataProvider",
+            DurableConcurrency.class.getClassLoader());
+
+    private DurableConcurrency() {}
+
+    /**
+     * Returns the number of slots for one task name, and warns if the settings contradict each other.
+     *
+     * @param configured the value of the property, or null
+     * @param threads the value of {@code ha.executor.threads}
+     * @param taskNames the number of durable and scheduled tasks in this application
+     */
+    static int choose(@Nullable Integer configured, int threads, int taskNames, BeanFactory beans) {
+        Optional<Integer> pool = POOL_METADATA_PRESENT ? Pools.size(beans) : Optional.empty();
+        // All names together get twice the slots of one name, so two fifths leave a fifth of the pool free.
+        int fitting = pool.map(size -> Math.max(1, size * 2 / 5)).orElse(threads);
+        int concurrency = configured != null ? configured : Math.min(threads, fitting);
+        int running = Math.min(concurrency, threads) * Math.min(taskNames, 2);
+
+        if (concurrency > threads) {
+            log.warn(
+                    "ha.durable.concurrency is {}, but ha.executor.threads is {}. At most {} durable tasks of one name run at a time."
+                            + " Raise ha.executor.threads or lower ha.durable.concurrency",
+                    concurrency,
+                    threads,
+                    threads);
+        }
+        if (pool.isPresent() && running >= pool.get()) {
+            log.warn(
+                    "Up to {} durable tasks run at a time on this node (ha.durable.concurrency is {}), but the connection pool has only {}"
+                            + " connections. If these tasks use transactions, web requests will wait for a connection and may fail."
+                            + " Enlarge the pool (spring.datasource.hikari.maximum-pool-size) or lower ha.durable.concurrency",
+                    running,
+                    concurrency,
+                    pool.get());
+        } else if (configured == null && concurrency < threads) {
+            log.info(
+                    "This node runs up to {} durable tasks of one name at a time, to leave room in the connection pool of {}. To run"
+                            + " more, enlarge the pool or set ha.durable.concurrency",
+                    concurrency,
+                    pool.orElseThrow());
+        }
+        return concurrency;
+    }
+
+    /** Loaded only if Spring Boot's JDBC support is present. */
+    private static final class Pools {
+
+        /** Returns the size of the primary pool, or of the smallest pool if none is primary. */
+        static Optional<Integer> size(BeanFactory beans) {
+            List<DataSourcePoolMetadataProvider> providers =
+                    beans.getBeanProvider(DataSourcePoolMetadataProvider.class).stream()
+                            .toList();
+            DataSourcePoolMetadataProvider metadata = new CompositeDataSourcePoolMetadataProvider(providers);
+            ObjectProvider<DataSource> dataSources = beans.getBeanProvider(DataSource.class);
+            DataSource primary = dataSources.getIfUnique();
+            return (primary != null ? Stream.of(primary) : dataSources.stream())
+                    .map(metadata::getDataSourcePoolMetadata)
+                    .filter(Objects::nonNull)
+                    .map(DataSourcePoolMetadata::getMax)
+                    .filter(size -> size != null && size > 0)
+                    .min(Comparator.naturalOrder());
+        }
+    }
+}
