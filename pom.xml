@@ -383,6 +383,7 @@
                   <version>${palantir-java-format.version}</version>
                 </palantirJavaFormat>
                 <removeUnusedImports/>
+                <toggleOffOn/>
               </java>
               <pom>
                 <sortPom>

@@ -8,6 +8,9 @@ import org.jspecify.annotations.Nullable;
  * Schedules that the application makes while it runs, such as one for each customer, beside those of {@code @Scheduled}; a bean to
  * inject. They are kept in the store of durable tasks and belong to the cluster: each planned time is one run, on whatever node. All
  * methods are thread-safe, ask the store and may block for it, and throw {@link TaskStoreException} when it does not answer.
+ *
+ * <p>In an open transaction, {@link #put} and {@link #remove} take effect only if that transaction commits. Until then no method of
+ * this interface sees the change.
  */
 public interface HaSchedules {
 

@@ -83,7 +83,8 @@ public interface HaTasks {
     <T> CompletableFuture<@Nullable T> result(String taskId, Class<T> type);
 
     /**
-     * Cancels the task: it never begins, or its running attempt is interrupted within about a second.
+     * Cancels the task: it never begins, or its running attempt is interrupted within about a second. Takes effect immediately,
+     * even in a transaction that is later rolled back.
      *
      * @return false when it is unknown or final already
      */

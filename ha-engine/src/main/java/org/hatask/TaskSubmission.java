@@ -27,12 +27,13 @@ public interface TaskSubmission {
     TaskSubmission timeToLive(Duration time);
 
     /**
-     * Records the task and returns when the record is safe. With the store {@code jdbc} it is part of the transaction of the
-     * calling thread, if there is one: it is executed after the commit, and never after a rollback.
+     * Stores the task. In an open transaction the task is stored only if that transaction commits: as part of the transaction if the
+     * {@code jdbc} store can join it, otherwise right after the commit, and then a failure is thrown by the commit. Without an open
+     * transaction, which includes the callbacks after a commit or rollback, the task is stored when this method returns.
      *
      * @throws IllegalArgumentException when its time to live is over before its delay is
-     * @throws TaskStoreException when the store cannot be reached, is full, or the arguments are too large; the task is not
-     *     recorded then, or the message says that this is not known
+     * @throws TaskStoreException when the store cannot be reached, is full, the arguments are too large, or the transaction is
+     *     routed to a database that no node polls; the task is not recorded then, or the message says that this is not known
      */
     DurableTask submit();
 }

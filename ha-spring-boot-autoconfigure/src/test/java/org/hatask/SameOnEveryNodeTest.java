@@ -304,7 +304,9 @@ class SameOnEveryNodeTest {
 
         @Bean
         Client client() {
-            InvocationHandler handler = (proxy, method, arguments) -> "client " + arguments[0];
+            InvocationHandler handler = (proxy, method, arguments) -> method.getDeclaringClass() == Object.class
+                    ? method.invoke(this, arguments)
+                    : "client " + arguments[0];
             return (Client)
                     Proxy.newProxyInstance(Client.class.getClassLoader(), new Class<?>[] {Client.class}, handler);
         }

@@ -137,7 +137,7 @@ class ArchitectureTest {
             .resideOutsideOfPackages("org.hatask.fence", "org.hatask.durable.jdbc")
             // Knows whether there is a transaction, and when it ends, where the application has any.
             .and()
-            .haveNameNotMatching("org\\.hatask\\.durable\\.Transaction(\\$.*)?")
+            .haveNameNotMatching("org\\.hatask\\.durable\\.Transaction(Scope|Observer)(\\$.*)?")
             .should()
             .dependOnClassesThat()
             .resideInAnyPackage("org.springframework.jdbc..", "org.springframework.transaction..");

@@ -2,6 +2,7 @@ package org.hatask.durable;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 import org.hatask.HaSchedule;
 import org.hatask.HaSchedules;
 import org.hatask.Timing;
@@ -31,7 +32,26 @@ public final class DurableSchedules implements HaSchedules {
                     "The id of a schedule has 1 to " + MAX_ID + " characters, not " + id.length() + ".");
         }
         DurableTasks.CheckedCall call = tasks.checked(task, arguments);
-        return manager.schedules().put(call.task(), id, timing, call.arguments());
+        return write(
+                "schedule '" + id + "' of task " + task,
+                schedules -> schedules.prepare(call.task(), id, timing, call.arguments()),
+                schedules -> schedules.put(call.task(), id, timing, call.arguments()));
+    }
+
+    /** Writes now, or returns the expected result and writes when the open transaction has committed. */
+    private <T> T write(String change, Function<Schedules, T> expected, Function<Schedules, T> write) {
+        try {
+            Schedules schedules = manager.schedules();
+            if (!Transaction.isOpen()) {
+                return write.apply(schedules);
+            }
+            T result = expected.apply(schedules);
+            Transaction.writeAfterCommit(change, () -> write.apply(schedules), reason -> {});
+            return result;
+        } catch (RuntimeException e) {
+            Transaction.logIfSwallowed(change, e);
+            throw e;
+        }
     }
 
     @Override
@@ -46,6 +66,10 @@ public final class DurableSchedules implements HaSchedules {
 
     @Override
     public boolean remove(String task, String id) {
-        return manager.schedules().remove(task, id).isPresent();
+        return write(
+                        "the removal of schedule '" + id + "' of task " + task,
+                        schedules -> schedules.find(task, id),
+                        schedules -> schedules.remove(task, id))
+                .isPresent();
     }
 }

@@ -9,8 +9,11 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.hatask.DurableTask;
 import org.hatask.HaException;
 import org.hatask.HaTasks;
@@ -18,6 +21,7 @@ import org.hatask.TaskArgumentException;
 import org.hatask.TaskOutcomeUnknownException;
 import org.hatask.TaskRejectedException;
 import org.hatask.TaskState;
+import org.hatask.TaskStoreException;
 import org.hatask.TaskSubmission;
 import org.hatask.TaskTimeoutException;
 import org.hatask.cluster.ClusterState;
@@ -33,6 +37,9 @@ import org.jspecify.annotations.Nullable;
 public final class DurableTasks implements HaTasks, DurableCalls {
 
     private static final int MAX_KEY = 200;
+
+    /** How many tasks of one submission a message names. */
+    private static final int MAX_NAMED = 20;
 
     /** Longest delay and time to live. */
     private static final Duration MAX_TIME = Duration.ofDays(36_500);
@@ -68,31 +75,17 @@ public final class DurableTasks implements HaTasks, DurableCalls {
             return null;
         }
         TransactionResult<@Nullable Object> result = new TransactionResult<>(task.name());
-        DurableTask submitted = submission.submit();
-        afterTransaction(
-                () -> {
+        submit(
+                List.of(submission),
+                stored -> {
                     result.transactionIsOver();
-                    follow(submitted.id(), Function.identity(), result);
+                    follow(stored.get(0).id(), Function.identity(), result);
                 },
-                () -> {
+                reason -> {
                     result.transactionIsOver();
-                    result.completeExceptionally(new HaException("The transaction in which task " + task + " "
-                            + submitted.id() + " was submitted was rolled back, and the task with it."));
+                    result.completeExceptionally(reason);
                 });
         return result;
-    }
-
-    /** Whether this thread is in a transaction that the store knows nothing of: then only its commit submits anything. */
-    private boolean waitsForCommit() {
-        return Transaction.isActive() && !manager.store().joinsTransaction();
-    }
-
-    private void afterTransaction(Runnable kept, Runnable rolledBack) {
-        if (waitsForCommit()) {
-            Transaction.afterwards(kept, rolledBack);
-        } else {
-            manager.store().afterTransaction(kept, rolledBack);
-        }
     }
 
     @Override
@@ -226,9 +219,9 @@ public final class DurableTasks implements HaTasks, DurableCalls {
             }
         }
 
-        private TaskRecord record(Instant now) {
+        private TaskRecord record(String id, Instant now) {
             return TaskRecord.submitted(
-                    manager.nextId(),
+                    id,
                     task.name(),
                     task.signature(),
                     new RecordedCall(callerContext.capture(), arguments).text(),
@@ -249,29 +242,75 @@ public final class DurableTasks implements HaTasks, DurableCalls {
             return List.of();
         }
         own.forEach(Submission::requireTimeToBegin);
-        TaskStore store = manager.store();
-        Instant now = store.now();
-        List<TaskRecord> records =
-                own.stream().map(submission -> submission.record(now)).toList();
-        if (waitsForCommit()) {
-            List<TaskRecord> known =
-                    records.stream().map(record -> known(record).orElse(record)).toList();
-            Transaction.afterwards(
-                    () -> {
-                        store.submit(records);
-                        manager.submitted(records);
-                    },
-                    () -> {});
-            return known.stream().map(TaskRecord::view).toList();
-        }
-        List<TaskRecord> kept = store.submit(records);
-        store.afterTransaction(() -> manager.submitted(records), () -> {});
-        return kept.stream().map(TaskRecord::view).toList();
+        return submit(own, stored -> {}, reason -> {}).stream()
+                .map(TaskRecord::view)
+                .toList();
     }
 
-    private Optional<TaskRecord> known(TaskRecord record) {
+    /**
+     * Stores the tasks in the thread's transaction if the store can join it, otherwise after its commit, and now if there is no open
+     * transaction. Unless this method throws, exactly one of the two callbacks runs.
+     */
+    private List<TaskRecord> submit(
+            List<Submission> submissions, Consumer<List<TaskRecord>> stored, Consumer<RuntimeException> notStored) {
+        List<String> ids =
+                submissions.stream().map(submission -> manager.nextId()).toList();
+        String change = IntStream.range(0, Math.min(ids.size(), MAX_NAMED))
+                .mapToObj(i -> submissions.get(i).task.name() + " " + ids.get(i))
+                .collect(Collectors.joining(
+                        ", ",
+                        "the submission of task ",
+                        ids.size() > MAX_NAMED ? " and " + (ids.size() - MAX_NAMED) + " more" : ""));
+        try {
+            TaskStore store = manager.store();
+            Instant now = store.now();
+            List<TaskRecord> records = IntStream.range(0, ids.size())
+                    .mapToObj(i -> submissions.get(i).record(ids.get(i), now))
+                    .toList();
+            Consumer<List<TaskRecord>> announce = kept -> {
+                manager.submitted(records);
+                stored.accept(kept);
+            };
+            if (Transaction.isOpen() && !store.joinsTransaction()) {
+                records.forEach(record -> requireFit(store, record));
+                List<TaskRecord> expected = records.stream().map(this::expected).toList();
+                Transaction.writeAfterCommit(change, () -> announce.accept(store.submit(records)), notStored);
+                return expected;
+            }
+            List<TaskRecord> kept = store.submit(records);
+            Transaction.onCompletion(completion -> {
+                if (completion == Transaction.Completion.ROLLED_BACK) {
+                    notStored.accept(Transaction.rolledBack(change));
+                } else {
+                    // If the outcome is unknown, the rows exist exactly when the transaction committed.
+                    announce.accept(kept);
+                }
+            });
+            return kept;
+        } catch (RuntimeException e) {
+            Transaction.logIfSwallowed(change, e);
+            throw e;
+        }
+    }
+
+    /** Fails while the transaction can still be rolled back. */
+    private static void requireFit(TaskStore store, TaskRecord record) {
+        if (!store.fits(record)) {
+            throw new TaskStoreException(
+                    "The arguments of task " + record.task() + " are too large for the task store: "
+                            + record.arguments().length() + " characters of JSON. The task is not submitted. Keep large"
+                            + " data elsewhere and submit a reference; ha.task-store.max-payload sets the limit of the"
+                            + " jdbc and memory stores.",
+                    null);
+        }
+    }
+
+    /** Returns the task that the store will keep for this record after the commit: an earlier one with its key, or the record. */
+    private TaskRecord expected(TaskRecord record) {
         String key = record.key();
-        return key == null ? Optional.empty() : manager.find(record.task(), key);
+        return key == null
+                ? record
+                : manager.find(record.task(), key).orElseGet(() -> Transaction.firstWithKey(record));
     }
 
     private static Submission own(TaskSubmission submission) {

@@ -129,18 +129,22 @@ public final class Schedules {
     /** Makes a schedule what it is to be from now on, and changes nothing where it is that already. */
     private TaskRecord keep(TaskDefinition task, String key, Recurrence fresh, Instant now) {
         TaskRecord kept = findOrSubmit(task, key, fresh, now);
-        UnaryOperator<TaskRecord> step = record -> record.recurringAs(
+        UnaryOperator<TaskRecord> step = declaring(task, fresh, now);
+        if (step.apply(kept).equals(kept)) {
+            return kept;
+        }
+        log.info("Schedule {} is now: {}", task, fresh.timings());
+        return change.apply(kept.id(), step).orElse(kept);
+    }
+
+    private static UnaryOperator<TaskRecord> declaring(TaskDefinition task, Recurrence fresh, Instant now) {
+        return record -> record.recurringAs(
                 record.recurrence() == null
                         // A run from before it was removed is not that of the first planned time.
                         ? record.state() == TaskState.RUNNING ? fresh.runningNow(now) : fresh
                         : record.recurrence().declaredAs(fresh.timings(), fresh.misfire(), fresh.arguments(), now),
                 task.signature(),
                 task.retry().maxAttempts());
-        if (step.apply(kept).equals(kept)) {
-            return kept;
-        }
-        log.info("Schedule {} is now: {}", task, fresh.timings());
-        return change.apply(kept.id(), step).orElse(kept);
     }
 
     private String json(TaskDefinition task, @Nullable Object... arguments) {
@@ -279,6 +283,20 @@ public final class Schedules {
         Recurrence fresh =
                 Recurrence.beginning(List.of(timing), ZoneId.systemDefault(), task.misfire(), arguments, now, null);
         return view(keep(task, key(id), fresh, now));
+    }
+
+    /**
+     * Returns what {@link #put} will return after the open transaction has committed. A new schedule is already inserted in that
+     * transaction if the store can join it.
+     */
+    HaSchedule prepare(TaskDefinition task, String id, Timing timing, String arguments) {
+        Instant now = store.now();
+        Recurrence fresh =
+                Recurrence.beginning(List.of(timing), ZoneId.systemDefault(), task.misfire(), arguments, now, null);
+        TaskRecord kept = store.joinsTransaction()
+                ? findOrSubmit(task, key(id), fresh, now)
+                : store.find(task.name(), key(id)).orElseGet(() -> record(task, fresh, key(id), now));
+        return view(declaring(task, fresh, now).apply(kept));
     }
 
     public Optional<HaSchedule> find(String task, String id) {

@@ -39,22 +39,11 @@ public interface TaskStore extends AutoCloseable {
     List<TaskRecord> submit(List<TaskRecord> tasks);
 
     /**
-     * Whether what this thread submits now becomes part of a transaction that the application has begun. If not, submissions wait
-     * for the end of that.
+     * Returns whether {@link #submit} on this thread now writes in an open transaction of the application. If not, the caller delays a
+     * submission until the thread's transaction has committed.
      */
     default boolean joinsTransaction() {
         return false;
-    }
-
-    /**
-     * Runs one of the actions when it is known what becomes of what this thread has submitted: at once, or after the end of its
-     * transaction.
-     *
-     * @param kept what was submitted is safe
-     * @param rolledBack it is not there
-     */
-    default void afterTransaction(Runnable kept, Runnable rolledBack) {
-        kept.run();
     }
 
     /** The tasks with these ids; those that are not kept are missing. In no order. */

@@ -142,13 +142,13 @@ abstract class JdbcTaskStoreConformanceTest extends TaskStoreConformanceTest {
             jdbc.update("INSERT INTO application VALUES (1)");
             assertThat(newest.joinsTransaction()).isTrue();
             TaskRecord kept = submit(task);
-            newest.afterTransaction(() -> heard.add("committed"), () -> heard.add("rolled back"));
+            Transaction.onCompletion(completion -> heard.add(completion.name()));
             assertThat(kept.version()).isEqualTo(1);
             assertThat(newest.find(List.of(task.id()))).isEmpty();
             assertThat(pending(newest)).isEmpty();
             assertThat(heard).isEmpty();
         });
-        assertThat(heard).containsExactly("committed");
+        assertThat(heard).containsExactly("COMMITTED");
         assertThat(pending(newest)).extracting(TaskRecord::id).containsExactly(task.id());
     }
 
@@ -158,10 +158,10 @@ abstract class JdbcTaskStoreConformanceTest extends TaskStoreConformanceTest {
         transaction.executeWithoutResult(status -> {
             submit(task("mail").key("k").build(newest));
             newest.submit(List.of(task("mail").build(newest), task("mail").build(newest)));
-            newest.afterTransaction(() -> heard.add("committed"), () -> heard.add("rolled back"));
+            Transaction.onCompletion(completion -> heard.add(completion.name()));
             status.setRollbackOnly();
         });
-        assertThat(heard).containsExactly("rolled back");
+        assertThat(heard).containsExactly("ROLLED_BACK");
         assertThat(newest.list(new TaskQuery(null, Set.of(), null, 10))).isEmpty();
         TaskRecord again = task("mail").key("k").build(newest);
         assertThat(submit(again).id()).isEqualTo(again.id());
@@ -171,7 +171,7 @@ abstract class JdbcTaskStoreConformanceTest extends TaskStoreConformanceTest {
     void outsideOfATransactionWhatFollowsItIsDoneAtOnce() {
         AtomicBoolean done = new AtomicBoolean();
         assertThat(newest.joinsTransaction()).isFalse();
-        newest.afterTransaction(() -> done.set(true), () -> {});
+        Transaction.onCompletion(completion -> done.set(true));
         assertThat(done).isTrue();
     }
 

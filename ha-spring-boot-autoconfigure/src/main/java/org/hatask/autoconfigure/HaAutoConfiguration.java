@@ -27,6 +27,7 @@ import org.hatask.durable.DurableTasks;
 import org.hatask.durable.TaskManager;
 import org.hatask.durable.TaskStore;
 import org.hatask.durable.WorkerSettings;
+import org.hatask.durable.Transaction;
 import org.hatask.execute.ArgumentCodec;
 import org.hatask.execute.ByValue;
 import org.hatask.execute.CallerContext;
@@ -54,6 +55,7 @@ import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.annotation.AnnotatedBeanDefinition;
 import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
+import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.beans.factory.support.BeanDefinitionRegistry;
 import org.springframework.beans.factory.support.RootBeanDefinition;
@@ -348,6 +350,11 @@ public class HaAutoConfiguration {
             TaskManager manager,
             TaskExecutor executor) {
         return new DurableTasks(registrar::registry, cluster, codec, manager, executor.callerContext());
+    }
+
+    @Bean
+    static BeanPostProcessor haTransactionPostProcessor() {
+        return Transaction.postProcessor();
     }
 
     @Bean

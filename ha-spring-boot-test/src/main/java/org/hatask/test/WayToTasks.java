@@ -16,7 +16,7 @@ final class WayToTasks implements InvocationHandler {
 
     /** What needs no answer of the store. */
     private static final Set<String> LOCAL =
-            Set.of("fits", "joinsTransaction", "afterTransaction", "addListener", "toString", "hashCode", "equals");
+            Set.of("fits", "joinsTransaction", "addListener", "toString", "hashCode", "equals");
 
     private volatile TaskStore tasks;
     private volatile boolean cut;

@@ -28,7 +28,6 @@ final class Connections implements AutoCloseable {
     /** How often a transaction is tried that the database rolls back after a deadlock or a serialization failure. */
     private static final int TRIES = 5;
 
-    private final DataSource dataSource;
     private final ConnectionPool pool;
     private final JdbcStoreSettings settings;
     private final SqlErrors errors;
@@ -59,15 +58,12 @@ final class Connections implements AutoCloseable {
         TRANSACTION
     }
 
-    Connections(DataSource dataSource, ConnectionPool pool, JdbcStoreSettings settings) {
-        this(dataSource, pool, settings, new AtomicBoolean());
+    Connections(ConnectionPool pool, JdbcStoreSettings settings) {
+        this(pool, settings, new AtomicBoolean());
     }
 
     private Connections(
-            DataSource dataSource, ConnectionPool pool, JdbcStoreSettings settings, AtomicBoolean tablesChecked) {
-        this.dataSource = dataSource instanceof org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy p
-                ? java.util.Objects.requireNonNull(p.getTargetDataSource())
-                : dataSource;
+            ConnectionPool pool, JdbcStoreSettings settings, AtomicBoolean tablesChecked) {
         this.pool = pool;
         this.settings = settings;
         this.tablesChecked = tablesChecked;
@@ -77,7 +73,7 @@ final class Connections implements AutoCloseable {
 
     /** Returns connections to the same tables from another pool. */
     Connections withPool(ConnectionPool other) {
-        return new Connections(dataSource, other, settings, tablesChecked);
+        return new Connections(other, settings, tablesChecked);
     }
 
     /** Runs a statement that only reads, inserts, or changes one row by its key. */
@@ -169,47 +165,6 @@ final class Connections implements AutoCloseable {
     @Override
     public void close() {
         pool.close();
-    }
-
-    // The application's transaction
-
-    /**
-     * Whether this thread is in a transaction over this data source. One over another is none: nobody would commit what is
-     * written here.
-     */
-    boolean inTransaction() {
-        if (!TransactionSynchronizationManager.isActualTransactionActive()) {
-            return false;
-        }
-        return TransactionSynchronizationManager.hasResource(dataSource);
-    }
-
-    /** In the application's transaction. If that fails, the transaction cannot be committed, even when somebody catches it. */
-    <T> T join(Work<T> work) {
-        Connection connection = DataSourceUtils.getConnection(dataSource);
-        try {
-            return work.in(statements(connection));
-        } catch (SQLException e) {
-            RuntimeException failure = translate(e);
-            neverCommit(failure);
-            throw failure;
-        } catch (RuntimeException e) {
-            neverCommit(e);
-            throw e;
-        } finally {
-            DataSourceUtils.releaseConnection(connection, dataSource);
-        }
-    }
-
-    private static void neverCommit(RuntimeException failure) {
-        if (TransactionSynchronizationManager.isSynchronizationActive()) {
-            TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
-                @Override
-                public void beforeCommit(boolean readOnly) {
-                    throw failure;
-                }
-            });
-        }
     }
 
     /** Something to do with a connection. */

@@ -41,11 +41,6 @@ final class DatabaseClock {
         });
     }
 
-    /** As {@link #now}, but for once asks in another way, whose answer is no good for others: it may be that of a moment ago. */
-    Instant nowOr(LongSupplier otherMillis) {
-        return counted().orElseGet(() -> Instant.ofEpochMilli(otherMillis.getAsLong()));
-    }
-
     private Optional<Instant> counted() {
         Reading known = last;
         if (known == null) {

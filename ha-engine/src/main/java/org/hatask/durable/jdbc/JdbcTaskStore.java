@@ -26,8 +26,6 @@ import org.hatask.jdbc.ConnectionSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.InitializingBean;
-import org.springframework.transaction.support.TransactionSynchronization;
-import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
  * Keeps durable tasks in the application's database: PostgreSQL, MariaDB, MySQL or H2. A submission is part of the transaction of
@@ -54,6 +52,7 @@ public final class JdbcTaskStore implements TaskStore, ReservedAccess, Initializ
     private final Connections leases;
     private final JdbcTaskStore reserved;
     private final Connections connections;
+    private final ApplicationTransaction transaction;
     private final DatabaseClock clock;
     private final Changes changes;
     private final History history;
@@ -71,8 +70,7 @@ public final class JdbcTaskStore implements TaskStore, ReservedAccess, Initializ
 
         static Pools open(DataSource dataSource, JdbcStoreSettings settings) {
             ConnectionSource source = new ConnectionSource(dataSource, settings.dataSourceName());
-            Connections requests = new Connections(
-                    dataSource, new ConnectionPool(source, REQUEST_CONNECTIONS, Kind.ON_DEMAND), settings);
+            Connections requests = new Connections(new ConnectionPool(source, REQUEST_CONNECTIONS, Kind.ON_DEMAND), settings);
             return new Pools(
                     requests,
                     requests.withPool(new ConnectionPool(source, WORKER_CONNECTIONS, Kind.RESERVED)),
@@ -85,7 +83,11 @@ public final class JdbcTaskStore implements TaskStore, ReservedAccess, Initializ
         connections = forWorker ? pools.worker() : pools.requests();
         leases = pools.leases();
         reserved = forWorker ? this : new JdbcTaskStore(dataSource, settings, pools, true);
-        clock = new DatabaseClock(() -> connections.once(JdbcTaskStore::millis), System::nanoTime);
+        transaction = new ApplicationTransaction(dataSource, connections, settings);
+        // A transaction that submits reads the clock. All connections for requests may be waiting for a lock of that transaction.
+        clock = forWorker
+                ? new DatabaseClock(() -> connections.once(JdbcTaskStore::millis), System::nanoTime)
+                : reserved.clock;
         history = new History(connections);
         changes = new Changes(connections, history);
         setAside = new SetAside(connections, settings);
@@ -116,13 +118,9 @@ public final class JdbcTaskStore implements TaskStore, ReservedAccess, Initializ
         }
     }
 
-    /**
-     * In a transaction of the application over its connection. A thread that asked for a second one might wait for those that
-     * wait for what its transaction has locked.
-     */
     @Override
     public Instant now() {
-        return joinsTransaction() ? clock.nowOr(() -> connections.join(JdbcTaskStore::millis)) : clock.now();
+        return clock.now();
     }
 
     private static long millis(Statements statements) throws SQLException {
@@ -152,9 +150,10 @@ public final class JdbcTaskStore implements TaskStore, ReservedAccess, Initializ
                         null);
             }
         }
-        if (joinsTransaction()) {
+        ApplicationTransaction.Joinable joinable = transaction.current();
+        if (joinable != null) {
             // Only the application's transaction can be too old to see what its locks show.
-            return connections.join(new Insertion(tasks, this::find)::write);
+            return joinable.write(tasks.get(0).task(), new Insertion(tasks, this::find)::write);
         }
         // A task with a key may wait for another's transaction, and would hold up all of its group.
         boolean mayShare = tasks.size() == 1
@@ -172,22 +171,7 @@ public final class JdbcTaskStore implements TaskStore, ReservedAccess, Initializ
 
     @Override
     public boolean joinsTransaction() {
-        return connections.inTransaction();
-    }
-
-    @Override
-    public void afterTransaction(Runnable kept, Runnable rolledBack) {
-        if (!joinsTransaction() || !TransactionSynchronizationManager.isSynchronizationActive()) {
-            kept.run();
-            return;
-        }
-        TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
-            @Override
-            public void afterCompletion(int status) {
-                // Where it is not known, the task is there or is looked for in vain.
-                (status == STATUS_ROLLED_BACK ? rolledBack : kept).run();
-            }
-        });
+        return transaction.current() != null;
     }
 
     @Override
