@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
@@ -167,6 +168,28 @@ class DurableFaultsTest {
                 .anyMatch(event -> event.taskId().equals(id)
                         && event.fromNode().equals(nodeOf("t1"))
                         && event.state() == TaskState.PENDING));
+    }
+
+    @Test
+    void housekeepingThatHangsDoesNotDelayATakeover() {
+        String id = submit("desk.again", "t-hanging");
+        CompletableFuture<Void> released = new CompletableFuture<>();
+        Set<String> hanging = ConcurrentHashMap.newKeySet();
+        LINES.forEach((node, line) -> line.set(Line.WHOLE, method -> {
+            if (Set.of("outdated", "prune", "tidy", "waiting").contains(method)) {
+                hanging.add(node + " " + method);
+                released.join();
+            }
+            return true;
+        }));
+        try {
+            await().until(() -> LINES.keySet().stream().allMatch(node -> hanging.contains(node + " outdated")));
+            LINES.get(nodeOf("t-hanging")).set(Line.CUT);
+
+            await().until(() -> state(id) == TaskState.SUCCEEDED);
+        } finally {
+            released.complete(null);
+        }
     }
 
     @Test

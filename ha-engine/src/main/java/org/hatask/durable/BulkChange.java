@@ -14,7 +14,8 @@ import org.hatask.TaskState;
  */
 final class BulkChange {
 
-    private static final int AT_ONCE = 100;
+    /** Small, because a task is loaded with its payloads to be changed. */
+    private static final int AT_ONCE = 16;
 
     /** How often the changes of one page are tried anew that others were quicker with. */
     private static final int TRIES = 5;
@@ -40,7 +41,7 @@ final class BulkChange {
         while (done < atMost) {
             int size = Math.min(AT_ONCE, atMost - done);
             List<TaskRecord> page = store.list(new TaskQuery(task, states, after, size));
-            done += change(page, states);
+            done += change(store.find(page.stream().map(TaskRecord::id).toList()), states);
             if (page.size() < size) {
                 return new TaskManager.Changed(done, missed);
             }

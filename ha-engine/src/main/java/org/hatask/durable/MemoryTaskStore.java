@@ -6,9 +6,7 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -16,7 +14,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.function.Predicate;
 
 /**
  * Keeps durable tasks in the memory of this process: for tests and for a single node that may forget them when it ends. Its
@@ -24,15 +21,10 @@ import java.util.function.Predicate;
  */
 public final class MemoryTaskStore implements TaskStore {
 
-    private static final Comparator<TaskRecord> LONGEST_DUE =
-            Comparator.comparing(TaskRecord::dueAt).thenComparing(TaskRecord::id);
-    private static final Comparator<TaskRecord> NEWEST = Comparator.comparing(TaskRecord::submittedAt)
-            .thenComparing(TaskRecord::id)
-            .reversed();
-
     private final Clock clock;
     private final PayloadLimit limit;
-    private final Map<String, TaskRecord> tasks = new LinkedHashMap<>();
+    private final Map<String, TaskRecord> tasks = new HashMap<>();
+    private final TaskIndex index = new TaskIndex();
     private final Map<String, String> idByKey = new HashMap<>();
     private final Map<String, Instant> leaseEnds = new HashMap<>();
     private final Set<String> paused = new TreeSet<>();
@@ -79,6 +71,7 @@ public final class MemoryTaskStore implements TaskStore {
         }
         TaskRecord kept = task.withVersion(1);
         tasks.put(task.id(), kept);
+        index.add(kept);
         return kept;
     }
 
@@ -111,7 +104,10 @@ public final class MemoryTaskStore implements TaskStore {
         if (kept == null || kept.version() != changed.version()) {
             return false;
         }
-        tasks.put(changed.id(), changed.withVersion(changed.version() + 1));
+        TaskRecord next = changed.withVersion(changed.version() + 1);
+        tasks.put(next.id(), next);
+        index.remove(kept);
+        index.add(next);
         return true;
     }
 
@@ -144,23 +140,25 @@ public final class MemoryTaskStore implements TaskStore {
     }
 
     @Override
-    public List<TaskRecord> heldBy(String worker) {
-        return select(task -> task.isHeldBy(worker), LONGEST_DUE, Integer.MAX_VALUE);
+    public synchronized List<TaskRecord> heldBy(String worker) {
+        return index.held()
+                .filter(task -> task.isHeldBy(worker))
+                .map(TaskRecord::summary)
+                .toList();
     }
 
     @Override
-    public List<TaskRecord> abandoned(int atMost) {
-        return select(
-                task -> task.lease() != null
-                        && !leaseEnds.containsKey(task.lease().worker()),
-                LONGEST_DUE,
-                atMost);
+    public synchronized List<TaskRecord> abandoned(int atMost) {
+        return index.held()
+                .filter(task -> task.lease() != null
+                        && !leaseEnds.containsKey(task.lease().worker()))
+                .limit(atMost)
+                .toList();
     }
 
     @Override
-    public List<TaskRecord> outdated(int atMost) {
-        Instant now = now();
-        return select(task -> task.isOutdated(now), LONGEST_DUE, atMost);
+    public synchronized List<TaskRecord> outdated(int atMost) {
+        return index.outdated(now(), atMost);
     }
 
     @Override
@@ -169,10 +167,7 @@ public final class MemoryTaskStore implements TaskStore {
             return List.of();
         }
         Instant now = now();
-        List<TaskRecord> chosen = select(
-                task -> task.isDue(now) && !paused.contains(task.task()) && request.wants(task, now),
-                LONGEST_DUE,
-                request.atMost());
+        List<TaskRecord> chosen = index.claimable(request, paused, now);
         List<TaskRecord> given = new ArrayList<>();
         for (TaskRecord task : chosen) {
             TaskRecord changed = request.give(task, now);
@@ -180,11 +175,6 @@ public final class MemoryTaskStore implements TaskStore {
             given.add(changed.withVersion(changed.version() + 1));
         }
         return given;
-    }
-
-    private synchronized List<TaskRecord> select(
-            Predicate<TaskRecord> which, Comparator<TaskRecord> order, int atMost) {
-        return tasks.values().stream().filter(which).sorted(order).limit(atMost).toList();
     }
 
     @Override
@@ -211,31 +201,31 @@ public final class MemoryTaskStore implements TaskStore {
     }
 
     @Override
-    public TaskCounts counts() {
-        Instant now = now();
-        Duration oldest = select(task -> task.isDue(now), LONGEST_DUE, 1).stream()
-                .map(task -> Duration.between(task.dueAt(), now))
-                .findFirst()
-                .orElse(null);
-        return TaskCounts.of(select(task -> true, LONGEST_DUE, Integer.MAX_VALUE).stream(), oldest, 0);
+    public synchronized TaskCounts counts() {
+        return index.counts(now());
     }
 
     @Override
     public synchronized List<WaitingTasks> waiting() {
-        return WaitingTasks.count(tasks.values().stream());
+        return index.waiting();
     }
 
     @Override
     public synchronized List<TaskRecord> list(TaskQuery query) {
-        return select(query::wants, NEWEST, query.atMost());
+        return index.list(query);
+    }
+
+    @Override
+    public synchronized List<TaskRecord> schedules(int atMost) {
+        return index.schedules(atMost);
     }
 
     @Override
     public synchronized int prune(Instant endedBefore, int atMost) {
-        List<TaskRecord> old =
-                select(task -> task.endedAt() != null && task.endedAt().isBefore(endedBefore), LONGEST_DUE, atMost);
+        List<TaskRecord> old = index.endedBefore(endedBefore, atMost);
         for (TaskRecord task : old) {
             tasks.remove(task.id());
+            index.remove(task);
             if (task.key() != null) {
                 idByKey.remove(keyOf(task.task(), task.key()));
             }

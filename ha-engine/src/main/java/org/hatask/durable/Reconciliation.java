@@ -40,16 +40,26 @@ final class Reconciliation {
             List<TaskInHand> held = hand.all().stream()
                     .filter(each -> each.record().id().equals(record.id()))
                     .toList();
-            if (held.isEmpty() && record.state() == TaskState.LEASED) {
-                intake.take(worker, record);
-            } else if (held.isEmpty()) {
-                putRight(record);
+            if (held.isEmpty()) {
+                store.find(List.of(record.id())).forEach(whole -> recover(worker, whole));
             } else if (record.cancelRequested()) {
                 held.forEach(each -> runner.cancel(each, "it was cancelled"));
             }
         }
         Set<String> ids = records.stream().map(TaskRecord::id).collect(Collectors.toSet());
         refused.stream().filter(each -> !ids.contains(each.record().id())).forEach(each -> hand.letGo(each, true));
+    }
+
+    /** Handles a task that the store lists for this worker and that this node does not track. */
+    private void recover(String worker, TaskRecord record) {
+        if (!record.isHeldBy(worker)) {
+            return; // It finished after the list was read.
+        }
+        if (record.state() == TaskState.LEASED) {
+            intake.take(worker, record);
+        } else {
+            putRight(record);
+        }
     }
 
     /**

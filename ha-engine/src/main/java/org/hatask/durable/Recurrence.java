@@ -82,6 +82,11 @@ public record Recurrence(
         return new Recurrence(timings, zone, misfire, arguments, first, false, null, null, NO_RUNS, false);
     }
 
+    /** Returns the same recurrence with empty arguments, for a summary. */
+    Recurrence withoutArguments() {
+        return new Recurrence(timings, zone, misfire, "", next, outOfTurn, declared, former, totals, paused);
+    }
+
     /**
      * After a run.
      *

@@ -32,6 +32,9 @@ final class ResultWatch {
 
     private static final int AT_ONCE = 500;
 
+    /** How many finished tasks are loaded together, with their payloads. */
+    private static final int LOADED_AT_ONCE = 16;
+
     private final TaskStore store;
     private final Executor callbacks;
     private final LongSupplier nanoTime;
@@ -71,12 +74,16 @@ final class ResultWatch {
 
     /** A task that may be over. */
     void tell(TaskRecord record) {
-        if (record.state().isFinal() || record.state() == TaskState.PARKED) {
+        if (hasFinished(record)) {
             List<Wait> known = waits.get(record.id());
             if (known != null) {
                 known.forEach(wait -> tell(wait, end -> end.complete(record)));
             }
         }
+    }
+
+    private static boolean hasFinished(TaskRecord record) {
+        return record.state().isFinal() || record.state() == TaskState.PARKED;
     }
 
     private void tell(Wait wait, Consumer<CompletableFuture<TaskRecord>> what) {
@@ -117,14 +124,19 @@ final class ResultWatch {
 
     private void look(Collection<String> ids, long now) {
         Map<String, TaskRecord> found =
-                store.find(ids).stream().collect(Collectors.toMap(TaskRecord::id, Function.identity()));
+                store.summaries(ids).stream().collect(Collectors.toMap(TaskRecord::id, Function.identity()));
+        List<String> finished = new ArrayList<>();
         for (String id : ids) {
-            TaskRecord record = found.get(id);
-            if (record != null) {
-                tell(record);
-            } else {
+            TaskRecord summary = found.get(id);
+            if (summary == null) {
                 failUnknown(id, now);
+            } else if (hasFinished(summary)) {
+                finished.add(id);
             }
+        }
+        for (int from = 0; from < finished.size(); from += LOADED_AT_ONCE) {
+            store.find(finished.subList(from, Math.min(finished.size(), from + LOADED_AT_ONCE)))
+                    .forEach(this::tell);
         }
     }
 

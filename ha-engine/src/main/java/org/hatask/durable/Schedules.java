@@ -5,7 +5,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.util.ArrayList;
-import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -42,9 +41,6 @@ public final class Schedules {
 
     /** For so long nodes of the former version may still take what this one no longer schedules. */
     private static final Duration LEFT_BEHIND = Duration.ofMinutes(1);
-
-    private static final Set<TaskState> OPEN =
-            EnumSet.of(TaskState.PENDING, TaskState.RETRY_WAIT, TaskState.LEASED, TaskState.RUNNING, TaskState.PARKED);
 
     private final TaskStore store;
     private final TaskRegistry registry;
@@ -307,18 +303,10 @@ public final class Schedules {
     public List<HaSchedule> list(int atMost) {
         List<HaSchedule> schedules = new ArrayList<>();
         planned().forEach(task -> find(task.name(), "").ifPresent(schedules::add));
-        TaskQuery.Position page = null;
-        boolean more = true;
-        while (more && schedules.size() < atMost) {
-            List<TaskRecord> found = store.list(new TaskQuery(null, OPEN, page, TaskQuery.MAX));
-            found.stream()
-                    .filter(record -> record.recurrence() != null)
-                    .filter(record -> !KEY.equals(record.key()) || !isDeclared(record.task()))
-                    .map(Schedules::view)
-                    .forEach(schedules::add);
-            more = found.size() == TaskQuery.MAX;
-            page = more ? TaskQuery.Position.of(found.get(found.size() - 1)) : null;
-        }
+        store.schedules(atMost).stream()
+                .filter(record -> !KEY.equals(record.key()) || !isDeclared(record.task()))
+                .map(Schedules::view)
+                .forEach(schedules::add);
         return schedules.subList(0, Math.min(atMost, schedules.size()));
     }
 

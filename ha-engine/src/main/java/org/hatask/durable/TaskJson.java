@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.SerializationFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.datatype.jsr310.JavaTimeModule;
 import java.io.IOException;
 import java.util.List;
@@ -74,7 +75,29 @@ public final class TaskJson {
     }
 
     public static @Nullable String writeRecurrence(@Nullable Recurrence recurrence) {
-        return recurrence == null ? null : text(recurrence);
+        if (recurrence == null) {
+            return null;
+        }
+        // The arguments go last, so that a store can read the rest from a prefix.
+        ObjectNode json = JSON.valueToTree(recurrence);
+        json.set("arguments", json.remove("arguments"));
+        return text(json);
+    }
+
+    /** Turns a prefix of a written recurrence into the JSON of that recurrence with empty arguments. */
+    public static String recurrenceWithoutArguments(String prefix) {
+        return cutAt(prefix, ",\"arguments\":\"", ",\"arguments\":\"\"}");
+    }
+
+    /** Turns a prefix of a written failure into the JSON of that failure without the serialized exception. */
+    public static String failureWithoutError(String prefix) {
+        return cutAt(prefix, ",\"error\":\"", "}");
+    }
+
+    /** The start of a field cannot occur inside a JSON string, because quotes are escaped there. */
+    private static String cutAt(String json, String lastField, String end) {
+        int start = json.indexOf(lastField);
+        return start < 0 ? json : json.substring(0, start) + end;
     }
 
     /** Empty when it cannot be understood. */

@@ -48,6 +48,7 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable {
     private final Supplier<WorkerSettings> workerSettings;
     private final Parts parts;
     private final AtomicLong lastId = new AtomicLong();
+    private final RequestQueue operatorReads = new RequestQueue();
     private volatile @Nullable Running running;
 
     /**
@@ -75,7 +76,7 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable {
             ResultWatch results,
             Schedules schedules,
             WaitingWatch waiting,
-            ScheduledExecutorService scheduler) {}
+            List<ScheduledExecutorService> schedulers) {}
 
     /**
      * @param stores gives the store, the same one every time; not asked as long as there is no durable task
@@ -98,6 +99,9 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable {
         CustomizableThreadFactory threads = new CustomizableThreadFactory("ha-durable-");
         threads.setDaemon(true);
         ScheduledExecutorService scheduler = Executors.newScheduledThreadPool(2, threads);
+        // Separate threads, so that neither housekeeping nor a poll delays a takeover, and housekeeping delays no poll.
+        ScheduledExecutorService takeover = Executors.newSingleThreadScheduledExecutor(threads);
+        ScheduledExecutorService housekeeping = Executors.newSingleThreadScheduledExecutor(threads);
         StoreWatch watch = new StoreWatch(Clock.systemUTC());
         ResultWatch results = new ResultWatch(store, parts.callbacks(), System::nanoTime);
         Schedules schedules = new Schedules(
@@ -112,18 +116,11 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable {
                 parts.events()::accept);
         TaskStore reserved = store instanceof ReservedAccess access ? access.reserved() : store;
         TaskWorker worker = new TaskWorker(
-                reserved,
-                watch,
-                settings,
-                parts,
-                registry,
-                schedules::insteadOfRunning,
-                System::nanoTime,
-                results::tell);
-        TaskSupervisor supervisor = new TaskSupervisor(
-                reserved, worker.lease(), settings.retention(), System::nanoTime, parts.events()::accept, this::wake);
+                reserved, watch, settings, parts, registry, schedules::insteadOfRunning, System::nanoTime, results::tell);
+        TaskSupervisor supervisor =
+                new TaskSupervisor(reserved, worker.lease(), System::nanoTime, parts.events()::accept, this::wake);
         // The cluster may have changed before anybody listened, but then nothing of it was this node's concern.
-        Recurring supervising = new Recurring(supervisor::supervise, scheduler, watch);
+        Recurring supervising = new Recurring(supervisor::supervise, takeover, watch);
         parts.cluster().addListener((before, after) -> {
             supervisor.viewChanged(before, after);
             if (!before.members().equals(after.members())) {
@@ -133,13 +130,14 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable {
         });
         new Recurring(results::look, scheduler, watch).every(LOOK);
         supervising.every(SUPERVISE);
+        new Housekeeper(store, worker.lease(), settings.retention(), System::nanoTime).start(housekeeping, watch);
         WaitingWatch waiting = new WaitingWatch(store, parts.cluster(), parts.mastership());
         if (storesSchedules()) {
             new Recurring(schedules::declare, scheduler, watch).every(SUPERVISE);
             new Recurring(() -> schedules.lookAfter(waiting.names()), scheduler, watch).every(WATCH);
         }
         new Recurring(waiting::look, scheduler, watch).every(WATCH);
-        running = new Running(watch, worker, results, schedules, waiting, scheduler);
+        running = new Running(watch, worker, results, schedules, waiting, List.of(scheduler, takeover, housekeeping));
         worker.start();
     }
 
@@ -184,7 +182,7 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable {
         Running current = running;
         running = null;
         if (current != null) {
-            current.scheduler().shutdownNow();
+            current.schedulers().forEach(ScheduledExecutorService::shutdownNow);
             current.worker().close(STOP);
             current.results().close();
         }
@@ -200,7 +198,7 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable {
                 + Long.toString(lastId.incrementAndGet(), Character.MAX_RADIX);
     }
 
-    /** The store has these now. To look for work is not worth it for those that are paused: it would go through all that wait. */
+    /** The store has these now. To look for work is not worth it for those that are paused. */
     void submitted(List<TaskRecord> tasks) {
         Running current = running;
         if (current != null && !tasks.stream().map(TaskRecord::task).allMatch(current.waiting()::isPaused)) {
@@ -315,6 +313,16 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable {
     /** The task of this name with this idempotency key. */
     public Optional<TaskRecord> find(String task, String key) {
         return store().find(task, key);
+    }
+
+    /** Returns the {@linkplain TaskRecord#summary summary} of the task with this id. */
+    public Optional<TaskRecord> summary(String taskId) {
+        return store().summaries(List.of(TaskRecord.idOf(taskId))).stream().findFirst();
+    }
+
+    /** Returns the queue through which the endpoint, the console and the metrics of this node read the store. */
+    public RequestQueue operatorReads() {
+        return operatorReads;
     }
 
     public List<TaskRecord> list(TaskQuery query) {

@@ -438,6 +438,37 @@ public record TaskRecord(
         return with(change -> change.version = newVersion);
     }
 
+    /**
+     * Returns the record without its payloads: arguments, result and serialized exception are left out, and a checkpoint is empty.
+     * A summary has a version that no stored task has, so it cannot replace the whole record by mistake.
+     */
+    public TaskRecord summary() {
+        return new TaskRecord(
+                id,
+                -1,
+                task,
+                signature,
+                "",
+                state,
+                submittedAt,
+                submittedBy,
+                key,
+                dueAt,
+                expiresAt,
+                maxAttempts,
+                attemptsBefore,
+                nodeDeaths,
+                lease,
+                cancelRequested,
+                attempts,
+                progress,
+                checkpoint == null ? null : "",
+                null,
+                failure == null ? null : new TaskFailure(failure.kind(), failure.message(), null),
+                endedAt,
+                recurrence == null ? null : recurrence.withoutArguments());
+    }
+
     /** The task as the application sees it. */
     public DurableTask view() {
         String node = lease != null ? lease.nodeId() : lastNode();

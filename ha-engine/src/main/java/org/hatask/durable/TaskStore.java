@@ -49,6 +49,11 @@ public interface TaskStore extends AutoCloseable {
     /** The tasks with these ids; those that are not kept are missing. In no order. */
     List<TaskRecord> find(Collection<String> ids);
 
+    /** Returns the {@linkplain TaskRecord#summary summaries} of the tasks that {@link #find(Collection)} would return. */
+    default List<TaskRecord> summaries(Collection<String> ids) {
+        return find(ids).stream().map(TaskRecord::summary).toList();
+    }
+
     /** The task of this name that was submitted with this idempotency key; empty when none is kept. */
     Optional<TaskRecord> find(String task, String key);
 
@@ -88,13 +93,13 @@ public interface TaskStore extends AutoCloseable {
     /** The workers registered now. */
     Set<String> workers();
 
-    /** What the worker has in hand. */
+    /** Returns the {@linkplain TaskRecord#summary summaries} of the tasks that the worker has claimed. */
     List<TaskRecord> heldBy(String worker);
 
-    /** Tasks that are in the hands of a worker that is not registered. */
+    /** Returns tasks claimed by a worker that is not registered. May return fewer than exist, if their payloads are large. */
     List<TaskRecord> abandoned(int atMost);
 
-    /** Tasks whose time to live is over and that have not begun. */
+    /** Returns waiting tasks whose time to live is over. May return fewer than exist, if their payloads are large. */
     List<TaskRecord> outdated(int atMost);
 
     /**
@@ -123,17 +128,20 @@ public interface TaskStore extends AutoCloseable {
     /** Names of the tasks that are paused. */
     Set<String> paused();
 
-    /** How many tasks are kept here, by state. */
+    /** Counts the stored tasks by name and state. A store may stop each count at {@link TaskCounts#CAP}. */
     TaskCounts counts();
 
     /**
      * How many tasks are PENDING or in RETRY_WAIT, whenever they are due, by name and signature. In no order. It is asked every
-     * few seconds.
+     * few seconds, and a store may stop each count at {@link TaskCounts#CAP}.
      */
     List<WaitingTasks> waiting();
 
-    /** A page of the tasks that an operator looks for, the last submitted first. */
+    /** Returns one page of {@linkplain TaskRecord#summary summaries}, the last submitted first. */
     List<TaskRecord> list(TaskQuery query);
+
+    /** Returns the {@linkplain TaskRecord#summary summaries} of the tasks that have a recurrence, the last submitted first. */
+    List<TaskRecord> schedules(int atMost);
 
     /**
      * Forgets final tasks that ended before this time.
@@ -142,8 +150,14 @@ public interface TaskStore extends AutoCloseable {
      */
     int prune(Instant endedBefore, int atMost);
 
-    /** Called from time to time, by any node, so that the store can put in order what would slow it down. */
-    default void tidy() {}
+    /**
+     * Does a bounded amount of the store's own maintenance. Every node calls it from time to time.
+     *
+     * @return whether more may be left to do
+     */
+    default boolean tidy() {
+        return false;
+    }
 
     /** Leaves alone what it was given from outside, such as a data source. */
     @Override

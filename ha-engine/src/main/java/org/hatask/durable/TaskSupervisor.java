@@ -5,6 +5,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -42,16 +43,13 @@ final class TaskSupervisor implements ClusterListener {
 
     private static final int AT_ONCE = 200;
     private static final Duration LARGEST_JUMP = Duration.ofSeconds(1);
-    private static final Duration HOUSEKEEPING = Duration.ofMinutes(1);
 
     private final TaskStore store;
     private final WorkerLease lease;
-    private final Duration retention;
     private final LongSupplier nanoTime;
     private final Consumer<TaskReassignedEvent> reassigned;
     private final Runnable changed;
     private final Set<String> departed = ConcurrentHashMap.newKeySet();
-    private long nextHousekeeping;
 
     /** What the store's clock said last, and when. */
     private @Nullable Instant lastTime;
@@ -66,18 +64,15 @@ final class TaskSupervisor implements ClusterListener {
     TaskSupervisor(
             TaskStore store,
             WorkerLease lease,
-            Duration retention,
             LongSupplier nanoTime,
             Consumer<TaskReassignedEvent> reassigned,
             Runnable changed) {
         this.store = store;
         this.lease = lease;
-        this.retention = retention;
         this.nanoTime = nanoTime;
         this.reassigned = reassigned;
         this.changed = changed;
         this.steadyAgain = nanoTime.getAsLong();
-        this.nextHousekeeping = nanoTime.getAsLong() + HOUSEKEEPING.toNanos();
     }
 
     @Override
@@ -104,16 +99,11 @@ final class TaskSupervisor implements ClusterListener {
                 changed.run();
             }
         });
-        stages.run(this::endOutdated);
-        if (nanoTime.getAsLong() - nextHousekeeping >= 0) {
-            nextHousekeeping = nanoTime.getAsLong() + HOUSEKEEPING.toNanos();
-            stages.run(this::keepHouse);
-        }
         stages.end();
     }
 
     /** What fails keeps nothing from being done that follows; then it is told. */
-    private static final class Stages {
+    static final class Stages {
 
         private @Nullable RuntimeException first;
 
@@ -149,7 +139,7 @@ final class TaskSupervisor implements ClusterListener {
      *
      * @return for each whether it was changed
      */
-    private List<Boolean> replace(List<TaskRecord> tasks) {
+    static List<Boolean> replace(TaskStore store, List<TaskRecord> tasks) {
         try {
             return store.replace(tasks);
         } catch (RuntimeException e) {
@@ -222,17 +212,20 @@ final class TaskSupervisor implements ClusterListener {
     /** Whether tasks can be taken by others now. */
     private boolean takeAbandoned() {
         boolean any = false;
-        List<TaskRecord> abandoned;
+        // A batch may be short because of large payloads. A task that cannot be changed waits for the next round.
+        Set<String> tried = new HashSet<>();
         long taken;
         do {
-            abandoned = store.abandoned(AT_ONCE);
+            List<TaskRecord> abandoned = store.abandoned(AT_ONCE).stream()
+                    .filter(task -> tried.add(task.id()))
+                    .toList();
             List<TaskRecord> decided = new ArrayList<>();
             for (TaskRecord task : abandoned) {
                 decided.add(task.state() == TaskState.LEASED ? task.givenBack(store.now()) : lost(task, store.now()));
             }
-            taken = tell(abandoned, decided, replace(decided));
+            taken = tell(abandoned, decided, replace(store, decided));
             any |= taken > 0;
-        } while (taken > 0 && abandoned.size() == AT_ONCE);
+        } while (taken > 0);
         return any;
     }
 
@@ -281,20 +274,5 @@ final class TaskSupervisor implements ClusterListener {
 
     private static String nodeOf(TaskRecord task) {
         return task.lease() == null ? "unknown" : task.lease().nodeId();
-    }
-
-    private void endOutdated() {
-        List<TaskRecord> outdated = store.outdated(AT_ONCE);
-        if (!outdated.isEmpty()) {
-            replace(outdated.stream().map(task -> task.expired(store.now())).toList());
-        }
-    }
-
-    private void keepHouse() {
-        int pruned;
-        do {
-            pruned = store.prune(store.now().minus(retention), AT_ONCE);
-        } while (pruned == AT_ONCE && lease.isHeld());
-        store.tidy();
     }
 }

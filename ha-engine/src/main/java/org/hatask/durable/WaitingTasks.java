@@ -10,7 +10,7 @@ import java.util.stream.Stream;
  *
  * @param task their name
  * @param signature of their method at the submission
- * @param count how many are PENDING or in RETRY_WAIT, due or not, paused or not; at least one
+ * @param count how many are PENDING or in RETRY_WAIT, due or not, paused or not; at least one. See {@link TaskCounts#CAP}
  */
 public record WaitingTasks(String task, String signature, long count) {
 

@@ -91,7 +91,7 @@ final class WaitingWatch {
         log.warn(
                 "{} durable tasks '{}' {} wait and cannot be executed: {}. They are kept; start a node that has the task as it was when"
                         + " they were submitted, or cancel them",
-                tasks.waiting(),
+                TaskCounts.format(tasks.waiting()),
                 tasks.task(),
                 tasks.signature(),
                 tasks.why());

@@ -38,7 +38,8 @@ public final class DurableMeters implements SmartLifecycle, AutoCloseable {
         this.manager = manager;
         this.registry = registry;
         this.asking = DaemonThreads.oneWhileNeeded("ha-metrics-");
-        this.figures = new DurableFigures(manager::counts, keep, asking, System::nanoTime);
+        this.figures = new DurableFigures(
+                () -> manager.operatorReads().run("metrics", manager::counts), keep, asking, System::nanoTime);
     }
 
     @Override
@@ -53,7 +54,7 @@ public final class DurableMeters implements SmartLifecycle, AutoCloseable {
         StateGauges.register(
                 meters,
                 "ha.durable.tasks",
-                "Durable tasks in the store by state",
+                "Durable tasks in the store by state; a database counts at most " + TaskCounts.CAP + " per task name",
                 Tags.empty(),
                 "state",
                 TaskState.values(),

@@ -407,9 +407,10 @@ abstract class JdbcTaskStoreConformanceTest extends TaskStoreConformanceTest {
         assertThat(ids("ha_task")).containsExactly(open.id());
         assertThat(ids("ha_task_history")).containsExactly(done.id());
         assertThat(newest.find(List.of(open.id(), done.id()))).containsExactlyInAnyOrder(open, done);
-        assertThat(newest.list(new TaskQuery("mail", Set.of(), null, 10))).containsExactlyInAnyOrder(open, done);
+        assertThat(newest.list(new TaskQuery("mail", Set.of(), null, 10)))
+                .containsExactlyInAnyOrder(open.summary(), done.summary());
         assertThat(newest.list(new TaskQuery(null, Set.of(TaskState.CANCELLED), null, 10)))
-                .containsExactly(done);
+                .containsExactly(done.summary());
         assertThat(newest.counts().byState())
                 .containsEntry(TaskState.PENDING, 1L)
                 .containsEntry(TaskState.CANCELLED, 1L);
@@ -506,6 +507,22 @@ abstract class JdbcTaskStoreConformanceTest extends TaskStoreConformanceTest {
             assertThat(threads.awaitTermination(30, TimeUnit.SECONDS)).isTrue();
         }
         assertThat(newest.counts().byState()).containsEntry(TaskState.CANCELLED, (long) rounds);
+    }
+
+    @Test
+    void batchesOfAbandonedAndOutdatedTasksAreLimitedByTheirPayloads() {
+        String large = "x".repeat(900_000);
+        for (int i = 0; i < 7; i++) {
+            submit(task("mail")
+                    .arguments(large)
+                    .at(newest.now().minusSeconds(60))
+                    .timeToLive(Duration.ofSeconds(1))
+                    .build(newest));
+        }
+        assertThat(newest.outdated(200)).hasSizeBetween(1, 5);
+
+        jdbc.update("UPDATE ha_task SET state = 'LEASED', worker = 'gone.1', node_id = 'n9'");
+        assertThat(newest.abandoned(200)).hasSizeBetween(1, 5);
     }
 
     // Many nodes

@@ -69,7 +69,11 @@ final class JdbcTaskStoreLoad {
         });
         double completed = StoreLoad.perSecond(
                 tasks, () -> StoreLoad.inThreads(threads, number -> () -> work("w." + batch + "." + number, batch)));
-        double moved = StoreLoad.perSecond(tasks, store::tidy);
+        double moved = StoreLoad.perSecond(tasks, () -> {
+            while (store.tidy()) {
+                // Each call moves one batch.
+            }
+        });
         Integer ended = jdbc.queryForObject("SELECT count(*) FROM ha_task_history", Integer.class);
         jdbc.execute("TRUNCATE ha_task_history");
         jdbc.execute("TRUNCATE ha_task");

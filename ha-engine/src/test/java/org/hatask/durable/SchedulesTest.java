@@ -141,7 +141,7 @@ class SchedulesTest {
     private TaskRecord only(String task) {
         List<TaskRecord> all = store.list(new TaskQuery(task, Set.of(), null, 10));
         assertThat(all).hasSize(1);
-        return all.get(0);
+        return store.find(List.of(all.get(0).id())).get(0);
     }
 
     /** Takes it and asks whether it may run. */

@@ -121,7 +121,7 @@ public final class SimulatedSchedule {
             TaskStore its = line.store();
             lease = new WorkerLease(
                     its, new StoreWatch(process.clock()), self.incarnation(), LEASE, process::nanoTime, this::look);
-            supervisor = new TaskSupervisor(its, lease, Duration.ofDays(1), process::nanoTime, event -> {}, () -> {});
+            supervisor = new TaskSupervisor(its, lease, process::nanoTime, event -> {}, () -> {});
             schedules = new Schedules(
                     its,
                     new TaskRegistry(List.of(job)),

@@ -10,6 +10,7 @@ import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -148,8 +149,10 @@ abstract class TaskStoreConformanceTest {
                 Set.of(TaskState.CANCELLED),
                 Set.of(TaskState.PARKED, TaskState.RETRY_WAIT),
                 Set.of(TaskState.values()))) {
-            List<TaskRecord> wanted =
-                    all.stream().filter(task -> states.contains(task.state())).toList();
+            List<TaskRecord> wanted = all.stream()
+                    .filter(task -> states.contains(task.state()))
+                    .map(TaskRecord::summary)
+                    .toList();
             assertThat(store.list(new TaskQuery("mail", states, null, 10))).containsExactlyInAnyOrderElementsOf(wanted);
         }
     }
@@ -352,12 +355,12 @@ abstract class TaskStoreConformanceTest {
                 .started(store.now(), 0));
         TaskRecord others = change(submit(task("mail").build(store)).leasedTo(new Lease("w.2", "n2")));
         submit(task("mail").build(store));
-        assertThat(store.heldBy("w.1")).containsExactlyInAnyOrder(leased, running);
+        assertThat(store.heldBy("w.1")).containsExactlyInAnyOrder(leased.summary(), running.summary());
         assertThat(store.abandoned(10)).isEmpty();
         store.release("w.1");
         eventually(() -> assertThat(store.abandoned(10)).containsExactlyInAnyOrder(leased, running));
         assertThat(store.abandoned(1)).hasSize(1);
-        assertThat(store.heldBy("w.2")).containsExactly(others);
+        assertThat(store.heldBy("w.2")).containsExactly(others.summary());
         change(leased.givenBack(store.now()));
         assertThat(store.abandoned(10)).containsExactly(running);
         change(running.lost(store.now(), "gone", 2));
@@ -373,7 +376,76 @@ abstract class TaskStoreConformanceTest {
         assertThat(store.heldBy("w.1")).isEmpty();
     }
 
+    @Test
+    void summariesHaveNoPayloadsAndCannotReplaceATask() {
+        register("w.1");
+        String large = "\"" + "x".repeat(5000) + "\"";
+        String message = "odd ,\"error\":\" " + "\u0001".repeat(400) + ",";
+        TaskRecord running = change(
+                change(submit(task("mail").arguments(large).maxAttempts(2).build(store))
+                                .leasedTo(new Lease("w.1", "n1")))
+                        .started(store.now(), 0));
+        TaskRecord failed = change(change(running.reported("half", "7"))
+                .failed(store.now(), new TaskFailure(TaskFailure.Kind.THREW, message, large), Duration.ofHours(1)));
+
+        TaskRecord summary = store.list(new TaskQuery(null, Set.of(), null, 1)).get(0);
+
+        assertThat(store.summaries(List.of(failed.id()))).containsExactly(summary);
+        assertThat(summary.view()).isEqualTo(failed.view());
+        assertThat(summary.arguments()).isEmpty();
+        assertThat(summary.checkpoint()).isEmpty();
+        assertThat(summary.failure()).isEqualTo(new TaskFailure(TaskFailure.Kind.THREW, message, null));
+        assertThat(store.replace(List.of(summary.cancel(store.now())))).containsExactly(false);
+        assertThat(find(failed.id())).isEqualTo(failed);
+    }
+
+    @Test
+    void schedulesAreListedInEveryStateWithoutOtherTasks() {
+        register("w.1");
+        Instant now = store.now();
+        Recurrence hourly = Recurrence.beginning(
+                List.of(Timing.atRate(Duration.ofHours(1))), ZoneOffset.UTC, Misfire.SKIP, "[\"x\"]", now, null);
+        List<TaskRecord> schedules = IntStream.range(0, 3)
+                .mapToObj(i -> submit(TaskRecord.recurring(
+                        UUID.randomUUID().toString(),
+                        "name" + i % 2,
+                        SIGNATURE,
+                        hourly,
+                        now.minusSeconds(i),
+                        "n1",
+                        Schedules.KEY + " " + i,
+                        2)))
+                .toList();
+        Lease lease = new Lease("w.1", "n1");
+        TaskRecord leased = change(schedules.get(1).leasedTo(lease));
+        TaskRecord retrying =
+                change(change(change(schedules.get(2).leasedTo(lease)).started(now, 0))
+                        .failed(now, new TaskFailure(TaskFailure.Kind.THREW, "no", null), Duration.ofHours(1)));
+        submit(task("name0").build(store));
+        change(submit(task("name0").build(store)).leasedTo(lease));
+
+        assertThat(store.schedules(10))
+                .containsExactly(schedules.get(0).summary(), leased.summary(), retrying.summary());
+        assertThat(store.schedules(1)).containsExactly(schedules.get(0).summary());
+    }
+
     // Giving out
+
+    @Test
+    void expiredTasksAtTheHeadOfAQueueDoNotBlockIt() {
+        register("w.1");
+        store.submit(IntStream.range(0, 400)
+                .mapToObj(i -> task("mail")
+                        .at(store.now().minusSeconds(60))
+                        .timeToLive(Duration.ofSeconds(1))
+                        .build(store))
+                .toList());
+        TaskRecord live = submit(task("mail").at(store.now().minusSeconds(5)).build(store));
+
+        assertThat(store.claim(request("w.1", ALL, 2)))
+                .extracting(TaskRecord::id)
+                .containsExactly(live.id());
+    }
 
     @Test
     void dueTasksAreGivenOutOnceAndInTheirOrder() {
@@ -389,7 +461,9 @@ abstract class TaskStoreConformanceTest {
         assertThat(first.stream().filter(task -> task.state() == TaskState.RUNNING))
                 .allMatch(task -> task.attempt() == 1 && task.epoch() == 7 && "n1".equals(task.lastNode()));
         assertThat(store.find(ids.subList(0, 3))).containsExactlyInAnyOrderElementsOf(first);
-        assertThat(store.heldBy("w.1")).containsExactlyInAnyOrderElementsOf(first);
+        assertThat(store.heldBy("w.1"))
+                .containsExactlyInAnyOrderElementsOf(
+                        first.stream().map(TaskRecord::summary).toList());
         assertThat(store.claim(request("w.1", ALL, 10)))
                 .extracting(TaskRecord::id)
                 .containsExactlyElementsOf(ids.subList(3, 5));
@@ -635,11 +709,11 @@ abstract class TaskStoreConformanceTest {
                 .toList();
         List<TaskRecord> page = store.list(new TaskQuery(null, Set.of(), null, 2));
         TaskRecord last = page.get(1);
-        assertThat(last).isEqualTo(all.get(2));
-        change(last.cancel(store.now()));
+        assertThat(last).isEqualTo(all.get(2).summary());
+        change(all.get(2).cancel(store.now()));
         assertThat(store.prune(store.now().plusSeconds(3600), 10)).isEqualTo(1);
         assertThat(store.list(new TaskQuery(null, Set.of(), TaskQuery.Position.of(last), 2)))
-                .containsExactly(all.get(1), all.get(0));
+                .containsExactly(all.get(1).summary(), all.get(0).summary());
     }
 
     @Test
@@ -710,7 +784,12 @@ abstract class TaskStoreConformanceTest {
 
     /** What has not begun, due or not. */
     static List<TaskRecord> pending(TaskStore store) {
-        return store.list(new TaskQuery(null, Set.of(TaskState.PENDING), null, TaskQuery.MAX));
+        List<String> ids = store.list(new TaskQuery(null, Set.of(TaskState.PENDING), null, TaskQuery.MAX)).stream()
+                .map(TaskRecord::id)
+                .toList();
+        return store.find(ids).stream()
+                .sorted(Comparator.comparingInt(task -> ids.indexOf(task.id())))
+                .toList();
     }
 
     static ClaimRequest request(String worker, Map<String, ClaimRequest.Claimable> tasks, int atMost) {

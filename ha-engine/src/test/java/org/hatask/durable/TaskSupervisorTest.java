@@ -53,7 +53,8 @@ class TaskSupervisorTest {
     private final ClusterState cluster = new ClusterState(SELF, Runnable::run);
     private final AtomicLong nanos = new AtomicLong();
     private final TaskSupervisor supervisor =
-            new TaskSupervisor(store, lease, RETENTION, nanos::get, events::add, changed::incrementAndGet);
+            new TaskSupervisor(store, lease, nanos::get, events::add, changed::incrementAndGet);
+    private final Housekeeper housekeeper = new Housekeeper(store, lease, RETENTION, nanos::get);
 
     private static Node node(String id, NodeState state) {
         return aNode(id, "incarnation-" + id).build().withState(state);
@@ -222,11 +223,12 @@ class TaskSupervisorTest {
                 "old", "task", "()void", "[]", store.now(), "a", null, Duration.ZERO, Duration.ofMillis(1), 1)));
         clock.ahead = Duration.ofMillis(10);
         TaskStore locked = new FlakyStore(store).lock("t2").store();
-        TaskSupervisor other = new TaskSupervisor(
-                locked, lease, Duration.ofDays(1), System::nanoTime, events::add, changed::incrementAndGet);
+        TaskSupervisor other =
+                new TaskSupervisor(locked, lease, System::nanoTime, events::add, changed::incrementAndGet);
         store.release(workerOf(OTHER));
 
         other.supervise();
+        new Housekeeper(locked, lease, RETENTION, System::nanoTime).runRound();
 
         assertThat(List.of(task("t1").state(), task("t3").state())).containsOnly(TaskState.PENDING);
         assertThat(task("t2").state()).isEqualTo(TaskState.LEASED);
@@ -237,8 +239,7 @@ class TaskSupervisorTest {
     void leasesAreNotOverSinceTheClockOfTheStoreWasSetAhead() {
         WorkerLease shorter =
                 new WorkerLease(store, new StoreWatch(clock), "c", Duration.ofSeconds(3), nanos::get, () -> {});
-        TaskSupervisor watching =
-                new TaskSupervisor(store, shorter, RETENTION, nanos::get, events::add, changed::incrementAndGet);
+        TaskSupervisor watching = new TaskSupervisor(store, shorter, nanos::get, events::add, changed::incrementAndGet);
         shorter.renew();
         renewForOneLength(shorter);
         store.register(workerOf(OTHER), Duration.ofMinutes(1));
@@ -274,9 +275,9 @@ class TaskSupervisorTest {
                 .toList());
     }
 
-    private void superviseAfter(Duration time) {
+    private void runHousekeepingAfter(Duration time) {
         nanos.set(time.toNanos());
-        supervisor.supervise();
+        housekeeper.runRound();
     }
 
     @Test
@@ -284,18 +285,18 @@ class TaskSupervisorTest {
         end(RETENTION.minusHours(1), List.of("young"));
         end(RETENTION.plusHours(1), List.of("old"));
 
-        superviseAfter(Duration.ofSeconds(59));
+        runHousekeepingAfter(Duration.ofSeconds(59));
         assertThat(store.find(List.of("young", "old"))).hasSize(2);
         verify(store, never()).tidy();
 
-        superviseAfter(Duration.ofSeconds(60));
+        runHousekeepingAfter(Duration.ofSeconds(60));
         assertThat(store.find(List.of("young", "old"))).containsExactly(task("young"));
         verify(store).tidy();
 
         end(RETENTION.plusHours(1), List.of("old"));
-        superviseAfter(Duration.ofSeconds(119));
+        runHousekeepingAfter(Duration.ofSeconds(119));
         assertThat(store.find(List.of("young", "old"))).hasSize(2);
-        superviseAfter(Duration.ofSeconds(120));
+        runHousekeepingAfter(Duration.ofSeconds(120));
         assertThat(store.find(List.of("young", "old"))).containsExactly(task("young"));
         verify(store, times(2)).tidy();
     }
@@ -306,8 +307,25 @@ class TaskSupervisorTest {
         end(RETENTION.plusHours(1), ids);
         assertThat(store.find(ids)).hasSameSizeAs(ids);
 
-        superviseAfter(Duration.ofMinutes(1));
+        runHousekeepingAfter(Duration.ofMinutes(1));
 
+        assertThat(store.find(ids)).isEmpty();
+    }
+
+    @Test
+    void housekeepingDoesOneBatchPerRoundAndContinuesWhileWorkIsLeft() {
+        List<String> ids = IntStream.range(0, Housekeeper.PRUNED_PER_ROUND + 7)
+                .mapToObj(i -> "old" + i)
+                .toList();
+        end(RETENTION.plusHours(1), ids);
+        nanos.set(Duration.ofMinutes(1).toNanos());
+
+        supervisor.supervise();
+        assertThat(store.find(ids)).as("a takeover does no housekeeping").hasSameSizeAs(ids);
+
+        assertThat(housekeeper.runRound()).isTrue();
+        assertThat(store.find(ids)).hasSize(7);
+        assertThat(housekeeper.runRound()).isFalse();
         assertThat(store.find(ids)).isEmpty();
     }
 

@@ -17,6 +17,7 @@ import org.hatask.actuate.HaReport.Work;
 import org.hatask.cluster.Coordination;
 import org.hatask.durable.DurableOutlook;
 import org.hatask.durable.StoreSilence;
+import org.hatask.durable.TaskCounts;
 import org.hatask.standby.StandbyStatus;
 import org.jspecify.annotations.Nullable;
 
@@ -244,14 +245,15 @@ final class Concerns {
                 .forEach((task, waiting) -> warn(
                         Runbook.DURABLE_TASKS_PAUSED,
                         null,
-                        "Durable tasks " + task + " are paused; waiting: " + waiting,
+                        "Durable tasks " + task + " are paused; waiting: " + TaskCounts.format(waiting),
                         null,
                         "Resume them"));
         durable.unrunnable()
                 .forEach(tasks -> warn(
                         Runbook.DURABLE_TASKS_WITHOUT_NODE,
                         null,
-                        tasks.waiting() + " durable tasks " + tasks.task() + " cannot be executed: " + tasks.why(),
+                        TaskCounts.format(tasks.waiting()) + " durable tasks " + tasks.task() + " cannot be executed: "
+                                + tasks.why(),
                         null,
                         "Start a node that has the task as it was, or cancel them"));
     }

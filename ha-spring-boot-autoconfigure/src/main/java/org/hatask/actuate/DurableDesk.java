@@ -19,6 +19,7 @@ import org.hatask.TaskState;
 import org.hatask.TaskStoreException;
 import org.hatask.Timing;
 import org.hatask.cluster.OneLine;
+import org.hatask.durable.RequestQueue;
 import org.hatask.durable.StoreUnavailableException;
 import org.hatask.durable.TaskAttempt;
 import org.hatask.durable.TaskCounts;
@@ -50,6 +51,9 @@ public final class DurableDesk {
     private final TaskManager manager;
     private final RecentCounts counts;
 
+    /** Separate from the queue for reads, so that polling clients cannot lock out a command. */
+    private final RequestQueue bulkCommands = new RequestQueue();
+
     public DurableDesk(TaskManager manager) {
         this.manager = manager;
         this.counts = new RecentCounts(manager::counts, System::nanoTime);
@@ -60,6 +64,7 @@ public final class DurableDesk {
      *
      * @param counts tasks by state
      * @param byTask the same for each name, without zeros
+     * @param countCap a count of one name and state that has this value means "at least this many"
      * @param oldestDue for how long the task has been due that waits longest; null when none waits
      * @param paused names of tasks that are not given out
      * @param unrunnable tasks that wait and that no member of the cluster can execute
@@ -72,6 +77,7 @@ public final class DurableDesk {
     public record Overview(
             Map<TaskState, Long> counts,
             Map<String, Map<TaskState, Long>> byTask,
+            int countCap,
             @Nullable Duration oldestDue,
             Set<String> paused,
             List<UnrunnableTasks> unrunnable,
@@ -145,12 +151,13 @@ public final class DurableDesk {
         } catch (IllegalArgumentException e) {
             return answer(400, String.valueOf(e.getMessage()));
         }
-        return whenTheStoreAnswers(() -> {
+        return read(query, () -> {
             List<TaskRecord> page = manager.list(query);
             TaskCounts now = counts.get();
             return new Overview(
                     now.byState(),
                     now.byTask(),
+                    TaskCounts.CAP,
                     now.oldestDue(),
                     manager.paused(),
                     manager.unrunnable(),
@@ -181,8 +188,9 @@ public final class DurableDesk {
     @Nullable
     Object detail(String id) {
         return manager.isRunning()
-                ? whenTheStoreAnswers(
-                        () -> manager.find(id).map(DurableDesk::detail).orElse(null))
+                ? read(
+                        List.of("detail", id),
+                        () -> manager.summary(id).map(DurableDesk::detail).orElse(null))
                 : answer(404, manager.absence());
     }
 
@@ -216,19 +224,18 @@ public final class DurableDesk {
     /**
      * The schedules of the cluster, with the next and the last run of each, and names of the tasks that are paused.
      *
-     * @param limit null for {@value #MOST_CHANGED}
+     * @param limit at most {@value TaskQuery#MAX}, which is also the default
      */
     @Nullable
     Object schedules(@Nullable Integer limit) {
         if (limit != null && limit < 1) {
             return answer(400, "'limit' must be at least 1.");
         }
+        int atMost = limit == null ? TaskQuery.MAX : Math.min(limit, TaskQuery.MAX);
         return manager.isRunning()
-                ? whenTheStoreAnswers(() -> Map.of(
-                        "schedules",
-                        manager.schedules().list(limit == null ? MOST_CHANGED : limit),
-                        "paused",
-                        manager.paused()))
+                ? read(
+                        List.of("schedules", atMost),
+                        () -> Map.of("schedules", manager.schedules().list(atMost), "paused", manager.paused()))
                 : answer(404, manager.absence());
     }
 
@@ -328,8 +335,8 @@ public final class DurableDesk {
         if (!allowed.containsAll(states)) {
             return answer(400, "'state' must be one or more of " + allowed + " to " + what + ".");
         }
-        return response(
-                whenTheStoreAnswers(() -> changeAll(by, what, task.strip(), states.isEmpty() ? allowed : states)));
+        return response(whenTheStoreAnswers(() -> bulkCommands.run(
+                new Object(), () -> changeAll(by, what, task.strip(), states.isEmpty() ? allowed : states))));
     }
 
     private Object changeAll(String by, String what, String task, Set<TaskState> states) {
@@ -423,6 +430,13 @@ public final class DurableDesk {
                 task.cancelRequested(),
                 task.checkpoint() != null,
                 task.attempts());
+    }
+
+    /** Reads the store when no other request of this node does. Requests with equal keys may share the result. */
+    private @Nullable Object read(Object key, Supplier<? extends @Nullable Object> query) {
+        return whenTheStoreAnswers(() -> manager.operatorReads()
+                .run(key, () -> Optional.<Object>ofNullable(query.get()))
+                .orElse(null));
     }
 
     private static @Nullable Object whenTheStoreAnswers(Supplier<? extends @Nullable Object> question) {

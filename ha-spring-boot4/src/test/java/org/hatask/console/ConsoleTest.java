@@ -460,6 +460,35 @@ class ConsoleTest {
         await().until(() -> durable.find(running).orElseThrow().state() == TaskState.CANCELLED);
     }
 
+    @Test
+    void aSlowStoreGetsOneRequestAtATimeAndCappedCountsAreMarked() {
+        open("n1");
+        browser.awaitTrue("document.querySelector('[data-filter]') !== null");
+        browser.evaluate("""
+                (() => {
+                  const original = window.fetch;
+                  const seen = window.seen = { open: 0, mostOpen: 0, reports: 0 };
+                  const slow = new Promise(resolve => { seen.release = resolve; });
+                  window.fetch = async (uri, options) => {
+                    if (!/durable|schedules/.test(uri)) {
+                      seen.reports += seen.open;
+                      return original(uri, options);
+                    }
+                    seen.mostOpen = Math.max(seen.mostOpen, ++seen.open);
+                    await slow;
+                    const body = await (await original(uri, options)).json();
+                    seen.open--;
+                    return Response.json({ ...body, byTask: { many: { PENDING: body.countCap } } });
+                  };
+                })()""");
+
+        browser.awaitTrue("seen.reports >= 4");
+        browser.evaluate("seen.release()");
+
+        browser.awaitTrue("/10.?000\\+/.test(document.getElementById('durable-totals').innerText)");
+        assertThat(browser.evaluate("seen.mostOpen").asInt()).isOne();
+    }
+
     private static void order(String action, String task) {
         String button = "[data-key=\"" + action + "-" + task + "\"]";
 

@@ -10,9 +10,9 @@ import org.hatask.durable.TaskRecord;
 final class History {
 
     /** Rows of one transaction: enough to be cheap, and few enough to be short. */
-    private static final int AT_ONCE = 500;
+    private static final int AT_ONCE = 100;
 
-    private static final int MOST_ROUNDS = 100;
+    private static final int MOST_ROUNDS = 20;
 
     private final Connections connections;
 
@@ -20,14 +20,15 @@ final class History {
         this.connections = connections;
     }
 
-    /** Moves what has ended, as far as others do not have it in hand right now. */
-    void moveEnded() {
+    /** Moves what has ended, as far as others do not have it in hand right now. Returns whether more may be left. */
+    boolean moveEnded() {
         for (int round = 0; round < MOST_ROUNDS; round++) {
             int moved = connections.transaction(History::moveSome);
             if (moved < AT_ONCE) {
-                return;
+                return false;
             }
         }
+        return true;
     }
 
     private static int moveSome(Statements statements) throws SQLException {
@@ -91,10 +92,12 @@ final class History {
         List<TaskKey> keys =
                 old.stream().flatMap(ended -> ended.key().stream()).sorted().toList();
         if (!keys.isEmpty()) {
-            statements.batch(sql.deleteKey, keys, (parameters, key) -> key.bind(parameters, sql.database));
+            statements.batch(sql.planned(sql.deleteKey), keys, (parameters, key) -> key.bind(parameters, sql.database));
         }
         statements.batch(
-                Sql.delete(moved ? sql.history : sql.tasks), old, (parameters, ended) -> parameters.text(ended.id()));
+                sql.planned(Sql.delete(moved ? sql.history : sql.tasks)),
+                old,
+                (parameters, ended) -> parameters.text(ended.id()));
         return old.size();
     }
 }

@@ -3,6 +3,7 @@ package org.hatask.durable.jdbc;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
@@ -47,6 +48,8 @@ public final class JdbcTaskStore implements TaskStore, ReservedAccess, Initializ
 
     /** Connections for claims, results and takeovers. */
     private static final int WORKER_CONNECTIONS = 2;
+    /** Payload bytes after which a batch of abandoned or outdated tasks takes no further task. */
+    private static final long BATCH_BYTES = 4 << 20;
 
     private final PayloadLimit limit;
     private final Connections leases;
@@ -180,6 +183,13 @@ public final class JdbcTaskStore implements TaskStore, ReservedAccess, Initializ
     }
 
     @Override
+    public List<TaskRecord> summaries(Collection<String> ids) {
+        return ids.isEmpty()
+                ? List.of()
+                : readable(connections.once(statements -> TaskRows.summaries(statements, ids)));
+    }
+
+    @Override
     public Optional<TaskRecord> find(String task, String key) {
         if (key.indexOf('\0') >= 0 || task.indexOf('\0') >= 0) {
             return Optional.empty();
@@ -245,17 +255,29 @@ public final class JdbcTaskStore implements TaskStore, ReservedAccess, Initializ
 
     @Override
     public List<TaskRecord> heldBy(String worker) {
-        return select(sql -> sql.heldBy, parameters -> parameters.text(worker));
+        return readable(connections.once(
+                statements -> TaskRows.summaries(statements, statements.sql().heldBy, parameters -> parameters
+                        .text(worker)
+                        .text(worker))));
     }
 
     @Override
     public List<TaskRecord> abandoned(int atMost) {
-        return select(sql -> sql.abandoned, parameters -> parameters.number(atMost));
+        // A task may have been claimed by another worker between the statements, so the workers are read last.
+        List<TaskRecord> tasks = batch(sql -> sql.abandoned(atMost));
+        Set<String> registered = tasks.isEmpty() ? Set.of() : workers();
+        return tasks.stream()
+                .filter(task -> task.lease() != null
+                        && !registered.contains(task.lease().worker()))
+                .toList();
     }
 
     @Override
     public List<TaskRecord> outdated(int atMost) {
-        return select(sql -> sql.outdated, parameters -> parameters.number(atMost));
+        // A task may have been ended or retried between the statements. Nothing else changes its time to live.
+        return batch(sql -> sql.outdated(atMost)).stream()
+                .filter(task -> task.isOutdated(Instant.MAX))
+                .toList();
     }
 
     @Override
@@ -269,13 +291,27 @@ public final class JdbcTaskStore implements TaskStore, ReservedAccess, Initializ
     }
 
     @Override
-    public void tidy() {
-        history.moveEnded();
+    public boolean tidy() {
+        return history.moveEnded();
     }
 
-    private List<TaskRecord> select(Function<Sql, String> statement, Statements.Binder binder) {
-        return readable(
-                connections.once(statements -> TaskRows.of(statements, statement.apply(statements.sql()), binder)));
+    /** Loads the tasks whose ids and payload sizes the statement selects, up to {@link #BATCH_BYTES}. */
+    private List<TaskRecord> batch(Function<Sql, String> statement) {
+        record Sized(String id, long bytes) {}
+        return readable(connections.once(statements -> {
+            List<String> ids = new ArrayList<>();
+            long bytes = 0;
+            for (Sized task : statements.query(
+                    statement.apply(statements.sql()),
+                    Statements.Binder.NOTHING,
+                    row -> new Sized(row.getString(1), row.getLong(2)))) {
+                if (bytes < BATCH_BYTES) {
+                    ids.add(task.id());
+                    bytes += task.bytes();
+                }
+            }
+            return TaskRows.find(statements, ids);
+        }));
     }
 
     private List<TaskRecord> readable(TaskRows rows) {
@@ -318,6 +354,11 @@ public final class JdbcTaskStore implements TaskStore, ReservedAccess, Initializ
     @Override
     public List<TaskRecord> list(TaskQuery query) {
         return operators.list(query);
+    }
+
+    @Override
+    public List<TaskRecord> schedules(int atMost) {
+        return operators.schedules(atMost);
     }
 
     @Override

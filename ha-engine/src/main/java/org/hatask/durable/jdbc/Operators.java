@@ -1,23 +1,36 @@
 package org.hatask.durable.jdbc;
 
-import java.sql.SQLException;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.hatask.TaskState;
 import org.hatask.durable.TaskCounts;
 import org.hatask.durable.TaskQuery;
+import org.hatask.durable.TaskQuery.Position;
 import org.hatask.durable.TaskRecord;
 import org.hatask.durable.WaitingTasks;
 import org.hatask.jdbc.Database;
 import org.jspecify.annotations.Nullable;
 
-/** What operators see and do. */
+/**
+ * Runs the queries and commands of operators. A query finds the task names by skipping through an index and then reads a limited
+ * number of index entries for each name, so its cost follows the number of names and not the number of tasks.
+ */
 final class Operators {
+
+    private static final Comparator<Position> NEWEST = Comparator.comparing(Position::submittedAt)
+            .thenComparing(Position::id)
+            .reversed();
 
     private final Connections connections;
     private final SetAside setAside;
@@ -42,81 +55,160 @@ final class Operators {
     }
 
     TaskCounts counts() {
-        record Count(String task, String state, long tasks) {}
-        List<Count> counts = connections.once(statements -> statements.query(
-                statements.sql().counts,
-                Statements.Binder.NOTHING,
-                row -> new Count(row.getString(1), row.getString(2), row.getLong(3))));
+        record Count(String state, long tasks) {}
         Map<String, Map<TaskState, Long>> byTask = new HashMap<>();
         long unreadable = 0;
-        for (Count count : counts) {
-            Optional<TaskState> state = TaskRows.state(count.state());
-            if (state.isPresent()) {
-                byTask.computeIfAbsent(count.task(), any -> new EnumMap<>(TaskState.class))
-                        .merge(state.get(), count.tasks(), Long::sum);
-            } else {
-                unreadable += count.tasks();
-                setAside.markUnknown(count.state());
+        for (String task : names()) {
+            List<Count> counts = connections.once(statements -> statements.query(
+                    statements.sql().counts(StateRange.COUNTED),
+                    parameters -> parameters.texts(Collections.nCopies(StateRange.COUNTED.size(), task)),
+                    row -> new Count(row.getString(1), row.getLong(2))));
+            for (Count count : counts) {
+                Optional<TaskState> state = TaskRows.state(count.state());
+                if (state.isPresent()) {
+                    byTask.computeIfAbsent(task, any -> new EnumMap<>(TaskState.class))
+                            .merge(state.get(), count.tasks(), (one, other) -> Math.min(one + other, TaskCounts.CAP));
+                } else {
+                    unreadable += count.tasks();
+                    setAside.markUnknown(task, count.state());
+                }
             }
         }
         return new TaskCounts(byTask, oldestDue(), unreadable);
     }
 
     private @Nullable Duration oldestDue() {
-        return connections
-                .once(statements -> statements.query(
-                        statements.sql().oldestDue, Statements.Binder.NOTHING, row -> Optional.ofNullable(
-                                        row.getObject(1))
-                                .map(millis -> Duration.ofMillis(((Number) millis).longValue()))))
-                .get(0)
+        return queues().stream()
+                .flatMap(queue -> number(Sql::oldestDue, queue).stream())
+                .max(Comparator.naturalOrder())
+                .map(Duration::ofMillis)
                 .orElse(null);
     }
 
     List<WaitingTasks> waiting() {
-        return connections.once(statements -> statements.query(
-                statements.sql().waiting,
-                Statements.Binder.NOTHING,
-                row -> new WaitingTasks(row.getString(1), row.getString(2), row.getLong(3))));
+        return queues().stream()
+                .map(queue -> new WaitingTasks(
+                        queue.task(),
+                        queue.signature(),
+                        number(Sql::queueLength, queue).orElse(0L)))
+                .filter(waiting -> waiting.count() > 0)
+                .toList();
+    }
+
+    private Optional<Long> number(Function<Sql, String> statement, Queue queue) {
+        return connections
+                .once(statements -> statements.query(
+                        statement.apply(statements.sql()),
+                        parameters -> parameters.text(queue.task()).text(queue.signature()),
+                        row -> Optional.ofNullable((Number) row.getObject(1)).map(Number::longValue)))
+                .get(0);
+    }
+
+    /** The waiting tasks of one name and signature. */
+    private record Queue(String task, String signature, long hash) {}
+
+    private List<Queue> queues() {
+        List<Queue> queues = new ArrayList<>();
+        Optional<Queue> next = nextQueue(false, parameters -> Sql.bindNameAfter(parameters, ""));
+        while (next.isPresent()) {
+            Queue queue = next.get();
+            queues.add(queue);
+            next = nextQueue(true, parameters -> parameters.text(queue.task()).number(queue.hash() + 1))
+                    .or(() -> nextQueue(false, parameters -> Sql.bindNameAfter(parameters, queue.task())));
+        }
+        return queues;
+    }
+
+    private Optional<Queue> nextQueue(boolean sameTask, Statements.Binder previous) {
+        return connections
+                .once(statements -> statements.query(
+                        statements.sql().nextQueue(sameTask),
+                        previous,
+                        row -> new Queue(row.getString(1), row.getString(2), row.getLong(3))))
+                .stream()
+                .findFirst();
+    }
+
+    /** Returns the names of all stored tasks. */
+    private List<String> names() {
+        List<String> names = new ArrayList<>();
+        for (Optional<String> next = nameAfter(""); next.isPresent(); next = nameAfter(next.get())) {
+            names.add(next.get());
+        }
+        return names;
+    }
+
+    private Optional<String> nameAfter(String previous) {
+        return connections
+                .once(statements -> statements.query(
+                        statements.sql().nextName(),
+                        parameters -> Sql.bindNameAfter(Sql.bindNameAfter(parameters, previous), previous),
+                        row -> row.getString(1)))
+                .stream()
+                .findFirst();
     }
 
     List<TaskRecord> list(TaskQuery query) {
-        while (true) {
-            TaskRows page = connections.once(statements -> page(statements, query));
-            if (setAside.mark(page.unreadable()) == 0) {
-                return page.tasks();
-            }
-            // Others take the places of those that could not be read: a page that is not full would be the last.
-        }
+        List<String> names = query.task() == null ? names() : List.of(query.task());
+        return list(names, StateRange.of(query.states()), query::wants, query.after(), query.atMost());
     }
 
-    private static TaskRows page(Statements statements, TaskQuery query) throws SQLException {
-        TaskQuery.Position after = query.after();
-        List<String> states =
-                query.states().stream().map(TaskState::name).sorted().toList();
-        List<String> endedStates = Stream.of(TaskState.values())
-                .filter(TaskState::isFinal)
-                .map(TaskState::name)
-                .filter(state -> states.isEmpty() || states.contains(state))
-                .toList();
-        return TaskRows.of(
-                statements,
-                statements.sql().list(query.task() != null, states, endedStates, after != null),
-                parameters -> {
-                    for (int part = 0; part <= endedStates.size(); part++) {
-                        if (query.task() != null) {
-                            parameters.text(query.task());
+    List<TaskRecord> schedules(int atMost) {
+        return list(names(), StateRange.SCHEDULES, task -> task.recurrence() != null, null, atMost);
+    }
+
+    /** Finds the positions of a page in the index, and then reads only the rows of that page. */
+    private List<TaskRecord> list(
+            List<String> names,
+            List<StateRange> ranges,
+            Predicate<TaskRecord> wanted,
+            @Nullable Position start,
+            int atMost) {
+        List<TaskRecord> page = new ArrayList<>();
+        Position after = start;
+        // A page that is not full would be taken for the last, so tasks that are corrupt or changed meanwhile are
+        // replaced.
+        while (page.size() < atMost) {
+            int size = Math.min(atMost - page.size(), TaskQuery.MAX);
+            List<Position> positions = positions(names, ranges, after, size);
+            List<String> ids = positions.stream().map(Position::id).toList();
+            TaskRows rows = connections.once(statements -> TaskRows.summaries(statements, ids));
+            setAside.mark(rows.unreadable());
+            rows.tasks().stream()
+                    .filter(wanted)
+                    .sorted(Comparator.comparing(Position::of, NEWEST))
+                    .forEach(page::add);
+            if (positions.size() < size) {
+                break;
+            }
+            after = positions.get(size - 1);
+        }
+        return page;
+    }
+
+    private List<Position> positions(
+            List<String> names, List<StateRange> ranges, @Nullable Position after, int atMost) {
+        List<Position> newest = List.of();
+        for (String task : names) {
+            List<Position> ofTask = connections.once(statements -> statements.query(
+                    statements.sql().positions(ranges, after != null, atMost),
+                    parameters -> {
+                        for (int i = 0; i < ranges.size(); i++) {
+                            parameters.text(task);
+                            if (after != null) {
+                                parameters
+                                        .time(after.submittedAt())
+                                        .time(after.submittedAt())
+                                        .text(after.id());
+                            }
                         }
-                        if (after != null) {
-                            parameters
-                                    .time(after.submittedAt())
-                                    .time(after.submittedAt())
-                                    .text(after.id());
-                        }
-                        parameters.number(query.atMost());
-                    }
-                    if (!endedStates.isEmpty()) {
-                        parameters.number(query.atMost());
-                    }
-                });
+                    },
+                    row -> new Position(Instant.ofEpochMilli(row.getLong(1)), row.getString(2))));
+            newest = Stream.concat(newest.stream(), ofTask.stream())
+                    .sorted(NEWEST)
+                    .limit(atMost)
+                    .toList();
+        }
+        return newest;
     }
 }

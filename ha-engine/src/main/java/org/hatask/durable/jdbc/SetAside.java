@@ -62,7 +62,7 @@ final class SetAside {
     }
 
     /** Marks what is in a state that is not known, and that no statement but the one that counts would come upon. */
-    void markUnknown(String state) {
+    void markUnknown(String task, String state) {
         if (state.startsWith(TaskRows.SET_ASIDE)) {
             return;
         }
@@ -72,6 +72,7 @@ final class SetAside {
                 for (String table : List.of(statements.sql().tasks, statements.sql().history)) {
                     hit += statements.update(Sql.setStateOfAll(table), parameters -> parameters
                             .text(TaskRows.SET_ASIDE + state)
+                            .text(task)
                             .text(state));
                 }
                 return hit;

@@ -11,7 +11,8 @@ import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import org.hatask.durable.ClaimRequest;
+import java.util.stream.Stream;
+import org.hatask.durable.TaskCounts;
 import org.hatask.jdbc.Database;
 
 /** The statements for one table name in one database. */
@@ -53,10 +54,29 @@ final class Sql {
 
     private static final String COLUMNS = String.join(", ", COMMON);
     private static final String ALL_COLUMNS = COLUMNS + ", worker, node_id";
-    private static final String ENDED_COLUMNS = COLUMNS + ", NULL, NULL";
-    private static final String ENDED = "state IN ('SUCCEEDED', 'FAILED', 'CANCELLED') AND ended_at IS NOT NULL";
-    private static final String READABLE =
-            "state IN ('PENDING', 'LEASED', 'RUNNING', 'RETRY_WAIT', 'SUCCEEDED', 'FAILED', 'CANCELLED', 'PARKED')";
+    private static final String ENDED = "state IN ('SUCCEEDED', 'FAILED', 'CANCELLED')";
+    private static final String HELD = "state IN ('LEASED', 'RUNNING')";
+
+    /** A lower bound for times. It keeps an index scan from reading the entries that are null. */
+    private static final String EARLIEST = "-" + Long.MAX_VALUE;
+
+    /** Bound by {@link #bindNameAfter}. With the strict comparison alone, H2 would read every entry of the previous name. */
+    private static final String NAME_AFTER = "task >= ? AND task > ?";
+
+    /** The same columns without payloads. Failure and recurrence have theirs at the end, so a prefix is enough. */
+    private static final String SUMMARY = COMMON.stream()
+            .map(column -> switch (column) {
+                case "arguments" -> "'' AS arguments";
+                case "result" -> "NULL AS result";
+                case "checkpoint" -> "CASE WHEN checkpoint IS NOT NULL THEN '' END AS checkpoint";
+                case "failure", "recurrence" -> "SUBSTRING(" + column + ", 1, 4000) AS " + column;
+                default -> column;
+            })
+            .collect(Collectors.joining(", "));
+
+    private static final String PAYLOAD_SIZE = Stream.of("arguments", "checkpoint", "failure", "recurrence")
+            .map(column -> "COALESCE(OCTET_LENGTH(" + column + "), 0)")
+            .collect(Collectors.joining(" + "));
 
     final Database database;
     final String tasks;
@@ -74,9 +94,7 @@ final class Sql {
     final String deleteKey;
     final String ownerOf;
     final String moveBack;
-    final String outdated;
     final String heldBy;
-    final String abandoned;
     final String register;
     final String renew;
     final String release;
@@ -85,9 +103,6 @@ final class Sql {
     final String pause;
     final String resume;
     final String allPaused;
-    final String oldestDue;
-    final String counts;
-    final String waiting;
     private final String insertInto;
 
     /** @throws TaskTablesException when the database cannot do what the store needs */
@@ -155,11 +170,11 @@ final class Sql {
         deleteKey = "DELETE FROM " + keys + " WHERE task = ? AND idempotency_key = ?";
         ownerOf = "SELECT id FROM " + keys + " WHERE task = ? AND idempotency_key = ?";
         moveBack = "DELETE FROM " + history + " WHERE id = ? AND version = ?";
-        String select = "SELECT " + ALL_COLUMNS + " FROM " + tasks;
-        outdated = select + " WHERE ready_at IS NOT NULL AND expires_at <= " + database.now() + " LIMIT ?";
-        heldBy = select + " WHERE worker = ? AND state IN ('LEASED', 'RUNNING')";
-        abandoned = select + " t WHERE worker IS NOT NULL AND state IN ('LEASED', 'RUNNING')"
-                + " AND NOT EXISTS (SELECT 1 FROM " + workers + " w WHERE w.worker = t.worker) LIMIT ?";
+        // A range with an order, because PostgreSQL reads the whole table for an equality that it estimates to be
+        // common.
+        heldBy = "SELECT " + SUMMARY + ", worker, node_id FROM " + indexed(tasks, "_held")
+                + " WHERE worker >= ? AND worker <= ? AND " + database.seldomFalse(HELD) + " ORDER BY worker"
+                + limit(Integer.MAX_VALUE);
         register = "INSERT INTO " + workers + " (worker, lease_end) VALUES (?, " + database.now() + " + ?)";
         renew = "UPDATE " + workers + " SET lease_end = " + database.now() + " + ? WHERE worker = ?";
         release = "DELETE FROM " + workers + " WHERE worker = ?";
@@ -169,13 +184,6 @@ final class Sql {
         allPaused = "SELECT task FROM " + paused;
         expire =
                 "DELETE FROM " + workers + " WHERE lease_end <= " + database.now() + " AND " + database.now() + " <= ?";
-        oldestDue = "SELECT " + database.now() + " - MIN(ready_at) FROM " + tasks + " WHERE " + isReady() + " AND "
-                + isNotOutdated();
-        counts = "SELECT task, state, COUNT(*) FROM " + tasks + " WHERE state <> 'PENDING' OR recurrence IS NULL"
-                + " GROUP BY task, state UNION ALL SELECT task, state, COUNT(*) FROM " + history
-                + " GROUP BY task, state";
-        waiting = "SELECT task, signature, COUNT(*) FROM " + tasks
-                + " WHERE ready_at IS NOT NULL GROUP BY task, signature";
     }
 
     /**
@@ -199,67 +207,168 @@ final class Sql {
         return columns.stream().map(sql).collect(Collectors.joining(", "));
     }
 
-    private String isReady() {
-        return "ready_at <= " + database.now();
+    // Bounded reads. Each one is a scan of one index in the order of that index, which stops at a limit.
+
+    /** Names a table together with the index that the statement must use, where the database accepts such a hint. */
+    private String indexed(String table, String index) {
+        return table
+                + (database == Database.H2
+                        ? " USE INDEX (" + plainName() + index + ")"
+                        : database.keptTo(plainName() + index));
     }
+
+    /**
+     * PostgreSQL accepts no hints. If stale statistics promise fewer rows than the limit, it reads and sorts all matching rows.
+     * For a limit that the planner cannot see, it prefers the plan that returns the first rows soonest: the index scan.
+     */
+    private String limit(Object rows) {
+        return database == Database.POSTGRESQL ? " LIMIT (SELECT " + rows + ")" : " LIMIT " + rows;
+    }
+
+    /** Returns the first rows of an ordered query. */
+    private String first(String query, int rows) {
+        return estimatedAtMost(query + limit(rows), rows);
+    }
+
+    /** PostgreSQL estimates a hidden limit as a tenth of all rows, and would spend time on JIT compilation for that cost. */
+    private String estimatedAtMost(String query, int rows) {
+        return database == Database.POSTGRESQL ? "SELECT * FROM (" + query + ") f LIMIT " + rows : query;
+    }
+
+    /** H2 follows an index only if the order names its leading columns. MySQL may sort if it does. */
+    private String orderBy(String constantColumns, String columns) {
+        return " ORDER BY " + (database == Database.H2 ? constantColumns + ", " : "") + columns;
+    }
+
+    private String hash(String signature) {
+        return switch (database) {
+            case POSTGRESQL -> "hashtext(" + signature + ")";
+            case MYSQL -> "CRC32(" + signature + ")";
+            case H2, OTHER -> "ORA_HASH(CAST(" + signature + " AS VARCHAR))";
+        };
+    }
+
+    private static String unionAll(Stream<String> parts) {
+        return parts.collect(Collectors.joining(") UNION ALL (", "(", ")"));
+    }
+
+    /** Selects id and payload size of tasks whose worker is not registered. */
+    String abandoned(int atMost) {
+        String unregistered = HELD + " AND worker NOT IN (SELECT w.worker FROM " + workers + " w)";
+        return first(
+                "SELECT id, " + PAYLOAD_SIZE + " FROM " + indexed(tasks, "_held") + " WHERE worker >= '' AND "
+                        + database.seldomFalse(unregistered) + " ORDER BY worker",
+                atMost);
+    }
+
+    /** Selects id and payload size of waiting tasks whose time to live is over. */
+    String outdated(int atMost) {
+        return first(
+                "SELECT id, " + PAYLOAD_SIZE + " FROM " + indexed(tasks, "_expires") + " WHERE outdated_at BETWEEN "
+                        + EARLIEST + " AND " + database.now() + " ORDER BY outdated_at",
+                atMost);
+    }
+
+    // Claims. A queue is the waiting tasks of one name and signature: one range of the index "ready".
 
     private String isNotOutdated() {
         return "(expires_at IS NULL OR expires_at > " + database.now() + ")";
     }
 
-    private String isNotPaused() {
-        return "task NOT IN (SELECT p.task FROM " + paused + " p)";
+    /** Takes the id of the claiming node as a parameter. */
+    private String isClaimable(String leftToOthersMillis, String signature) {
+        return "ready_at <= " + database.now() + " AND " + isNotOutdated()
+                + " AND (last_node_id IS NULL OR last_node_id <> ? OR due_at <= " + database.now() + " - "
+                + leftToOthersMillis + ") AND signature = " + signature;
     }
 
-    /** Tasks in the order in which they are due. */
-    private String inOrder(String columns, String condition, String more) {
-        return "SELECT " + columns + " FROM " + tasks + " t" + database.keptTo(plainName() + "_ready") + " WHERE "
-                + isReady() + " AND " + database.seldomFalse(condition) + more + " ORDER BY ready_at LIMIT ?";
+    private String queue(String columns, String task, String signature, String dueUntil, boolean newestFirst) {
+        String index = newestFirst && database == Database.H2 ? "_newest" : "_ready";
+        return "SELECT " + columns + " FROM " + indexed(tasks, index) + " WHERE task = " + task
+                + " AND signature_hash = " + hash(signature) + " AND ready_at BETWEEN " + EARLIEST + " AND " + dueUntil
+                + orderBy("task, signature_hash", newestFirst ? "ready_at DESC" : "ready_at");
     }
 
     /**
-     * Worker, node; first attempts of tasks and their names, the node of those; and what {@link #lockClaimable} says. They are given
-     * to the worker and returned, those in their first attempt, as far as {@link ClaimRequest#give} begins it, begun.
+     * Claims tasks in PostgreSQL and returns them, first attempts already started. The three windows of {@link Claim.Window} are
+     * read lazily, and only as many rows are locked as are claimed.
+     *
+     * <p>Parameters: the arrays of names, signatures and milliseconds left to others; worker; how many; worker, node; the arrays
+     * of first attempts and names; node, twice.
      */
-    String claim(int signatures, boolean inAdvance) {
+    String claim(int atMost, boolean inAdvance) {
         String begun = "CASE WHEN attempts = '" + TaskRows.NO_ATTEMPTS + "'"
                 + (inAdvance ? " AND max_attempts > 1" : "") + " THEN ";
+        String asked = "n FROM asked";
+        int estimate = Math.max(atMost, 100); // The same text for all usual sizes.
+        String oldest = queue("ctid AS row_id, ready_at", "w.task", "w.signature", database.now(), false);
+        String newest = queue("ctid AS row_id, ready_at", "w.task", "w.signature", database.now(), true);
+        String candidates = unionAll(Stream.of(
+                "SELECT * FROM oldest ORDER BY ready_at",
+                "SELECT * FROM filled w, LATERAL ("
+                        + estimatedAtMost(
+                                oldest + limit(Claim.SKIPPED_AT_MOST) + " OFFSET (SELECT " + asked + ")",
+                                Claim.SKIPPED_AT_MOST)
+                        + ") r",
+                "SELECT * FROM filled w, LATERAL (" + estimatedAtMost(newest + limit(asked), estimate) + ") r"));
         // An array makes sure that the inner query is run once: a join might run it again, and lock more.
-        return "UPDATE " + tasks + " SET version = version + 1, worker = ?, node_id = ?, state = " + begun
+        return "WITH wanted AS (SELECT * FROM unnest((SELECT CAST(? AS text[])), (SELECT CAST(? AS text[])),"
+                + " (SELECT CAST(? AS int8[]))) w (task, signature, left_millis) WHERE task NOT IN (SELECT p.task FROM "
+                + paused + " p) AND EXISTS (SELECT 1 FROM " + workers + " WHERE worker = ?)),"
+                + " asked AS (SELECT CAST(? AS int8) AS n),"
+                + " oldest AS (SELECT * FROM wanted w, LATERAL (" + estimatedAtMost(oldest + limit(asked), estimate)
+                + ") r), filled AS (SELECT task, signature, left_millis FROM oldest GROUP BY 1, 2, 3"
+                + " HAVING COUNT(*) = (SELECT " + asked + "))"
+                + " UPDATE " + tasks + " SET version = version + 1, worker = ?, node_id = ?, state = " + begun
                 + "'RUNNING' ELSE 'LEASED' END, attempts = " + begun
                 + "(CAST(? AS text[]))[array_position(CAST(? AS text[]), task)] ELSE attempts END, last_node_id = "
-                + begun + "? ELSE last_node_id END WHERE id = ANY (ARRAY(" + claimable("id", signatures)
-                + ")) RETURNING " + ALL_COLUMNS;
-    }
-
-    String lockClaimable(int signatures) {
-        return claimable(ALL_COLUMNS, signatures);
+                + begun + "? ELSE last_node_id END WHERE id = ANY (ARRAY(SELECT l.id FROM (" + candidates
+                + ") c, LATERAL (SELECT id FROM " + tasks + " WHERE ctid = c.row_id AND "
+                + database.seldomFalse(isClaimable("c.left_millis", "c.signature")) + " FOR UPDATE SKIP LOCKED) l"
+                + limit(asked) + ")) RETURNING " + ALL_COLUMNS;
     }
 
     /**
-     * Of the tasks that may be given to a worker: what {@link #wanted} says, itself, where the database
-     * {@linkplain Database#sortsWhatItLocks sorts what it locks} until when they are due, how many.
+     * Selects name, id, version, due time and whether the task may be claimed, for one window of each queue. Locks nothing.
+     *
+     * <p>Parameters for each queue: node, milliseconds left to others, signature; name, signature.
      */
-    private String claimable(String columns, int signatures) {
-        return inOrder(
-                        columns,
-                        wanted(signatures),
-                        " AND EXISTS (SELECT 1 FROM " + workers + " w WHERE w.worker = ?)"
-                                + (database.sortsWhatItLocks() ? " AND ready_at <= ?" : ""))
-                + " FOR UPDATE" + (database == Database.POSTGRESQL ? " OF t" : "") + " SKIP LOCKED";
+    String candidates(int queues, Claim.Window window, int atMost) {
+        String columns = "task, id, version, ready_at, CASE WHEN " + isClaimable("?", "?") + " THEN 1 ELSE 0 END";
+        String one =
+                queue(columns, "?", "?", database.now(), window == Claim.Window.NEWEST) + limit(window.size(atMost));
+        return unionAll(Collections.nCopies(queues, one).stream());
     }
 
-    /** Signatures by name, the node of the worker, milliseconds, and as many names of tasks for which there is no other node. */
-    private String wanted(int signatures) {
-        return isNotOutdated() + " AND " + isNotPaused() + " AND (task, signature) IN ("
-                + String.join(", ", Collections.nCopies(signatures, "(?, ?)")) + ")"
-                + " AND (last_node_id IS NULL OR last_node_id <> ? OR due_at <= " + database.now() + " - ? OR task IN ("
-                + list(signatures) + "))";
+    /** Locks those candidates that are unchanged and not locked. Parameters: ids; each id with its version; worker; how many. */
+    String lockCandidates(int ids) {
+        return "SELECT " + ALL_COLUMNS + " FROM " + tasks + database.keptTo("PRIMARY") + " WHERE id IN (" + list(ids)
+                + ") AND version = CASE id" + " WHEN ? THEN ? + 0".repeat(ids) + " END AND EXISTS (SELECT 1 FROM "
+                + workers + " w WHERE w.worker = ?) ORDER BY id LIMIT ? FOR UPDATE SKIP LOCKED";
     }
 
-    /** What {@link #wanted} says and a number: until when so many of them are due. */
-    String dueUntil(int signatures) {
-        return "SELECT MAX(f.ready_at) FROM (" + inOrder("ready_at", wanted(signatures), "") + ") f";
+    /** Selects name, signature and hash of the next queue. Parameters: {@link #bindNameAfter}, or a name and the lowest hash. */
+    String nextQueue(boolean sameTask) {
+        // Only PostgreSQL leaves the other tasks out of the index. Elsewhere a queue may turn out to be empty.
+        return first(
+                "SELECT task, signature, signature_hash FROM " + indexed(tasks, "_ready") + " WHERE "
+                        + (sameTask ? "task = ? AND signature_hash >= ?" : NAME_AFTER)
+                        + (database == Database.POSTGRESQL ? " AND ready_at IS NOT NULL" : "")
+                        + (sameTask ? orderBy("task", "signature_hash") : " ORDER BY task, signature_hash"),
+                1);
+    }
+
+    /** Counts the tasks of a queue, up to the cap. Parameters: name, signature. */
+    String queueLength() {
+        return "SELECT COUNT(*) FROM ("
+                + first(queue("ready_at", "?", "?", String.valueOf(Long.MAX_VALUE), false), TaskCounts.CAP) + ") q";
+    }
+
+    /** Selects for how many milliseconds the first task of a queue has been due. Parameters: name, signature. */
+    String oldestDue() {
+        return "SELECT " + database.now() + " - MIN(ready_at) FROM ("
+                + first(queue("ready_at, expires_at", "?", "?", database.now(), false), Claim.SKIPPED_AT_MOST)
+                + ") q WHERE " + isNotOutdated();
     }
 
     String lockVersions(int ids) {
@@ -268,9 +377,10 @@ final class Sql {
     }
 
     /** Ids, twice. */
-    String find(int ids) {
-        return "SELECT " + ALL_COLUMNS + " FROM " + tasks + " WHERE id IN (" + list(ids) + ") UNION ALL SELECT "
-                + ENDED_COLUMNS + " FROM " + history + " WHERE id IN (" + list(ids) + ")";
+    String find(int ids, boolean payloads) {
+        String columns = payloads ? COLUMNS : SUMMARY;
+        return "SELECT " + columns + ", worker, node_id FROM " + tasks + " WHERE id IN (" + list(ids)
+                + ") UNION ALL SELECT " + columns + ", NULL, NULL FROM " + history + " WHERE id IN (" + list(ids) + ")";
     }
 
     /** Names and keys. A lock, where it is held already, sees the newest row whatever the transaction's snapshot shows. */
@@ -280,27 +390,61 @@ final class Sql {
                 + (database == Database.MYSQL ? " FOR UPDATE" : "");
     }
 
-    /**
-     * A page of tasks. One part of the statement for the table of tasks and one for each state of those in the history, since
-     * these are many, and indexed by it. Every part may have a name of a task, the end of the page before as
-     * {@code submitted_at, submitted_at, id}, and has its limit; then, of several parts, the limit again.
-     */
-    String list(boolean ofTask, List<String> states, List<String> endedStates, boolean after) {
-        String rest = (ofTask ? " AND task = ?" : "")
-                + (after ? " AND (submitted_at < ? OR submitted_at = ? AND id < ?)" : "")
-                + " ORDER BY submitted_at DESC, id DESC LIMIT ?";
-        String wanted = states.isEmpty() ? READABLE : "state IN ('" + String.join("', '", states) + "')";
-        String open = "SELECT " + ALL_COLUMNS + " FROM " + tasks + " WHERE " + wanted + rest;
-        if (endedStates.isEmpty()) {
-            return open;
-        }
-        StringBuilder parts = new StringBuilder("(" + open + ")");
-        for (String state : endedStates) {
-            parts.append(" UNION ALL (SELECT " + ENDED_COLUMNS + " FROM " + history + " WHERE state = '" + state + "'"
-                    + rest + ")");
-        }
-        return parts + " ORDER BY submitted_at DESC, id DESC LIMIT ?";
+    // Lists and counts, name by name. One statement reads all ranges of a name, so it finds a task that changes its
+    // state.
+
+    /** Sets the parameters that select the names after this one. */
+    static Parameters bindNameAfter(Parameters parameters, String previous) throws SQLException {
+        return parameters.text(previous + '\u0001').text(previous);
     }
+
+    private String byState(boolean inHistory) {
+        return inHistory ? indexed(history, "_history_state") : indexed(tasks, "_state");
+    }
+
+    /** Selects the next task name in either table. Parameters: {@link #bindNameAfter}, twice. */
+    String nextName() {
+        Stream<String> next = Stream.of(false, true)
+                .map(inHistory -> first(
+                        "SELECT task FROM " + byState(inHistory) + " WHERE " + NAME_AFTER
+                                + " AND state_group IS NOT NULL ORDER BY task",
+                        1));
+        return "SELECT task FROM (" + unionAll(next) + ") n ORDER BY task LIMIT 1";
+    }
+
+    private String newestOf(StateRange range, String columns, String condition, int rows) {
+        return first(
+                "SELECT " + columns + " FROM " + byState(range.inHistory()) + " WHERE task = ? AND state_group = '"
+                        + range.group() + "'"
+                        + (range.filter() == null ? "" : " AND " + database.seldomFalse(range.filter())) + condition
+                        + orderBy("task, state_group", "submitted_at DESC, id DESC"),
+                rows);
+    }
+
+    /** Selects state and count, up to the cap in each range. Parameters: the name, for each range. */
+    String counts(List<StateRange> ranges) {
+        return unionAll(ranges.stream().map(range -> {
+            // A constant lets the database count in the index alone.
+            String state = range.state() == null ? "state" : "'" + range.state() + "' AS state";
+            return "SELECT state, COUNT(*) FROM (" + newestOf(range, state, "", TaskCounts.CAP) + ") c GROUP BY state";
+        }));
+    }
+
+    /**
+     * Selects submission time and id of the newest tasks of a name. Parameters for each range: the name and, with {@code after},
+     * the position as time, time, id.
+     */
+    String positions(List<StateRange> ranges, boolean after, int atMost) {
+        String before = database == Database.POSTGRESQL
+                ? " AND submitted_at <= ? AND (submitted_at, id) < (?, ?)"
+                : " AND submitted_at <= ? AND (submitted_at < ? OR id < ?)";
+        return "SELECT submitted_at, id FROM ("
+                + unionAll(
+                        ranges.stream().map(range -> newestOf(range, "submitted_at, id", after ? before : "", atMost)))
+                + ") p ORDER BY submitted_at DESC, id DESC LIMIT " + atMost;
+    }
+
+    // Housekeeping
 
     /** How many. */
     String moveAndCount() {
@@ -310,8 +454,18 @@ final class Sql {
 
     /** How many. */
     String lockEnded() {
-        return "SELECT id FROM " + tasks + database.keptTo(plainName() + "_ended") + " WHERE " + ENDED
-                + " ORDER BY ended_at LIMIT ? FOR UPDATE SKIP LOCKED";
+        return lockLongestEnded("id", false, "");
+    }
+
+    private String lockLongestEnded(String columns, boolean moved, String condition) {
+        String ordered = " FROM " + (moved ? indexed(history, "_history_ended") : indexed(tasks, "_ended"))
+                + " WHERE ended_at >= " + EARLIEST + condition + " AND " + database.seldomFalse(ENDED)
+                + " ORDER BY ended_at" + limit("?");
+        // A statement that locks in H2 reads and sorts all matching rows, whatever its limit.
+        String rows = database == Database.H2
+                ? " FROM " + (moved ? history : tasks) + " WHERE id IN (SELECT id" + ordered + ") AND " + ENDED
+                : ordered;
+        return "SELECT " + columns + rows + " FOR UPDATE SKIP LOCKED";
     }
 
     String copyToHistory(int ids) {
@@ -321,9 +475,7 @@ final class Sql {
 
     /** Time and how many. */
     String endedBefore(boolean moved) {
-        String index = plainName() + (moved ? "_history_ended" : "_ended");
-        return "SELECT id, task, idempotency_key FROM " + (moved ? history : tasks) + database.keptTo(index) + " WHERE "
-                + ENDED + " AND ended_at < ? ORDER BY ended_at LIMIT ? FOR UPDATE SKIP LOCKED";
+        return lockLongestEnded("id, task, idempotency_key", moved, " AND ended_at < ?");
     }
 
     /** New state, id, version, old state. */
@@ -331,9 +483,9 @@ final class Sql {
         return "UPDATE " + table + " SET state = ? WHERE id = ? AND version = ? AND state = ?";
     }
 
-    /** New state, old state. */
+    /** New state, name, old state. */
     static String setStateOfAll(String table) {
-        return "UPDATE " + table + " SET state = ? WHERE state = ?";
+        return "UPDATE " + table + " SET state = ? WHERE task = ? AND state_group = 'UNKNOWN' AND state = ?";
     }
 
     /** For one id, as MariaDB would search a small table from end to end for several, and cannot be told an index here. */
@@ -344,8 +496,8 @@ final class Sql {
     /** Statements that fail unless the tables and their columns are there. */
     List<String> probes() {
         return List.of(
-                "SELECT " + ALL_COLUMNS + ", ready_at FROM " + tasks + " WHERE 1 = 0",
-                "SELECT " + COLUMNS + " FROM " + history + " WHERE 1 = 0",
+                "SELECT " + ALL_COLUMNS + ", ready_at, outdated_at, signature_hash, state_group FROM " + tasks + " WHERE 1 = 0",
+                "SELECT " + COLUMNS + ", state_group FROM " + history + " WHERE 1 = 0",
                 "SELECT task, idempotency_key, id FROM " + keys + " WHERE 1 = 0",
                 "SELECT worker, lease_end FROM " + workers + " WHERE 1 = 0",
                 "SELECT task FROM " + paused + " WHERE 1 = 0");

@@ -36,18 +36,40 @@ final class TaskRows {
     /** Runs the statement, which selects all columns in the order of {@link Sql}. */
     static TaskRows of(Statements statements, String statement, Statements.Binder binder) throws SQLException {
         TaskRows rows = new TaskRows();
-        statements.query(statement, binder, row -> rows.add(row));
+        statements.query(statement, binder, row -> rows.add(row, true));
         return rows;
     }
 
     /** The tasks with these ids, whichever table they are in. */
     static TaskRows find(Statements statements, Collection<String> ids) throws SQLException {
+        return find(statements, ids, true);
+    }
+
+    /** Finds the tasks with these ids, without reading their payloads. */
+    static TaskRows summaries(Statements statements, Collection<String> ids) throws SQLException {
+        return find(statements, ids, false);
+    }
+
+    /** Runs a statement that selects the columns of summaries. */
+    static TaskRows summaries(Statements statements, String statement, Statements.Binder binder) throws SQLException {
+        TaskRows rows = new TaskRows();
+        statements.query(statement, binder, row -> rows.add(row, false));
+        List<Unreadable> doubtful = List.copyOf(rows.unreadable);
+        rows.unreadable.clear();
+        for (Unreadable row : doubtful) {
+            // The prefix of a column may have been too short. Only the whole row shows that it is corrupt.
+            rows.addAll(find(statements, List.of(row.id())));
+        }
+        return rows.map(TaskRecord::summary);
+    }
+
+    private static TaskRows find(Statements statements, Collection<String> ids, boolean payloads) throws SQLException {
         TaskRows rows = new TaskRows();
         for (List<String> some : Lists.parts(ids.stream().distinct().toList(), Sql.MAX_LIST)) {
             List<String> padded = Lists.padded(some);
-            rows.addAll(of(statements, statements.sql().find(padded.size()), parameters -> parameters
-                    .texts(padded)
-                    .texts(padded)));
+            String statement = statements.sql().find(padded.size(), payloads);
+            Statements.Binder binder = parameters -> parameters.texts(padded).texts(padded);
+            rows.addAll(payloads ? of(statements, statement, binder) : summaries(statements, statement, binder));
         }
         return rows;
     }
@@ -74,18 +96,18 @@ final class TaskRows {
         return unreadable;
     }
 
-    private void addAll(TaskRows others) {
+    void addAll(TaskRows others) {
         tasks.addAll(others.tasks);
         unreadable.addAll(others.unreadable);
     }
 
-    private boolean add(ResultSet row) throws SQLException {
+    private boolean add(ResultSet row, boolean payloads) throws SQLException {
         String state = row.getString("state");
         if (state.startsWith(SET_ASIDE)) {
             return false;
         }
         try {
-            return tasks.add(read(row));
+            return tasks.add(read(row, payloads));
         } catch (IllegalArgumentException e) {
             return unreadable.add(new Unreadable(
                     row.getString("id"),
@@ -96,12 +118,16 @@ final class TaskRows {
         }
     }
 
-    private static TaskRecord read(ResultSet row) throws SQLException {
+    private static TaskRecord read(ResultSet row, boolean payloads) throws SQLException {
         TaskState state =
                 state(row.getString("state")).orElseThrow(() -> new IllegalArgumentException("its state is unknown"));
         List<TaskAttempt> attempts = attempts(row.getString("attempts"));
         String failure = row.getString("failure");
         String recurrence = row.getString("recurrence");
+        if (!payloads) {
+            failure = failure == null ? null : TaskJson.failureWithoutError(failure);
+            recurrence = recurrence == null ? null : TaskJson.recurrenceWithoutArguments(recurrence);
+        }
         return new TaskRecord(
                 row.getString("id"),
                 row.getLong("version"),

@@ -14,12 +14,12 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.apache.zookeeper.data.Stat;
 import org.hatask.TaskState;
 import org.hatask.durable.ClaimRequest;
 import org.hatask.durable.TaskCounts;
-import org.hatask.durable.TaskQuery;
 import org.hatask.durable.TaskRecord;
 import org.hatask.durable.WaitingTasks;
 import org.jspecify.annotations.Nullable;
@@ -191,11 +191,12 @@ final class TaskMirror {
         return WaitingTasks.count(waiting.stream());
     }
 
-    synchronized List<TaskRecord> list(TaskQuery query) {
+    synchronized List<TaskRecord> list(Predicate<TaskRecord> wanted, int atMost) {
         return tasks.values().stream()
-                .filter(query::wants)
+                .filter(wanted)
                 .sorted(NEWEST)
-                .limit(query.atMost())
+                .limit(atMost)
+                .map(TaskRecord::summary)
                 .toList();
     }
 

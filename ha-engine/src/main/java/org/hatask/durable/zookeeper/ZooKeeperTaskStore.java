@@ -319,7 +319,7 @@ public final class ZooKeeperTaskStore implements TaskStore {
     @Override
     public List<TaskRecord> heldBy(String worker) {
         awaitTruth("find the tasks of worker " + worker);
-        return mirror.heldBy(worker);
+        return mirror.heldBy(worker).stream().map(TaskRecord::summary).toList();
     }
 
     @Override
@@ -395,7 +395,13 @@ public final class ZooKeeperTaskStore implements TaskStore {
     @Override
     public List<TaskRecord> list(TaskQuery query) {
         awaitTruth("list tasks");
-        return mirror.list(query);
+        return mirror.list(query::wants, query.atMost());
+    }
+
+    @Override
+    public List<TaskRecord> schedules(int atMost) {
+        awaitTruth("list schedules");
+        return mirror.list(task -> task.recurrence() != null, atMost);
     }
 
     /** Also forgets the oldest of those that are too many. */

@@ -1,6 +1,8 @@
 // Talks to the actuator, with whatever the browser knows of the user: a session's cookie, or Basic credentials.
 
 const PATIENCE = 3000;
+/** Long, because the node goes on with a request to the store that the browser has aborted. */
+const STORE_PATIENCE = 60_000;
 const ORDER_PATIENCE = 60_000;
 
 const endpoint = meta('ha-endpoint').content;
@@ -20,7 +22,7 @@ export class NoAnswer extends Error {}
 
 /** What the endpoint says; null where it knows nothing of that. */
 export async function read(path = '') {
-  const response = await send(path, { signal: AbortSignal.timeout(PATIENCE) });
+  const response = await send(path, { signal: AbortSignal.timeout(path === '' ? PATIENCE : STORE_PATIENCE) });
   if (response.status === 404 && path !== '') {
     return null;
   }

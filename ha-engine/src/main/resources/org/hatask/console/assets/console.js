@@ -54,7 +54,9 @@ async function askStore() {
   const query = new URLSearchParams({ limit: PAGE, ...(filter && { state: filter }), ...(page && { after: page }) });
   let answer;
   try {
-    const [overview, schedules] = await Promise.all([read(`/durable?${query}`), read(`/schedules?limit=${SCHEDULES}`)]);
+    // One after the other: a page never has two requests to the store open.
+    const overview = await read(`/durable?${query}`);
+    const schedules = await read(`/schedules?limit=${SCHEDULES}`);
     answer = { overview, schedules, problem: null };
   } catch (error) {
     answer = { problem: error.message };

@@ -294,11 +294,11 @@ export const TO_SEE_TO = 'PENDING,LEASED,RUNNING,RETRY_WAIT,FAILED,PARKED';
 export function durable({ overview, filter, page, commands, now }) {
   const paged = page !== '';
   const states = Object.entries(overview.counts);
-  const sum = some => some.reduce((total, [, count]) => total + count, 0);
+  const total = some => counted(Object.values(overview.byTask).flatMap(its => some.map(state => its[state] ?? 0)), overview.countCap);
   const chips = [
-    [TO_SEE_TO, 'open or failed', sum(states.filter(([state]) => TO_SEE_TO.split(',').includes(state)))],
-    ['', 'all', sum(states)],
-    ...states.filter(([state, count]) => count > 0 || filter === state).map(([state, count]) => [state, state, count]),
+    [TO_SEE_TO, 'open or failed', total(TO_SEE_TO.split(','))],
+    ['', 'all', total(Object.keys(overview.counts))],
+    ...states.filter(([state, count]) => count > 0 || filter === state).map(([state]) => [state, state, total([state])]),
   ];
   const rows = overview.tasks.map(task => h('tr', { 'data-key': task.id },
     h('th', { scope: 'row' }, task.task, h('small', { class: 'id' }, task.id)),
@@ -309,9 +309,9 @@ export function durable({ overview, filter, page, commands, now }) {
     cell('What it says', task.error ? h('span', { class: 'failed' }, task.error) : task.progress ?? unknown('nothing')),
     commands && h('td', { class: 'actions', 'data-key': 'actions' }, taskActions(task))));
   return [
-    byName(overview.byTask),
+    byName(overview.byTask, overview.countCap),
     h('div', { class: 'chips', role: 'group', 'aria-label': 'Show durable tasks by state' }, chips.map(([state, name, count]) =>
-      h('button', { type: 'button', 'data-key': `chip-${name}`, 'data-filter': state, 'aria-pressed': String(filter === state) }, name, h('b', null, number(count))))),
+      h('button', { type: 'button', 'data-key': `chip-${name}`, 'data-filter': state, 'aria-pressed': String(filter === state) }, name, h('b', null, count)))),
     overview.paused.map(name => h('p', { class: 'held' }, h('b', null, name), ' is paused ', commands && button('resume', 'Resume', { name }))),
     rows.length === 0 ? h('p', { class: 'empty' }, 'None.')
       : table('Durable tasks', ['Task', 'State', 'Submitted', 'Node', '#Attempts', 'What it says', commands && 'Commands'], rows),
@@ -325,10 +325,15 @@ const COUNTED = {
   Waiting: ['PENDING', 'RETRY_WAIT'], Running: ['LEASED', 'RUNNING'], Succeeded: ['SUCCEEDED'], Failed: ['FAILED'], Parked: ['PARKED'], Cancelled: ['CANCELLED'],
 };
 
-function byName(counts) {
+/** Formats the sum of counts, with a plus sign if the store may have stopped one of them at the cap. */
+function counted(counts, cap) {
+  return number(counts.reduce((sum, count) => sum + count, 0)) + (counts.includes(cap) ? '+' : '');
+}
+
+function byName(counts, cap) {
   const rows = Object.entries(counts).map(([name, its]) => h('tr', { 'data-key': name },
     h('th', { scope: 'row' }, name),
-    Object.entries(COUNTED).map(([column, states]) => cell(column, number(states.reduce((sum, state) => sum + (its[state] ?? 0), 0))))));
+    Object.entries(COUNTED).map(([column, states]) => cell(column, counted(states.map(state => its[state] ?? 0), cap)))));
   return h('div', { id: 'durable-totals' },
     rows.length > 0 && folded('Durable tasks by name', ['Name', ...Object.keys(COUNTED).map(column => `#${column}`)], rows, ROWS_SHOWN, 'more'));
 }
@@ -336,7 +341,7 @@ function byName(counts) {
 export function durableNote(overview) {
   return [
     overview.oldestDue && `the longest due waits for ${duration(isoMillis(overview.oldestDue) ?? 0)}`,
-    ...overview.unrunnable.map(some => `${some.waiting} × ${some.task} cannot be executed: ${some.why}`),
+    ...overview.unrunnable.map(some => `${counted([some.waiting], overview.countCap)} × ${some.task} cannot be executed: ${some.why}`),
     overview.unreadable > 0 && `${plural(overview.unreadable, 'record', 'records')} could not be read`,
     overview.superseded > 0 && `${plural(overview.superseded, 'result', 'results')} came too late and were dropped`,
   ].filter(Boolean).join(' · ');

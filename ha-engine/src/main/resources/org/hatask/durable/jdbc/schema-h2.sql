@@ -25,12 +25,23 @@ CREATE TABLE IF NOT EXISTS ha_task (
     recurrence       CLOB,
     worker           VARCHAR,
     node_id          VARCHAR,
-    ready_at         BIGINT GENERATED ALWAYS AS (CASE WHEN state IN ('PENDING', 'RETRY_WAIT') THEN due_at END)
+    ready_at         BIGINT GENERATED ALWAYS AS (CASE WHEN state IN ('PENDING', 'RETRY_WAIT') THEN due_at END),
+    outdated_at      BIGINT GENERATED ALWAYS AS (CASE WHEN state IN ('PENDING', 'RETRY_WAIT') THEN expires_at END),
+    signature_hash   BIGINT GENERATED ALWAYS AS (ORA_HASH(signature)),
+    state_group      VARCHAR GENERATED ALWAYS AS (CASE
+        WHEN state IN ('LEASED', 'RUNNING') THEN 'HELD'
+        WHEN state = 'PENDING' AND recurrence IS NOT NULL THEN 'SCHEDULE_PENDING'
+        WHEN state = 'RETRY_WAIT' AND recurrence IS NOT NULL THEN 'SCHEDULE_RETRY_WAIT'
+        WHEN state IN ('PENDING', 'RETRY_WAIT', 'PARKED', 'SUCCEEDED', 'FAILED', 'CANCELLED') THEN state
+        ELSE 'UNKNOWN' END)
 );
-CREATE INDEX IF NOT EXISTS ha_task_ready ON ha_task (ready_at, task);
-CREATE INDEX IF NOT EXISTS ha_task_expires ON ha_task (expires_at);
+CREATE INDEX IF NOT EXISTS ha_task_ready ON ha_task (task, signature_hash, ready_at);
+-- H2 cannot read an index backwards.
+CREATE INDEX IF NOT EXISTS ha_task_newest ON ha_task (task, signature_hash, ready_at DESC);
+CREATE INDEX IF NOT EXISTS ha_task_expires ON ha_task (outdated_at);
 CREATE INDEX IF NOT EXISTS ha_task_held ON ha_task (worker);
 CREATE INDEX IF NOT EXISTS ha_task_ended ON ha_task (ended_at);
+CREATE INDEX IF NOT EXISTS ha_task_state ON ha_task (task, state_group, submitted_at DESC, id DESC);
 
 -- Tasks that have ended.
 CREATE TABLE IF NOT EXISTS ha_task_history (
@@ -56,10 +67,12 @@ CREATE TABLE IF NOT EXISTS ha_task_history (
     checkpoint       CLOB,
     result           CLOB,
     failure          CLOB,
-    recurrence       CLOB
+    recurrence       CLOB,
+    state_group      VARCHAR GENERATED ALWAYS AS (CASE
+        WHEN state IN ('SUCCEEDED', 'FAILED', 'CANCELLED') THEN state ELSE 'UNKNOWN' END)
 );
 CREATE INDEX IF NOT EXISTS ha_task_history_ended ON ha_task_history (ended_at);
-CREATE INDEX IF NOT EXISTS ha_task_history_state ON ha_task_history (state, submitted_at, id, task);
+CREATE INDEX IF NOT EXISTS ha_task_history_state ON ha_task_history (task, state_group, submitted_at DESC, id DESC);
 
 -- Idempotency keys of the tasks in both.
 CREATE TABLE IF NOT EXISTS ha_task_key (

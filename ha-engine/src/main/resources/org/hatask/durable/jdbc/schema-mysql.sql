@@ -27,10 +27,19 @@ CREATE TABLE IF NOT EXISTS ha_task (
     worker           VARCHAR(255),
     node_id          VARCHAR(255),
     ready_at         BIGINT GENERATED ALWAYS AS (CASE WHEN state IN ('PENDING', 'RETRY_WAIT') THEN due_at END) STORED,
-    INDEX ha_task_ready (ready_at, task),
-    INDEX ha_task_expires (expires_at),
+    outdated_at      BIGINT GENERATED ALWAYS AS (CASE WHEN state IN ('PENDING', 'RETRY_WAIT') THEN expires_at END) STORED,
+    signature_hash   BIGINT GENERATED ALWAYS AS (CRC32(signature)) STORED,
+    state_group      VARCHAR(100) GENERATED ALWAYS AS (CASE
+        WHEN state IN ('LEASED', 'RUNNING') THEN 'HELD'
+        WHEN state = 'PENDING' AND recurrence IS NOT NULL THEN 'SCHEDULE_PENDING'
+        WHEN state = 'RETRY_WAIT' AND recurrence IS NOT NULL THEN 'SCHEDULE_RETRY_WAIT'
+        WHEN state IN ('PENDING', 'RETRY_WAIT', 'PARKED', 'SUCCEEDED', 'FAILED', 'CANCELLED') THEN state
+        ELSE 'UNKNOWN' END) STORED,
+    INDEX ha_task_ready (task, signature_hash, ready_at),
+    INDEX ha_task_expires (outdated_at),
     INDEX ha_task_held (worker),
-    INDEX ha_task_ended (ended_at)
+    INDEX ha_task_ended (ended_at),
+    INDEX ha_task_state (task, state_group, submitted_at, id)
 ) ENGINE = InnoDB DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin;
 
 -- Tasks that have ended.
@@ -58,8 +67,10 @@ CREATE TABLE IF NOT EXISTS ha_task_history (
     result           LONGTEXT,
     failure          LONGTEXT,
     recurrence       LONGTEXT,
+    state_group      VARCHAR(100) GENERATED ALWAYS AS (CASE
+        WHEN state IN ('SUCCEEDED', 'FAILED', 'CANCELLED') THEN state ELSE 'UNKNOWN' END) STORED,
     INDEX ha_task_history_ended (ended_at),
-    INDEX ha_task_history_state (state, submitted_at, id, task)
+    INDEX ha_task_history_state (task, state_group, submitted_at, id)
 ) ENGINE = InnoDB DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin;
 
 -- Idempotency keys of the tasks in both: the bytes of their UTF-8, since texts that differ in spaces at the end are equal here.

@@ -26,13 +26,23 @@ CREATE TABLE IF NOT EXISTS ha_task (
     recurrence       TEXT,
     worker           TEXT COLLATE "C",
     node_id          TEXT,
-    ready_at         BIGINT GENERATED ALWAYS AS (CASE WHEN state IN ('PENDING', 'RETRY_WAIT') THEN due_at END) STORED
+    ready_at         BIGINT GENERATED ALWAYS AS (CASE WHEN state IN ('PENDING', 'RETRY_WAIT') THEN due_at END) STORED,
+    outdated_at      BIGINT GENERATED ALWAYS AS (CASE WHEN state IN ('PENDING', 'RETRY_WAIT') THEN expires_at END) STORED,
+    signature_hash   INTEGER GENERATED ALWAYS AS (hashtext(signature)) STORED,
+    state_group      TEXT COLLATE "C" GENERATED ALWAYS AS (CASE
+        WHEN state IN ('LEASED', 'RUNNING') THEN 'HELD'
+        WHEN state = 'PENDING' AND recurrence IS NOT NULL THEN 'SCHEDULE_PENDING'
+        WHEN state = 'RETRY_WAIT' AND recurrence IS NOT NULL THEN 'SCHEDULE_RETRY_WAIT'
+        WHEN state IN ('PENDING', 'RETRY_WAIT', 'PARKED', 'SUCCEEDED', 'FAILED', 'CANCELLED') THEN state
+        ELSE 'UNKNOWN' END) STORED
 ) WITH (fillfactor = 70, autovacuum_vacuum_scale_factor = 0.02, autovacuum_vacuum_threshold = 1000,
         autovacuum_analyze_scale_factor = 0.05, autovacuum_vacuum_cost_delay = 0);
-CREATE INDEX IF NOT EXISTS ha_task_ready ON ha_task (ready_at) WHERE ready_at IS NOT NULL;
-CREATE INDEX IF NOT EXISTS ha_task_expires ON ha_task (expires_at) WHERE expires_at IS NOT NULL AND ready_at IS NOT NULL;
+CREATE INDEX IF NOT EXISTS ha_task_ready ON ha_task (task, signature_hash, ready_at) WHERE ready_at IS NOT NULL;
+CREATE INDEX IF NOT EXISTS ha_task_expires ON ha_task (outdated_at) WHERE outdated_at IS NOT NULL;
 CREATE INDEX IF NOT EXISTS ha_task_held ON ha_task (worker) WHERE worker IS NOT NULL;
 CREATE INDEX IF NOT EXISTS ha_task_ended ON ha_task (ended_at) WHERE ended_at IS NOT NULL;
+-- The condition is always true. It keeps the planner from choosing this index for a claim when statistics are stale.
+CREATE INDEX IF NOT EXISTS ha_task_state ON ha_task (task, state_group, submitted_at, id) WHERE state_group IS NOT NULL;
 
 -- Tasks that have ended.
 CREATE TABLE IF NOT EXISTS ha_task_history (
@@ -58,10 +68,12 @@ CREATE TABLE IF NOT EXISTS ha_task_history (
     checkpoint       TEXT,
     result           TEXT,
     failure          TEXT,
-    recurrence       TEXT
+    recurrence       TEXT,
+    state_group      TEXT COLLATE "C" GENERATED ALWAYS AS (CASE
+        WHEN state IN ('SUCCEEDED', 'FAILED', 'CANCELLED') THEN state ELSE 'UNKNOWN' END) STORED
 );
 CREATE INDEX IF NOT EXISTS ha_task_history_ended ON ha_task_history (ended_at);
-CREATE INDEX IF NOT EXISTS ha_task_history_state ON ha_task_history (state, submitted_at, id, task);
+CREATE INDEX IF NOT EXISTS ha_task_history_state ON ha_task_history (task, state_group, submitted_at, id);
 
 -- Idempotency keys of the tasks in both.
 CREATE TABLE IF NOT EXISTS ha_task_key (

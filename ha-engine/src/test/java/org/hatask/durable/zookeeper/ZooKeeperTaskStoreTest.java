@@ -11,6 +11,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -196,7 +197,7 @@ class ZooKeeperTaskStoreTest {
         former.close();
         TaskStore next = node();
         assertThat(pending(next)).contains(due).hasSize(2);
-        assertThat(next.heldBy(W1.worker())).containsExactly(held);
+        assertThat(next.heldBy(W1.worker())).containsExactly(held.summary());
         assertThat(next.abandoned(10)).containsExactly(lost);
         assertThat(next.find(List.of(done.id()))).containsExactly(done);
         assertThat(next.workers()).containsExactly(W1.worker());
@@ -261,7 +262,7 @@ class ZooKeeperTaskStoreTest {
         assertThat(done).containsExactly(true, true);
         assertThat(store.heldBy(W1.worker()))
                 .containsExactlyInAnyOrder(
-                        task.leasedTo(W1).withVersion(2), second.leasedTo(W1).withVersion(2));
+                        task.leasedTo(W1).summary(), second.leasedTo(W1).summary());
         assertThat(node().heldBy(W1.worker())).hasSize(2);
     }
 
@@ -700,7 +701,12 @@ class ZooKeeperTaskStoreTest {
     }
 
     private static List<TaskRecord> pending(TaskStore store) {
-        return store.list(new TaskQuery(null, Set.of(TaskState.PENDING), null, TaskQuery.MAX));
+        List<String> ids = store.list(new TaskQuery(null, Set.of(TaskState.PENDING), null, TaskQuery.MAX)).stream()
+                .map(TaskRecord::id)
+                .toList();
+        return store.find(ids).stream()
+                .sorted(Comparator.comparingInt(task -> ids.indexOf(task.id())))
+                .toList();
     }
 
     private String address() {
