@@ -37,7 +37,6 @@ public interface TaskContext {
         try {
             return work.call();
         } finally {
-            // Also where there was none: to remove it and enter it again would cost every local call its time.
             TaskContextHolder.CURRENT.set(outer);
         }
     }

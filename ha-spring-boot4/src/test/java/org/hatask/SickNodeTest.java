@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentHashMap;
@@ -11,6 +12,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
@@ -221,7 +223,8 @@ class SickNodeTest {
         Desk.STUCK.put(stuckNode, ended);
         Desk batch = nodes.node(stuckNode).bean(Desk.class);
         // The node's own call, so that the others know of it by its heartbeat only.
-        Thread caller = new Thread(batch::batch);
+        FutureTask<String> call = new FutureTask<>(batch::batch);
+        Thread caller = new Thread(call);
         for (String judge : new String[] {"n1", "n2", "n3"}) {
             for (int i = 0; i < 6; i++) {
                 nodes.node(judge).bean(Desk.class).quote();
@@ -232,6 +235,12 @@ class SickNodeTest {
             await().until(() -> health(judge, stuckNode).path("status").asText().equals("SUSPECT"));
         }
         assertThat(share(30)).hasSize(2).doesNotContainKey(stuckNode);
+        // A stuck task does not hold its caller, although both are on one node.
+        assertThat(call)
+                .failsWithin(Duration.ofSeconds(30))
+                .withThrowableThat()
+                .withCauseInstanceOf(TaskTimeoutException.class)
+                .withMessageContaining("max-task-duration");
 
         ended.countDown();
         Desk.STUCK.remove(stuckNode);
@@ -247,7 +256,7 @@ class SickNodeTest {
         String master = nodes.master().id();
         CountDownLatch ended = new CountDownLatch(1);
         Desk.STUCK.put(master, ended);
-        Thread caller = new Thread(nodes.node(master).bean(Desk.class)::report);
+        Thread caller = new Thread(new FutureTask<>(nodes.node(master).bean(Desk.class)::report));
         caller.start();
 
         await().until(() -> nodes.node("n1").bean(HaCluster.class).master().isPresent()

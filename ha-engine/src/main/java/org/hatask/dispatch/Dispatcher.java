@@ -3,7 +3,6 @@ package org.hatask.dispatch;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.Map;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -12,6 +11,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Predicate;
+import org.hatask.HaException;
 import org.hatask.OffRole;
 import org.hatask.TaskArgumentException;
 import org.hatask.TaskContext;
@@ -20,9 +20,8 @@ import org.hatask.cluster.ClusterState;
 import org.hatask.cluster.Node;
 import org.hatask.execute.Attempt;
 import org.hatask.execute.ByValue;
-import org.hatask.execute.CodecException;
+import org.hatask.execute.Nesting;
 import org.hatask.execute.Outcome;
-import org.hatask.execute.Refusal;
 import org.hatask.execute.TaskDefinition;
 import org.hatask.execute.TaskExecutor;
 import org.hatask.execute.TaskObserver;
@@ -31,8 +30,8 @@ import org.hatask.link.TaskTransport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Carries out what an {@link Execution} decides: on the caller's thread for methods that return their value, without
- * holding any thread for methods that return a future. Thread-safe.
+ * Carries out what an {@link Execution} decides. The caller of a method that returns its value blocks meanwhile; a call of a method that returns
+ * a future holds no thread. The method itself always runs on a thread of an executor, on this node or another. Thread-safe.
  */
 public final class Dispatcher implements AutoCloseable {
 
@@ -48,13 +47,6 @@ public final class Dispatcher implements AutoCloseable {
     private final TaskIds taskIds;
     private final Explainer explainer;
     private final CompletableFuture<Void> stopped = new CompletableFuture<>();
-
-    /** Makes calls of a method in place. */
-    public interface LocalCall {
-
-        /** The call of the method with these arguments. */
-        Callable<@Nullable Object> with(@Nullable Object[] arguments);
-    }
 
     /** What is kept of a task: by name, in one place, so that a call looks it up once. */
     private record Memory(RetryPolicy retry, TaskStatistics statistics, DecisionLog decisions) {}
@@ -107,28 +99,37 @@ public final class Dispatcher implements AutoCloseable {
     /**
      * Executes the task somewhere and returns what it returns.
      *
-     * @param local makes a call of the method in place; asked once for every attempt on this node
      * @throws Throwable what the method throws, or a {@link org.hatask.HaException}
      */
-    public @Nullable Object call(TaskDefinition task, @Nullable Object[] arguments, LocalCall local) throws Throwable {
+    public @Nullable Object call(TaskDefinition task, @Nullable Object[] arguments) throws Throwable {
+        int depth = checkedDepth(task);
         ByValue.Arguments written = byValue.arguments(task, arguments);
         Memory memory = memory(task);
-        Execution execution = newExecution(task, memory, arguments);
+        Execution execution = newExecution(task, memory, arguments, depth);
+        Runnable finished = executor.registerCall();
         try {
-            return call(execution, task, memory, written, local);
+            return call(execution, task, memory, written);
         } finally {
+            finished.run();
             execution.abandon();
         }
     }
 
-    private @Nullable Object call(
-            Execution execution, TaskDefinition task, Memory memory, ByValue.Arguments arguments, LocalCall local)
+    private static int checkedDepth(TaskDefinition task) {
+        int depth = Nesting.depthOfNextCall();
+        if (depth > Nesting.MAX_DEPTH) {
+            throw new TaskRejectedException("Task " + task + " was not executed: calls of tasks are nested more than "
+                    + Nesting.MAX_DEPTH + " deep. End the recursion earlier, or use a loop or a durable task.");
+        }
+        return depth;
+    }
+
+    private @Nullable Object call(Execution execution, TaskDefinition task, Memory memory, ByValue.Arguments arguments)
             throws Throwable {
         while (true) {
             Step step = execution.next();
             if (step instanceof Step.Try tried) {
-                CompletableFuture<Outcome> pending =
-                        isSelf(tried.node()) ? runInPlace(tried.attempt(), arguments, local) : send(tried, arguments);
+                CompletableFuture<Outcome> pending = start(tried, arguments);
                 execution.sent(pending);
                 execution.judge(tried.node(), asSeen(tried.node(), tried.attempt(), await(tried.attempt(), pending)));
             } else if (step instanceof Step.Ask ask) {
@@ -160,23 +161,11 @@ public final class Dispatcher implements AutoCloseable {
             Thread.currentThread().interrupt();
             return new Outcome.Cancelled();
         } catch (ExecutionException e) {
-            if (e.getCause() instanceof TaskArgumentException refused) {
+            if (e.getCause() instanceof HaException refused) {
                 throw refused;
             }
             throw new IllegalStateException("A transport completed an attempt with an exception", e.getCause());
         }
-    }
-
-    /** Runs the method on this thread, with arguments of its own. */
-    private CompletableFuture<Outcome> runInPlace(Attempt attempt, ByValue.Arguments arguments, LocalCall local) {
-        @Nullable Object[] read;
-        try {
-            read = arguments.read();
-        } catch (CodecException e) {
-            return CompletableFuture.completedFuture(
-                    new Outcome.Refused(Refusal.BAD_ARGUMENTS, String.valueOf(e.getMessage())));
-        }
-        return executor.runInPlace(attempt, byValue.watched(attempt.task(), read, local.with(read)));
     }
 
     /** What the caller gets to see of an outcome: the same whether it comes from this node or from another. */
@@ -184,7 +173,9 @@ public final class Dispatcher implements AutoCloseable {
         if (!isSelf(node)) {
             return outcome.read();
         }
-        boolean timedOut = outcome instanceof Outcome.Unknown unknown && unknown.timedOut();
+        boolean timedOut = outcome instanceof Outcome.Unknown unknown
+                && unknown.timedOut()
+                && System.nanoTime() - attempt.deadlineNanos() >= 0;
         return timedOut ? noAnswer(attempt) : byValue.returned(attempt.task(), outcome);
     }
 
@@ -225,23 +216,21 @@ public final class Dispatcher implements AutoCloseable {
         return woken;
     }
 
-    /**
-     * The same for a method that returns a future. The first attempt, if it is for this node, is made in place; later ones
-     * on a thread of the executor. To cancel the future cancels the attempt.
-     *
-     * @param local null to make every attempt on a thread of the executor
-     */
-    public CompletableFuture<@Nullable Object> callAsync(
-            TaskDefinition task, @Nullable Object[] arguments, @Nullable LocalCall local) {
+    /** Starts a call of a method that returns a future, without blocking. Cancelling the future stops the attempt. */
+    public CompletableFuture<@Nullable Object> callAsync(TaskDefinition task, @Nullable Object[] arguments) {
+        int depth;
         ByValue.Arguments written;
         try {
+            depth = checkedDepth(task);
             written = byValue.arguments(task, arguments);
-        } catch (TaskArgumentException e) {
+        } catch (TaskArgumentException | TaskRejectedException e) {
             return CompletableFuture.failedFuture(e);
         }
         Memory memory = memory(task);
-        AsyncCall call = new AsyncCall(memory, written, newExecution(task, memory, arguments));
-        call.goOn(local);
+        AsyncCall call = new AsyncCall(memory, written, newExecution(task, memory, arguments, depth), depth);
+        Runnable finished = executor.registerCall();
+        call.result.whenComplete((value, error) -> finished.run());
+        call.goOn();
         return call.result;
     }
 
@@ -251,33 +240,40 @@ public final class Dispatcher implements AutoCloseable {
         private final Memory memory;
         private final ByValue.Arguments arguments;
         private final Execution execution;
+        private final int depth;
         private final CompletableFuture<@Nullable Object> result = new CompletableFuture<>();
 
         /** What is under way for it, to be cancelled with it. */
-        private volatile @Nullable UnderWay underWay;
+        private volatile @Nullable CompletableFuture<Outcome> underWay;
 
-        private record UnderWay(Attempt attempt, CompletableFuture<Outcome> pending) {}
-
-        AsyncCall(Memory memory, ByValue.Arguments arguments, Execution execution) {
+        AsyncCall(Memory memory, ByValue.Arguments arguments, Execution execution, int depth) {
             this.memory = memory;
             this.arguments = arguments;
             this.execution = execution;
+            this.depth = depth;
         }
 
         private void cancelIfCancelled() {
-            UnderWay current = underWay;
+            CompletableFuture<Outcome> current = underWay;
             if (current != null && result.isCancelled()) {
-                current.pending().cancel(true);
-                executor.cancel(current.attempt().taskId(), current.attempt().number(), "its future was cancelled");
+                current.cancel(true);
             }
         }
 
+        /** Runs a later step. Callbacks on the result continue the caller's work, so their calls have the depth of this one. */
+        private void resume(Runnable step) {
+            callbacks.execute(() -> Nesting.<@Nullable Void>continueAt(depth, () -> {
+                step.run();
+                return null;
+            }));
+        }
+
         /** Makes steps until there is something to wait for. */
-        void goOn(@Nullable LocalCall local) {
+        void goOn() {
             try {
-                boolean more = makeStep(local);
+                boolean more = makeStep();
                 while (more) {
-                    more = makeStep(null);
+                    more = makeStep();
                 }
             } catch (RuntimeException | Error e) {
                 execution.abandon();
@@ -286,18 +282,18 @@ public final class Dispatcher implements AutoCloseable {
         }
 
         /** Whether the next step may follow at once. */
-        private boolean makeStep(@Nullable LocalCall local) {
+        private boolean makeStep() {
             if (result.isDone()) {
                 execution.abandon();
                 return false;
             }
             Step step = execution.next();
             if (step instanceof Step.Try tried) {
-                return follow(tried.node(), tried.attempt(), start(tried, local));
+                return follow(tried.node(), tried.attempt(), start(tried, arguments));
             } else if (step instanceof Step.Ask ask) {
                 return follow(ask.node(), ask.attempt(), transport.ask(ask.node(), ask.attempt(), ask.callId()));
             } else if (step instanceof Step.Wait wait) {
-                woken(memory, wait).whenCompleteAsync((done, error) -> goOn(null), callbacks);
+                woken(memory, wait).whenCompleteAsync((done, error) -> goOn(), this::resume);
             } else if (step instanceof Step.Return finished) {
                 record(memory, false, execution);
                 result.complete(finished.value());
@@ -308,7 +304,7 @@ public final class Dispatcher implements AutoCloseable {
             return false;
         }
 
-        /** Whether its outcome is there already, as it is when a method in place has returned a future that was complete. */
+        /** Returns whether the outcome is known already, as after a refusal by this node. */
         private boolean follow(Node node, Attempt attempt, CompletableFuture<Outcome> pending) {
             execution.sent(pending);
             Outcome known = pending.isDone() && !pending.isCompletedExceptionally() ? pending.join() : null;
@@ -317,7 +313,7 @@ public final class Dispatcher implements AutoCloseable {
                 return true;
             }
             boolean first = underWay == null;
-            underWay = new UnderWay(attempt, pending);
+            underWay = pending;
             if (first) {
                 result.whenComplete((value, error) -> cancelIfCancelled());
             } else {
@@ -326,17 +322,9 @@ public final class Dispatcher implements AutoCloseable {
             Outcome timedOut = noAnswer(attempt);
             pending.copy()
                     .completeOnTimeout(timedOut, attempt.deadlineNanos() - System.nanoTime(), TimeUnit.NANOSECONDS)
-                    .whenCompleteAsync((outcome, error) -> answered(node, attempt, pending, outcome, error), callbacks);
+                    .whenCompleteAsync(
+                            (outcome, error) -> answered(node, attempt, pending, outcome, error), this::resume);
             return false;
-        }
-
-        private CompletableFuture<Outcome> start(Step.Try tried, @Nullable LocalCall local) {
-            if (!isSelf(tried.node())) {
-                return send(tried, arguments);
-            }
-            return local != null
-                    ? runInPlace(tried.attempt(), arguments, local)
-                    : executor.submit(tried.attempt(), arguments::read);
         }
 
         private void answered(
@@ -356,11 +344,11 @@ public final class Dispatcher implements AutoCloseable {
             } catch (RuntimeException | Error e) {
                 result.completeExceptionally(e);
             }
-            goOn(null);
+            goOn();
         }
     }
 
-    private Execution newExecution(TaskDefinition task, Memory memory, @Nullable Object[] arguments) {
+    private Execution newExecution(TaskDefinition task, Memory memory, @Nullable Object[] arguments, int depth) {
         budget.called();
         Duration callerRemaining =
                 TaskContext.find().map(TaskContext::remaining).orElse(null);
@@ -374,11 +362,16 @@ public final class Dispatcher implements AutoCloseable {
                 task.balance().key(arguments),
                 memory.decisions(),
                 callerRemaining,
+                depth,
                 environment);
     }
 
-    private CompletableFuture<Outcome> send(Step.Try tried, ByValue.Arguments arguments) {
-        return loads.track(tried.node(), transport.send(tried.node(), tried.attempt(), arguments.written()));
+    private CompletableFuture<Outcome> start(Step.Try tried, ByValue.Arguments arguments) {
+        Attempt attempt = tried.attempt();
+        return isSelf(tried.node())
+                ? executor.submitLocal(
+                        attempt, arguments::read, (read, call) -> byValue.watched(attempt.task(), read, call))
+                : loads.track(tried.node(), transport.send(tried.node(), attempt, arguments.written()));
     }
 
     private boolean isSelf(Node node) {

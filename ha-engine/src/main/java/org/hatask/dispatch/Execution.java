@@ -62,7 +62,14 @@ final class Execution {
 
     private static final Duration ASK_PAUSE = Duration.ofMillis(200);
 
+    /**
+     * How long a nested call waits for busy nodes. Only the limits of a link refuse such a call, and its own parents may be the calls that
+     * exhaust them.
+     */
+    static final Duration NESTED_PATIENCE = Duration.ofSeconds(3);
+
     private final TaskDefinition task;
+    private final int depth;
     private final String taskId;
     private final RetryPolicy retry;
     private final String callerContext;
@@ -149,6 +156,7 @@ final class Execution {
      * @param key the call's key, where the task has one
      * @param decisions remembers which nodes were chosen
      * @param callerRemaining time that the caller itself has left, where it is a task; null otherwise
+     * @param depth how many tasks enclose the call
      */
     Execution(
             TaskDefinition task,
@@ -159,8 +167,10 @@ final class Execution {
             @Nullable String key,
             DecisionLog decisions,
             @Nullable Duration callerRemaining,
+            int depth,
             Environment environment) {
         this.task = task;
+        this.depth = depth;
         this.taskId = taskId;
         this.retry = retry;
         this.callerContext = callerContext;
@@ -278,7 +288,8 @@ final class Execution {
                 attemptDeadline,
                 view.self().id(),
                 callerContext,
-                Trace.NONE);
+                Trace.NONE,
+                depth);
     }
 
     /** Nodes that are fit come first, and among them those never tried. */
@@ -367,8 +378,8 @@ final class Execution {
             onlyBusy = false;
         }
         // A full queue empties while time allows; whatever else is wrong has the time of an election to mend itself.
-        long patience = unplacedSince + environment.electionWait().toNanos();
-        long until = onlyBusy || attemptDeadline - patience < 0 ? attemptDeadline : patience;
+        long patience = unplacedSince + (onlyBusy ? NESTED_PATIENCE : environment.electionWait()).toNanos();
+        long until = onlyBusy && depth == 0 || attemptDeadline - patience < 0 ? attemptDeadline : patience;
         if (until - now <= 0) {
             return finish(nobodyTookIt(view, nobody, Duration.ofNanos(now - unplacedSince)));
         }
@@ -423,7 +434,11 @@ final class Execution {
         }
         String why = call + "no node took it; the last obstacle: " + lastObstacle + "." + after;
         if (onlyBusy) {
-            return new TaskRejectedException(why);
+            return new TaskRejectedException(
+                    depth == 0
+                            ? why
+                            : why + " A task made this call, and waiting longer could deadlock."
+                                    + " Make fewer calls at a time, or raise the limit.");
         }
         return task.role() == Role.MASTER ? new NoMasterException(why) : new NoNodeAvailableException(why);
     }

@@ -5,7 +5,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
@@ -17,13 +16,13 @@ import org.hatask.TaskRejectedException;
 import org.hatask.cluster.ClusterState;
 import org.hatask.cluster.Mastership;
 import org.hatask.cluster.NoAnswer;
+import org.hatask.execute.Nesting;
 import org.hatask.execute.TaskDefinition;
 import org.hatask.execute.TaskInvoker;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.aop.ProxyMethodInvocation;
-import org.springframework.aop.framework.Advised;
 import org.springframework.aop.support.AopUtils;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
@@ -70,7 +69,14 @@ public final class HaTaskInterceptor implements MethodInterceptor {
             return invocation.proceed();
         }
         Engine ha = engine.get();
-        return task.isReactive() ? Mono.defer(() -> subscribed(task, invocation, ha)) : dispatch(task, invocation, ha);
+        if (!task.isReactive()) {
+            return dispatch(task, invocation, ha);
+        }
+        // The subscription may happen on another thread than the call of the method.
+        int assembledAt = Nesting.depthOfNextCall();
+        return Mono.deferContextual(context -> Nesting.continueAt(
+                Math.max(assembledAt, context.<Integer>getOrEmpty(Nesting.class).orElse(0)),
+                () -> subscribed(task, invocation, ha)));
     }
 
     private Mono<?> subscribed(TaskDefinition task, MethodInvocation invocation, Engine ha) {
@@ -102,20 +108,15 @@ public final class HaTaskInterceptor implements MethodInterceptor {
                     "Task " + task + " is for the role " + task.role() + " with offRole = REJECT, and node "
                             + ha.cluster().view().self().id() + " has not that role");
         }
-        boolean mustNotBlock = Schedulers.isInNonBlockingThread();
-        if (mustNotBlock && (task.isDurable() || !task.async())) {
+        if (Schedulers.isInNonBlockingThread() && (task.isDurable() || !task.async())) {
             throw blocking(task);
         }
         if (task.isDurable()) {
             return ha.durable().call(task, invocation.getArguments());
         }
-        Dispatcher.LocalCall local = arguments -> inPlace(task, invocation, arguments, ha);
-        if (!task.async()) {
-            return ha.dispatcher().call(task, invocation.getArguments(), local);
-        }
-        // Whatever the method does, nothing else waits for it on a thread of the executor.
-        boolean inPlace = !mustNotBlock && !task.isReactive();
-        return ha.dispatcher().callAsync(task, invocation.getArguments(), inPlace ? local : null);
+        return task.async()
+                ? ha.dispatcher().callAsync(task, invocation.getArguments())
+                : ha.dispatcher().call(task, invocation.getArguments());
     }
 
     /** Whether a scheduler of Spring's has called what {@code @Scheduled} knows nothing of, and that calls the task itself. */
@@ -178,29 +179,5 @@ public final class HaTaskInterceptor implements MethodInterceptor {
         return task.async()
                 ? CompletableFuture.completedFuture(null)
                 : NoAnswer.of(task.method().getReturnType());
-    }
-
-    /** An invocation can proceed only once, so an execution that may come back to this node works on copies. */
-    private static Callable<@Nullable Object> inPlace(
-            TaskDefinition task, MethodInvocation invocation, @Nullable Object[] arguments, Engine ha) {
-        if (invocation instanceof ProxyMethodInvocation own
-                && own.getProxy() instanceof Advised proxy
-                && proxy.isExposeProxy()) {
-            // AopContext knows the proxy by the thread, which is another one to the method.
-            return () -> ha.invoker().invoke(task, arguments);
-        }
-        boolean isOnlyCall = task.retry().maxAttempts() == 1 && arguments == invocation.getArguments();
-        MethodInvocation once = !isOnlyCall && invocation instanceof ProxyMethodInvocation proxy
-                ? proxy.invocableClone(arguments)
-                : invocation;
-        return () -> {
-            try {
-                return once.proceed();
-            } catch (Exception | Error e) {
-                throw e;
-            } catch (Throwable e) {
-                throw new IllegalStateException(e);
-            }
-        };
     }
 }

@@ -74,6 +74,7 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable {
             StoreWatch watch,
             TaskWorker worker,
             ResultWatch results,
+            WaitingParents parents,
             Schedules schedules,
             WaitingWatch waiting,
             List<ScheduledExecutorService> schedulers) {}
@@ -137,7 +138,9 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable {
             new Recurring(() -> schedules.lookAfter(waiting.names()), scheduler, watch).every(WATCH);
         }
         new Recurring(waiting::look, scheduler, watch).every(WATCH);
-        running = new Running(watch, worker, results, schedules, waiting, List.of(scheduler, takeover, housekeeping));
+        WaitingParents parents = new WaitingParents(store, parts, worker::hasSlot, System::nanoTime);
+        new Recurring(parents::check, scheduler, watch).every(SUPERVISE);
+        running = new Running(watch, worker, results, parents, schedules, waiting, List.of(scheduler, takeover, housekeeping));
         worker.start();
     }
 
@@ -218,7 +221,7 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable {
     CompletableFuture<TaskRecord> end(String taskId) {
         Running current = running;
         return current != null
-                ? current.results().end(taskId)
+                ? current.parents().register(taskId, current.results().end(taskId))
                 : CompletableFuture.failedFuture(
                         new HaException(absence() + " So it is not told what becomes of task " + taskId + "."));
     }

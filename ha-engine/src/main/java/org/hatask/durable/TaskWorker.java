@@ -161,6 +161,11 @@ final class TaskWorker {
         hand.close().forEach(runner::giveBack);
     }
 
+    /** Returns whether a task of this name could start on this node now. */
+    boolean hasSlot(String task) {
+        return hand.places(List.of(task)).getOrDefault(task, 0) > 0;
+    }
+
     /** Interrupts what still runs, and waits until what became of everything in hand is written; the first time only. */
     void finish(Duration atMost) {
         drain();

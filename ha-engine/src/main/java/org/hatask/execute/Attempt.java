@@ -14,6 +14,7 @@ import org.hatask.cluster.Partition;
  * @param callerNode id of the node whose call it is
  * @param callerContext what its caller's {@link CallerContext} has captured; empty for nothing
  * @param trace to which it belongs
+ * @param depth how many tasks enclose the call; see {@link Nesting}
  */
 public record Attempt(
         TaskDefinition task,
@@ -24,7 +25,22 @@ public record Attempt(
         long deadlineNanos,
         String callerNode,
         String callerContext,
-        Trace trace) {
+        Trace trace,
+        int depth) {
+
+    /** Creates an attempt that no task has called. */
+    public Attempt(
+            TaskDefinition task,
+            String taskId,
+            int number,
+            Partition partition,
+            long epoch,
+            long deadlineNanos,
+            String callerNode,
+            String callerContext,
+            Trace trace) {
+        this(task, taskId, number, partition, epoch, deadlineNanos, callerNode, callerContext, trace, 0);
+    }
 
     /** One that is for no group and belongs to no trace. */
     public Attempt(TaskDefinition task, String taskId, int number, long epoch, long deadlineNanos, String callerNode) {
@@ -35,14 +51,15 @@ public record Attempt(
     public Attempt by(String context) {
         return context.equals(callerContext)
                 ? this
-                : new Attempt(task, taskId, number, partition, epoch, deadlineNanos, callerNode, context, trace);
+                : new Attempt(task, taskId, number, partition, epoch, deadlineNanos, callerNode, context, trace, depth);
     }
 
     /** The same, as part of a trace. */
     public Attempt in(Trace other) {
         return other == trace
                 ? this
-                : new Attempt(task, taskId, number, partition, epoch, deadlineNanos, callerNode, callerContext, other);
+                : new Attempt(
+                        task, taskId, number, partition, epoch, deadlineNanos, callerNode, callerContext, other, depth);
     }
 
     /** The attempt in messages. */

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
 import org.hatask.TaskArgumentException;
 import org.hatask.TaskResultException;
 import org.jspecify.annotations.Nullable;
@@ -88,6 +89,9 @@ public final class ByValue {
 
     /** The outcome of an attempt on this node, as its caller would get it from another. */
     public Outcome returned(TaskDefinition task, Outcome outcome) {
+        if (outcome instanceof Outcome.Failed failed && !task.async()) {
+            showCaller(failed.error());
+        }
         if (!(outcome instanceof Outcome.Succeeded succeeded) || codec.mayBeShared(succeeded.value())) {
             return outcome;
         }
@@ -95,6 +99,19 @@ public final class ByValue {
             return new Outcome.Succeeded(codec.readResult(task, codec.writeResult(task, succeeded.value())));
         } catch (TaskResultException e) {
             return new Outcome.Succeeded(null, e);
+        }
+    }
+
+    /** Replaces the executor's frames in the stack trace with those of the current thread, as for an exception from another node. */
+    private static void showCaller(Throwable error) {
+        List<StackTraceElement> thrown = Arrays.asList(error.getStackTrace());
+        List<StackTraceElement> ofTask = thrown.stream()
+                .takeWhile(frame -> !frame.getClassName().equals(TaskInvoker.class.getName()))
+                .toList();
+        if (ofTask.size() < thrown.size()) {
+            Stream<StackTraceElement> ofCaller =
+                    Arrays.stream(new Throwable().getStackTrace()).skip(2);
+            error.setStackTrace(Stream.concat(ofTask.stream(), ofCaller).toArray(StackTraceElement[]::new));
         }
     }
 

@@ -15,6 +15,9 @@ public interface CallerContext {
 
         @Override
         public void restore(String captured) {}
+
+        @Override
+        public void clear() {}
     };
 
     /** Longest text of it. */
@@ -27,6 +30,9 @@ public interface CallerContext {
      */
     String capture();
 
-    /** Gives it to the calling thread, which is {@linkplain CleanThread clean} and takes all of it back afterwards. */
+    /** Sets the captured values on the current thread, before an attempt. */
     void restore(String captured);
+
+    /** Removes all values from the current thread, after every attempt. */
+    void clear();
 }

@@ -2,16 +2,16 @@ package org.hatask.execute;
 
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Iterator;
+import java.util.Collection;
+import java.util.Deque;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.SynchronousQueue;
-import java.util.concurrent.ThreadFactory;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -24,14 +24,16 @@ import org.slf4j.LoggerFactory;
  * may begin next, and before it executes that it wakes another one if there is more. Under load those that are awake
  * anyway find most of the work.
  *
- * <p>The lock guards queues, places and who is on its way.
+ * <p>The lock guards the queues, the slots, the running work and the flag for the thread that is being woken.
  */
 final class FairPool {
 
     private static final Logger log = LoggerFactory.getLogger(FairPool.class);
 
     private final Shares places;
-    private final Map<String, Queue<Runnable>> waiting = new LinkedHashMap<>();
+    private final Map<String, Deque<Runnable>> waiting = new LinkedHashMap<>();
+    private final Set<Work> running = new HashSet<>();
+
     /** What this thread executes. */
     private final ThreadLocal<@Nullable Work> executing = new ThreadLocal<>();
 
@@ -39,14 +41,19 @@ final class FairPool {
     private boolean waking;
     private boolean closed;
 
-    /** As many as there are places, and for a moment one more that finds nothing to do. */
-    private final ThreadPoolExecutor threads;
+    private final int most;
+    private final Executor threads;
+    private final boolean reuseThreads;
+
+    /** The work that was running at the previous call of {@link #relieve}. */
+    private Set<Work> runningBefore = Set.of();
 
     /** What one thread executes; for that thread. */
     private static final class Work {
 
         private final String task;
         private final Runnable body;
+        private volatile @Nullable Thread thread;
         private boolean left;
 
         Work(String task, Runnable body) {
@@ -55,17 +62,21 @@ final class FairPool {
         }
     }
 
-    /** @param most threads of one task, at least 1; see {@link Shares} */
-    FairPool(int most, ThreadFactory factory) {
+    /**
+     * @param most threads of one task, at least 1; see {@link Shares}
+     * @param threads runs each command at once
+     * @param reuseThreads whether a thread continues with the next work, rather than end
+     */
+    FairPool(int most, Executor threads, boolean reuseThreads) {
+        this.most = most;
         this.places = new Shares(most);
-        this.threads =
-                new ThreadPoolExecutor(0, Integer.MAX_VALUE, 60, TimeUnit.SECONDS, new SynchronousQueue<>(), factory);
+        this.threads = threads;
+        this.reuseThreads = reuseThreads;
     }
 
     /**
      * Executes it, as soon as its task may have a thread.
      *
-     * @param body throws nothing
      * @throws RejectedExecutionException when the pool is closed
      */
     void execute(String task, Runnable body) {
@@ -104,7 +115,7 @@ final class FairPool {
     /** It will not be executed, if that has not begun. */
     void remove(String task, Runnable body) {
         synchronized (waiting) {
-            Queue<Runnable> queue = waiting.get(task);
+            Deque<Runnable> queue = waiting.get(task);
             if (queue != null && queue.remove(body)) {
                 waits--;
                 if (queue.isEmpty()) {
@@ -120,10 +131,17 @@ final class FairPool {
      */
     void leave(Runnable body) {
         Work own = executing.get();
-        if (own != null && own.body == body && !own.left) {
-            own.left = true;
-            synchronized (waiting) {
-                places.giveBack(own.task);
+        if (own != null && own.body == body) {
+            release(own);
+        }
+    }
+
+    private void release(Work work) {
+        synchronized (waiting) {
+            if (!work.left) {
+                places.giveBack(work.task);
+                work.left = true;
+                running.remove(work);
             }
         }
     }
@@ -131,32 +149,55 @@ final class FairPool {
     /** How many more of the task would begin at once. */
     int room(String task) {
         synchronized (waiting) {
-            Queue<Runnable> queue = waiting.get(task);
+            Deque<Runnable> queue = waiting.get(task);
             return places.room(task) - (queue == null ? 0 : queue.size());
         }
     }
 
     private void wake() {
         try {
-            threads.execute(this::work);
-        } catch (RejectedExecutionException e) {
-            log.trace("closed: what waits is handed back");
-        } catch (OutOfMemoryError e) {
+            threads.execute(() -> work(next(null)));
+        } catch (RuntimeException | Error e) {
             synchronized (waiting) {
                 waking = false;
+                if (closed) {
+                    return;
+                }
             }
-            log.error("There is no thread for tasks that could begin: they wait for one that has it", e);
+            log.error("No thread could be started for waiting tasks; trying again shortly", e);
         }
     }
 
-    private void work() {
-        for (Work work = next(null); work != null; work = next(work)) {
-            executing.set(work);
-            work.body.run();
-            // What a task leaves behind is not for the next one.
-            Thread.interrupted();
+    /** Wakes a thread if waiting work could start. The watchdog calls this too, in case a thread failed or could not be started. */
+    void resume() {
+        synchronized (waiting) {
+            if (waking || waits == 0 || !mayAnyBegin()) {
+                return;
+            }
+            waking = true;
         }
-        executing.remove();
+        wake();
+    }
+
+    private void work(@Nullable Work first) {
+        for (Work work = first; work != null; work = reuseThreads ? next(work) : null) {
+            try {
+                work.thread = Thread.currentThread();
+                executing.set(work);
+                work.body.run();
+            } catch (RuntimeException | Error e) {
+                release(work);
+                log.error("Unexpected error on a thread of task {}; the thread continues", work.task, e);
+            } finally {
+                executing.remove();
+                // What a task leaves behind is not for the next one.
+                Thread.interrupted();
+            }
+        }
+        if (!reuseThreads && first != null) {
+            release(first);
+            resume();
+        }
     }
 
     /** What this thread executes after that, whose place it gives back. */
@@ -167,9 +208,7 @@ final class FairPool {
             if (done == null) {
                 waking = false;
             } else {
-                if (!done.left) {
-                    places.giveBack(done.task);
-                }
+                release(done);
             }
             next = poll();
             wake = next != null && !waking && mayAnyBegin();
@@ -183,16 +222,14 @@ final class FairPool {
 
     /** Takes a place for the next that waits and may have one; its task then is the last in turn. */
     private @Nullable Work poll() {
-        for (Iterator<Map.Entry<String, Queue<Runnable>>> each =
-                        waiting.entrySet().iterator();
-                each.hasNext(); ) {
-            Map.Entry<String, Queue<Runnable>> entry = each.next();
+        for (Map.Entry<String, Deque<Runnable>> entry : waiting.entrySet()) {
             String task = entry.getKey();
-            if (places.take(task)) {
-                Queue<Runnable> queue = entry.getValue();
-                each.remove();
-                Work work = new Work(task, queue.remove());
+            if (places.hasRoom(task)) {
+                Deque<Runnable> queue = entry.getValue();
+                Work work = occupySlot(task, queue.getFirst());
+                queue.removeFirst();
                 waits--;
+                waiting.remove(task);
                 if (!queue.isEmpty()) {
                     waiting.put(task, queue);
                 }
@@ -200,6 +237,61 @@ final class FairPool {
             }
         }
         return null;
+    }
+
+    private Work occupySlot(String task, Runnable body) {
+        Work work = new Work(task, body);
+        running.add(work);
+        places.add(task);
+        return work;
+    }
+
+    /**
+     * Starts waiting work beyond the limit for each task whose running work has not changed since the previous call and only waits for other
+     * threads. That work may be waiting for calls in this very queue, whose depth is unknown because another thread made them. The newest work
+     * starts first, since a nested call arrives after its parent.
+     *
+     * @param isJoining whether a thread waits for the work of another thread
+     */
+    void relieve(Predicate<Thread> isJoining) {
+        List<String> tasks;
+        Set<Work> now;
+        Set<Work> before;
+        synchronized (waiting) {
+            tasks = List.copyOf(waiting.keySet());
+            before = runningBefore;
+            now = tasks.isEmpty() ? Set.of() : Set.copyOf(running);
+            runningBefore = now;
+        }
+        for (String task : tasks) {
+            List<Work> own = now.stream().filter(work -> work.task.equals(task)).toList();
+            Collection<Work> blockers = own.isEmpty() ? now : own;
+            if (!blockers.isEmpty()
+                    && before.containsAll(blockers)
+                    && blockers.stream().map(work -> work.thread).allMatch(t -> t != null && isJoining.test(t))) {
+                startNewest(task);
+            }
+        }
+    }
+
+    private void startNewest(String task) {
+        synchronized (waiting) {
+            Deque<Runnable> queue = waiting.get(task);
+            for (int i = 0; i < most && queue != null && !queue.isEmpty(); i++) {
+                Work work = occupySlot(task, queue.getLast());
+                try {
+                    threads.execute(() -> work(work));
+                } catch (RuntimeException | Error e) {
+                    release(work);
+                    throw e;
+                }
+                queue.removeLast();
+                waits--;
+                if (queue.isEmpty()) {
+                    waiting.remove(task);
+                }
+            }
+        }
     }
 
     private boolean mayAnyBegin() {
@@ -216,7 +308,7 @@ final class FairPool {
         return waits;
     }
 
-    /** Executes nothing any more, and interrupts what runs. What waits is the caller's. */
+    /** Starts no more work, and returns the work that was still waiting. */
     List<Runnable> close() {
         List<Runnable> left = new ArrayList<>();
         synchronized (waiting) {
@@ -225,7 +317,6 @@ final class FairPool {
             waiting.clear();
             waits = 0;
         }
-        threads.shutdownNow();
         return left;
     }
 }

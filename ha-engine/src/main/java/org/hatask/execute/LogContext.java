@@ -14,7 +14,7 @@ final class LogContext {
 
     private LogContext() {}
 
-    /** On a {@linkplain CleanThread clean thread}, which takes all of it back. */
+    /** Sets the entries; {@link ThreadState#clear} removes them after the attempt. */
     static void name(Attempt attempt) {
         MDC.put(NAME, attempt.task().name());
         MDC.put(ID, attempt.taskId());

@@ -1,8 +1,11 @@
 package org.hatask.execute;
 
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
 import org.hatask.Role;
 import org.hatask.StaleEpochException;
@@ -24,6 +27,7 @@ final class RunningAttempt implements TaskContext {
         MASTERSHIP_LOST,
         CALLER_GAVE_UP,
         CALLER_GONE,
+        DEADLOCKED,
         SHUTDOWN
     }
 
@@ -39,7 +43,12 @@ final class RunningAttempt implements TaskContext {
     private long stoppedNanos;
     private boolean interrupted;
     private @Nullable Runnable onStop;
-    private @Nullable Runnable body;
+    private @Nullable Runnable releaseSlot;
+    private final CompletableFuture<Outcome> outcome = new CompletableFuture<>();
+    private final CompletableFuture<Void> lockedOut = new CompletableFuture<>();
+    private volatile String deadlock = "";
+    private volatile List<Thread> blockedCallers = List.of();
+    private volatile @Nullable Throwable engineError;
 
     /**
      * @param journal null when the task is not durable
@@ -82,15 +91,70 @@ final class RunningAttempt implements TaskContext {
         return begun;
     }
 
-    /** What the pool executes for it; set before the pool has it. */
-    void executedBy(Runnable pooled) {
-        body = pooled;
+    /** Completes when the attempt has finished, never exceptionally. */
+    CompletableFuture<Outcome> outcome() {
+        return outcome;
     }
 
-    /** Null where it is executed in place. */
+    /** Sets the action that frees its slot just before the outcome is published. Must be called before the attempt is queued. */
+    void releaseSlotWith(Runnable action) {
+        releaseSlot = action;
+    }
+
+    void complete(Outcome what) {
+        if (releaseSlot != null) {
+            releaseSlot.run();
+        }
+        outcome.complete(what);
+    }
+
+    /** Returns the thread that runs the method now, if any. */
+    synchronized @Nullable Thread thread() {
+        return thread;
+    }
+
+    /** Records that the current thread blocks until this attempt has finished, and with it the threads that wait for the current one. */
+    void blockCurrentThread() {
+        List<Thread> threads = new ArrayList<>();
+        threads.add(Thread.currentThread());
+        if (TaskContext.find().orElse(null) instanceof RunningAttempt parent
+                && parent.thread() == Thread.currentThread()) {
+            threads.addAll(parent.blockedCallers);
+        }
+        blockedCallers = threads;
+    }
+
+    /** Returns the threads of this node that block until this attempt has finished. */
+    List<Thread> blockedCallers() {
+        return blockedCallers;
+    }
+
+    /** Stops the attempt because it can never continue. */
+    void stopDeadlocked(String reason) {
+        if (stopped() == null) {
+            deadlock = "Task " + attempt + " was stopped to end a deadlock: " + reason;
+            stop(Stop.DEADLOCKED);
+        }
+    }
+
+    /** Returns the message of the deadlock for which the attempt was stopped. */
+    String deadlock() {
+        return deadlock;
+    }
+
+    /** Completes when the attempt is found waiting for a lock of its caller. An interrupt does not end such a wait. */
+    CompletableFuture<Void> lockedOut() {
+        return lockedOut;
+    }
+
+    /** Records an error of the engine's own code, without allocating memory. The watchdog then finishes the attempt. */
+    void engineFailed(Throwable error) {
+        engineError = error;
+    }
+
     @Nullable
-    Runnable body() {
-        return body;
+    Throwable engineError() {
+        return engineError;
     }
 
     boolean isDurable() {

@@ -13,15 +13,14 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.ScheduledFuture;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.function.BooleanSupplier;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import org.hatask.HaException;
 import org.hatask.Role;
 import org.hatask.StaleEpochException;
 import org.hatask.TaskContext;
@@ -34,18 +33,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs attempts on this node: those of other nodes on a bounded pool that tasks share fairly, those of this node in place, on
- * the caller's thread.
+ * Runs the attempts of this node, of other nodes and of durable tasks, all in the same way and never on the caller's thread. They differ only
+ * in the limit that applies to them; see {@link TaskThreads}.
  *
  * <p>Every attempt is entered into {@link #running} <em>before</em> it is admitted. Whoever forbids something (a drain, the
  * end of a mastership) first makes the condition true that admission checks, and then goes through the running ones: so an
- * attempt either is refused or is found. A watchdog goes through them twenty times a second and stops what is overdue;
- * that costs a local call nothing but its entry.
+ * attempt either is refused or is found. A watchdog goes through them twenty times a second and stops what is overdue.
  */
 public final class TaskExecutor implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(TaskExecutor.class);
     private static final long WATCH_MILLIS = 50;
+    private static final long IDLE_POLL_MILLIS = 2;
     private static final int RUNS_KEPT = 64;
 
     /** How long an attempt that was told to stop may take to do so before nobody waits for it any more. */
@@ -57,9 +56,11 @@ public final class TaskExecutor implements AutoCloseable {
     private final TaskInvoker invoker;
     private final LongSupplier nanoTime;
     private final ExecutorSettings settings;
-    private final FairPool pool;
-    private final ScheduledExecutorService watchdog;
-    private final CleanThread thread;
+    private final TaskThreads threads;
+    private final ThreadState threadState;
+    private final DeadlockDetector deadlocks;
+    private final Thread watchdog;
+    private final Set<IdleWait> idleWaits = ConcurrentHashMap.newKeySet();
     private final CallerContext callerContext;
 
     /**
@@ -70,17 +71,36 @@ public final class TaskExecutor implements AutoCloseable {
 
     private final Set<RunningAttempt> running = ConcurrentHashMap.newKeySet();
 
-    /** Attempts of other nodes, from their admission to their end: futures hold no thread but are bounded all the same. */
+    /**
+     * Counts the attempts of other nodes from admission to finish, including futures that hold no thread. Nested attempts are exempt: their
+     * parents might have used up the count. The limits of the link bound them.
+     */
     private final Shares admitted;
 
     private final Map<String, Pace> paces = new ConcurrentHashMap<>();
     private final Map<String, LastDurations> runs = new ConcurrentHashMap<>();
     private final TaskObserver observer;
     private volatile boolean draining;
+    private volatile boolean closed;
     private volatile @Nullable String suspicion;
 
-    /** How fast a task is executed for others. */
-    private record Pace(LongAdder completed, BusyEstimate busy) {}
+    /**
+     * How fast a task is executed.
+     *
+     * @param completed attempts of other nodes that have finished
+     * @param abandoned attempts of this node that still run although their callers have stopped waiting
+     */
+    private record Pace(LongAdder completed, BusyEstimate busy, AtomicInteger abandoned) {}
+
+    /** A wait until no matching attempt runs. */
+    private record IdleWait(Predicate<RunningAttempt> which, CompletableFuture<Boolean> done) {}
+
+    /** Wraps the call of a task's method. */
+    public interface Decorator {
+
+        /** Returns the call to make instead of {@code call}, which invokes the method with these arguments. */
+        Callable<@Nullable Object> decorate(@Nullable Object[] arguments, Callable<@Nullable Object> call);
+    }
 
     /**
      * @param self this node
@@ -102,14 +122,15 @@ public final class TaskExecutor implements AutoCloseable {
         this.masterTasks = new MasterAdmission(mastership);
         this.self = self;
         this.invoker = invoker;
-        this.thread = new CleanThread(invoker.classLoader());
+        this.threadState = new ThreadState(invoker.classLoader(), callerContext);
         this.nanoTime = nanoTime;
         this.settings = settings;
         this.admitted =
                 new Shares((int) Math.min((long) settings.threads() + settings.queueCapacity(), Integer.MAX_VALUE));
-        this.pool = new FairPool(settings.threads(), new DaemonThreads("ha-task-"));
-        this.watchdog = new ScheduledThreadPoolExecutor(1, new DaemonThreads("ha-watchdog-"));
-        this.watchdog.scheduleWithFixedDelay(this::watch, WATCH_MILLIS, WATCH_MILLIS, TimeUnit.MILLISECONDS);
+        this.threads = new TaskThreads(settings);
+        this.deadlocks = new DeadlockDetector(settings.virtualThreads());
+        this.watchdog = new DaemonThreads("ha-watchdog-").newThread(this::watchUntilClosed);
+        this.watchdog.start();
     }
 
     /**
@@ -129,51 +150,110 @@ public final class TaskExecutor implements AutoCloseable {
      */
     public CompletableFuture<Outcome> submit(
             Attempt attempt, Supplier<@Nullable Object[]> arguments, @Nullable Journal journal) {
-        long now = nanoTime.getAsLong();
-        RunningAttempt entry = enter(attempt, journal, now);
-        Outcome.Refused refused = admit(attempt, now);
-        if (refused != null) {
-            running.remove(entry);
-            return CompletableFuture.completedFuture(refused);
+        RunningAttempt entry = enter(attempt, journal);
+        if (entry.outcome().isDone()) {
+            return entry.outcome();
         }
-        String task = attempt.task().name();
+        String task = entry.taskName();
         Pace pace = pace(task);
-        if (!admitted.take(task)) {
-            running.remove(entry);
-            return CompletableFuture.completedFuture(busy(entry, pace));
+        boolean counted = journal == null && attempt.depth() == 0;
+        if (counted && !admitted.take(task)) {
+            endUncalled(entry, busy(entry, pace));
+            return entry.outcome();
         }
-        CompletableFuture<Outcome> outcome = new CompletableFuture<>();
-        Runnable body = () -> readAndRun(entry, arguments, outcome);
-        entry.executedBy(body);
+        CompletableFuture<Outcome> ended = entry.outcome().whenComplete((done, error) -> {
+            if (counted) {
+                if (entry.hasBegun()) {
+                    pace.completed().increment();
+                }
+                admitted.giveBack(task);
+            }
+        });
+        TaskThreads.Source source = journal == null ? TaskThreads.Source.REMOTE : TaskThreads.Source.DURABLE;
+        start(entry, threads.pool(source, attempt.depth()), arguments, (read, call) -> call);
+        // A copy, because cancelling the stage itself would skip its action.
+        return ended.copy();
+    }
+
+    /**
+     * Runs an attempt that this node has called itself. It is not refused for a full queue. Cancelling or completing the returned future stops
+     * the attempt.
+     *
+     * <p>If the method returns no future, the current thread must wait for the outcome. Such an attempt starts at once: the number of callers
+     * already limits the number of attempts.
+     *
+     * @return completes with the outcome, or exceptionally with an {@link HaException} if the attempt is in a deadlock with its caller
+     */
+    public CompletableFuture<Outcome> submitLocal(
+            Attempt attempt, Supplier<@Nullable Object[]> arguments, Decorator decorator) {
+        RunningAttempt entry = enter(attempt, null);
+        if (entry.outcome().isDone()) {
+            return entry.outcome();
+        }
+        AtomicInteger abandoned = pace(entry.taskName()).abandoned();
+        boolean blocking = !attempt.task().async();
+        if (blocking) {
+            entry.blockCurrentThread();
+        }
+        CompletableFuture<Outcome> result = entry.outcome().copy();
+        entry.lockedOut().thenRun(() -> result.completeExceptionally(new HaException(entry.deadlock())));
+        result.whenComplete((outcome, error) -> {
+            if (!entry.outcome().isDone()) {
+                abandoned.incrementAndGet();
+                entry.outcome().thenRun(abandoned::decrementAndGet);
+                stopIfOverdue(entry, nanoTime.getAsLong());
+                entry.stop(RunningAttempt.Stop.CALLER_GAVE_UP);
+            }
+        });
+        // Attempts that ignore their interrupt outlive their callers, who then no longer limit them.
+        boolean atOnce = blocking && attempt.depth() <= TaskThreads.SHALLOW && abandoned.get() < settings.threads();
+        start(entry, atOnce ? null : threads.pool(TaskThreads.Source.LOCAL, attempt.depth()), arguments, decorator);
+        return result;
+    }
+
+    /**
+     * Registers a direct call that the current thread makes, to any node, for the detection of deadlocks.
+     *
+     * @return the action to run when the call has finished
+     */
+    public Runnable registerCall() {
+        return deadlocks.register(threadState.transactionResources());
+    }
+
+    /** @param pool null to start the attempt at once */
+    private void start(
+            RunningAttempt entry,
+            @Nullable FairPool pool,
+            Supplier<@Nullable Object[]> arguments,
+            Decorator decorator) {
+        String task = entry.taskName();
+        Runnable body = () -> execute(entry, arguments, decorator);
         // What waits for a thread and is told to stop does not begin any more, so nobody need wait for that thread.
         entry.onStop(() -> {
             if (!entry.hasBegun()) {
-                pool.remove(task, body);
-                endUncalled(entry, notStarted(entry), outcome);
+                if (pool != null) {
+                    pool.remove(task, body);
+                }
+                endUncalled(entry, notStarted(entry));
             }
         });
-        CompletableFuture<Outcome> ended = outcome.whenComplete((done, error) -> {
-            if (entry.hasBegun()) {
-                pace.completed().increment();
-            }
-            admitted.giveBack(task);
-        });
-        boolean taken;
+        boolean taken = true;
         try {
-            if (journal == null) {
-                pool.execute(task, body);
-                taken = true;
-            } else {
+            if (pool == null) {
+                threads.start(body);
+            } else if (entry.isDurable()) {
+                // The next durable attempt starts as soon as this outcome is published, and must find the slot free.
+                entry.releaseSlotWith(() -> pool.leave(body));
                 taken = pool.executeNow(task, body);
+            } else {
+                pool.execute(task, body);
             }
         } catch (RejectedExecutionException e) {
             taken = false;
         }
         if (!taken) {
-            running.remove(entry);
-            outcome.complete(busy(entry, pace));
+            endUncalled(entry, busy(entry, pace(task)));
         }
-        return ended;
     }
 
     private Pace pace(String task) {
@@ -181,7 +261,8 @@ public final class TaskExecutor implements AutoCloseable {
         return known != null
                 ? known
                 : paces.computeIfAbsent(
-                        task, name -> new Pace(new LongAdder(), new BusyEstimate(nanoTime.getAsLong())));
+                        task,
+                        name -> new Pace(new LongAdder(), new BusyEstimate(nanoTime.getAsLong()), new AtomicInteger()));
     }
 
     private Outcome.Refused busy(RunningAttempt entry, Pace pace) {
@@ -200,70 +281,62 @@ public final class TaskExecutor implements AutoCloseable {
                                         nanoTime.getAsLong(), pace.completed().sum(), waiting));
     }
 
-    /**
-     * Runs the attempt on the calling thread, with {@code body} as the method. The future is complete on return, but for
-     * methods that return a future themselves; it never completes exceptionally.
-     */
-    public CompletableFuture<Outcome> runInPlace(Attempt attempt, Callable<@Nullable Object> body) {
-        CompletableFuture<Outcome> outcome = new CompletableFuture<>();
+    /** Registers the attempt; its outcome is complete on return if this node refuses it. */
+    private RunningAttempt enter(Attempt attempt, @Nullable Journal journal) {
         long now = nanoTime.getAsLong();
-        RunningAttempt entry = enter(attempt, null, now);
-        if (begins(entry, now, outcome)) {
-            run(entry, now, body, outcome);
-        }
-        return outcome;
-    }
-
-    private RunningAttempt enter(Attempt attempt, @Nullable Journal journal, long now) {
         RunningAttempt entry = new RunningAttempt(attempt, mastership, nanoTime, journal, now);
         running.add(entry);
+        Outcome.Refused refused = admit(attempt, now);
+        if (refused != null) {
+            endUncalled(entry, refused);
+        }
         return entry;
     }
 
-    private boolean begins(RunningAttempt entry, long now, CompletableFuture<Outcome> outcome) {
-        Outcome.Refused refused = admit(entry.details(), now);
-        if (refused == null && entry.begin(now)) {
-            return true;
-        }
-        endUncalled(entry, refused != null ? refused : notStarted(entry), outcome);
-        return false;
-    }
-
-    private void endUncalled(RunningAttempt entry, Outcome what, CompletableFuture<Outcome> outcome) {
+    private void endUncalled(RunningAttempt entry, Outcome what) {
         entry.end();
         running.remove(entry);
-        complete(entry, what, outcome);
+        entry.complete(what);
     }
 
-    /** Whoever hears of the end of a durable attempt begins the next one at once, and finds the place free. */
-    private void complete(RunningAttempt entry, Outcome what, CompletableFuture<Outcome> outcome) {
-        Runnable body = entry.body();
-        if (body != null && entry.isDurable()) {
-            pool.leave(body);
+    /** Runs on the attempt's thread, and throws nothing. */
+    private void execute(RunningAttempt entry, Supplier<@Nullable Object[]> arguments, Decorator decorator) {
+        try {
+            readAndRun(entry, arguments, decorator);
+        } catch (RuntimeException | Error e) {
+            entry.end();
+            entry.engineFailed(e);
         }
-        outcome.complete(what);
     }
 
-    private void readAndRun(
-            RunningAttempt entry, Supplier<@Nullable Object[]> arguments, CompletableFuture<Outcome> outcome) {
-        if (!begins(entry, nanoTime.getAsLong(), outcome)) {
+    private void readAndRun(RunningAttempt entry, Supplier<@Nullable Object[]> arguments, Decorator decorator) {
+        long now = nanoTime.getAsLong();
+        Outcome.Refused refused = admit(entry.details(), now);
+        if (refused != null || !entry.begin(now)) {
+            endUncalled(entry, refused != null ? refused : notStarted(entry));
             return;
         }
+        threadState.prepare();
         @Nullable Object[] read;
         try {
             read = arguments.get();
         } catch (RuntimeException | Error e) {
-            endUncalled(entry, entry.stopped() == null ? unreadable(entry, e) : notStarted(entry), outcome);
+            threadState.clear();
+            endUncalled(entry, entry.stopped() == null ? unreadable(entry, e) : notStarted(entry));
             return;
         }
         // That may have taken long, and what was allowed before it is not any more.
-        long now = nanoTime.getAsLong();
-        Outcome.Refused refused = admit(entry.details(), now);
+        now = nanoTime.getAsLong();
+        refused = admit(entry.details(), now);
         if (refused != null || entry.stopped() != null) {
-            endUncalled(entry, refused != null ? refused : notStarted(entry), outcome);
+            threadState.clear();
+            endUncalled(entry, refused != null ? refused : notStarted(entry));
             return;
         }
-        run(entry, now, () -> invoker.invoke(entry.details().task(), read), outcome);
+        run(
+                entry,
+                now,
+                decorator.decorate(read, () -> invoker.invoke(entry.details().task(), read)));
     }
 
     private static Outcome unreadable(RunningAttempt entry, Throwable e) {
@@ -280,22 +353,23 @@ public final class TaskExecutor implements AutoCloseable {
                 Refusal.BAD_ARGUMENTS, "reading them ended with " + e.getClass().getName());
     }
 
-    private void run(
-            RunningAttempt entry, long begun, Callable<@Nullable Object> body, CompletableFuture<Outcome> outcome) {
+    private void run(RunningAttempt entry, long begun, Callable<@Nullable Object> body) {
         Ran ran;
         try {
-            ran = thread.call(() -> call(entry, body));
+            ran = call(entry, body);
         } catch (RuntimeException | Error e) {
             // No doing of the method's, whose errors are in what it ran to.
             ran = new Ran(TaskObserver.Run.NONE, null, e);
+        } finally {
+            entry.end();
+            threadState.clear();
         }
-        entry.end();
         if (ran.error() != null) {
-            end(entry, begun, failed(entry, ran.error()), ran.observed(), outcome);
+            end(entry, begun, failed(entry, ran.error()), ran.observed());
         } else if (entry.details().task().async() && ran.result() instanceof CompletableFuture<?> future) {
-            followUp(entry, begun, future, ran.observed(), outcome);
+            followUp(entry, begun, future, ran.observed());
         } else {
-            end(entry, begun, new Outcome.Succeeded(ran.result()), ran.observed(), outcome);
+            end(entry, begun, new Outcome.Succeeded(ran.result()), ran.observed());
         }
     }
 
@@ -334,13 +408,7 @@ public final class TaskExecutor implements AutoCloseable {
         return new Ran(observed, result, error);
     }
 
-    private void end(
-            RunningAttempt entry,
-            long begun,
-            Outcome ended,
-            TaskObserver.Run observed,
-            CompletableFuture<Outcome> outcome) {
-        running.remove(entry);
+    private void end(RunningAttempt entry, long begun, Outcome ended, TaskObserver.Run observed) {
         long now = nanoTime.getAsLong();
         long took = now - begun;
         Outcome what = inTime(entry, ended, now);
@@ -351,7 +419,8 @@ public final class TaskExecutor implements AutoCloseable {
             tellWhere(entry.details(), failed);
         }
         observed.ended(what, took);
-        complete(entry, what, outcome);
+        running.remove(entry);
+        entry.complete(what);
     }
 
     /** Its caller decides what the failure means, but may be far from this log. */
@@ -375,19 +444,19 @@ public final class TaskExecutor implements AutoCloseable {
     }
 
     /** The method has returned a future: the attempt runs until that completes; to stop it means to cancel the future. */
-    private void followUp(
-            RunningAttempt entry,
-            long begun,
-            CompletableFuture<?> future,
-            TaskObserver.Run observed,
-            CompletableFuture<Outcome> outcome) {
+    private void followUp(RunningAttempt entry, long begun, CompletableFuture<?> future, TaskObserver.Run observed) {
         entry.onStop(() -> cancellations.execute(() -> cancel(entry, future)));
-        future.whenComplete((value, error) -> end(
-                entry,
-                begun,
-                error == null ? new Outcome.Succeeded(value) : failed(entry, unwrap(error)),
-                observed,
-                outcome));
+        future.whenComplete((value, error) -> {
+            try {
+                end(
+                        entry,
+                        begun,
+                        error == null ? new Outcome.Succeeded(value) : failed(entry, unwrap(error)),
+                        observed);
+            } catch (RuntimeException | Error e) {
+                entry.engineFailed(e);
+            }
+        });
     }
 
     /** What the application hangs on its future runs here, and may block: not where others are stopped. */
@@ -457,9 +526,23 @@ public final class TaskExecutor implements AutoCloseable {
         return callerContext;
     }
 
-    /** How many more attempts of the task would begin at once. */
+    /** Returns how many more durable attempts of the task would start at once. */
     public int room(String task) {
-        return pool.room(task);
+        return threads.pool(TaskThreads.Source.DURABLE, 0).room(task);
+    }
+
+    /**
+     * Returns the running durable attempts if each of them is among the candidates and only waits, by blocking on a future or by having
+     * returned one. Otherwise returns an empty set.
+     */
+    public Set<TaskContext> durableAttemptsIfAllWait(Set<TaskContext> candidates) {
+        List<RunningAttempt> durable =
+                running.stream().filter(RunningAttempt::isDurable).toList();
+        boolean allWait = candidates.containsAll(durable)
+                && durable.stream()
+                        .map(RunningAttempt::thread)
+                        .allMatch(thread -> thread == null || DeadlockDetector.isJoining(thread));
+        return allWait ? Set.copyOf(durable) : Set.of();
     }
 
     private static Outcome notStarted(RunningAttempt entry) {
@@ -470,6 +553,7 @@ public final class TaskExecutor implements AutoCloseable {
                 new Outcome.Refused(Refusal.NOT_MASTER, "the mastership ended before it could start");
             case CALLER_GONE ->
                 new Outcome.Refused(Refusal.TOO_LATE, "its caller had left the cluster before it could start");
+            case DEADLOCKED -> new Outcome.Refused(Refusal.BUSY, entry.deadlock());
             case SHUTDOWN -> new Outcome.Refused(Refusal.DRAINING, "the node stopped before it could start");
             case CALLER_GAVE_UP ->
                 entry.isDurable()
@@ -508,25 +592,65 @@ public final class TaskExecutor implements AutoCloseable {
                         "it was interrupted on node " + self.get().id() + ", as its caller had left the cluster",
                         false);
             case CALLER_GAVE_UP -> new Outcome.Cancelled();
+            case DEADLOCKED -> Outcome.Failed.of(new HaException(entry.deadlock(), error));
         };
+    }
+
+    /** A plain loop, because a scheduled executor needs memory between two runs and never repeats a run that has failed. */
+    private void watchUntilClosed() {
+        Throwable unreported = null;
+        long watched = System.nanoTime();
+        long checked = watched;
+        while (!closed) {
+            try {
+                LockSupport.parkNanos(
+                        TimeUnit.MILLISECONDS.toNanos(idleWaits.isEmpty() ? WATCH_MILLIS : IDLE_POLL_MILLIS));
+                Thread.interrupted();
+                if (unreported != null) {
+                    Throwable error = unreported;
+                    unreported = null;
+                    log.error("The watchdog of running tasks failed; it continues", error);
+                }
+                idleWaits.forEach(this::completeIfIdle);
+                long now = System.nanoTime();
+                if (now - watched >= TimeUnit.MILLISECONDS.toNanos(WATCH_MILLIS)) {
+                    watched = now;
+                    watch();
+                }
+                if (now - checked >= DeadlockDetector.INTERVAL.toNanos()) {
+                    checked = now;
+                    deadlocks.check(running, threads.pools());
+                }
+            } catch (RuntimeException | Error e) {
+                // Logged in the next round: there may be no memory for it now.
+                unreported = e;
+            }
+        }
     }
 
     private void watch() {
         long now = nanoTime.getAsLong();
         paces.forEach((task, pace) ->
                 pace.busy().observe(now, pace.completed().sum(), admitted.of(task) >= settings.threads()));
-        stopOverdue(now);
+        for (RunningAttempt entry : running) {
+            Throwable error = entry.engineError();
+            if (error == null) {
+                stopIfOverdue(entry, now);
+            } else {
+                endUncalled(entry, new Outcome.Unknown("the executor failed with " + error, false));
+                log.error("The executor failed while it ran task {}; the outcome is unknown", entry.details(), error);
+            }
+        }
+        threads.pools().forEach(FairPool::resume);
     }
 
-    private void stopOverdue(long now) {
-        for (RunningAttempt entry : running) {
-            if (entry.isOverdue(now) && entry.stopped() == null) {
-                log.warn(
-                        "Task {} is told to stop after its timeout of {}",
-                        entry.details(),
-                        entry.details().task().timeout());
-                entry.stop(RunningAttempt.Stop.TIMED_OUT);
-            }
+    private static void stopIfOverdue(RunningAttempt entry, long now) {
+        if (entry.isOverdue(now) && entry.stopped() == null) {
+            log.warn(
+                    "Task {} is told to stop after its timeout of {}",
+                    entry.details(),
+                    entry.details().task().timeout());
+            entry.stop(RunningAttempt.Stop.TIMED_OUT);
         }
     }
 
@@ -650,30 +774,25 @@ public final class TaskExecutor implements AutoCloseable {
 
     /** Without a thread of its own: the watchdog looks every now and then. */
     private CompletableFuture<Boolean> ended(Predicate<RunningAttempt> which, Duration atMost) {
-        BooleanSupplier none = () -> running.stream().noneMatch(which);
-        CompletableFuture<Boolean> done = new CompletableFuture<>();
-        if (none.getAsBoolean()) {
-            done.complete(true);
-            return done;
+        IdleWait wait = new IdleWait(which, new CompletableFuture<>());
+        CompletableFuture<Boolean> done = wait.done();
+        completeIfIdle(wait);
+        if (closed) {
+            done.complete(false);
         }
-        ScheduledFuture<?> polling;
-        try {
-            polling = watchdog.scheduleWithFixedDelay(
-                    () -> {
-                        if (none.getAsBoolean()) {
-                            done.complete(true);
-                        }
-                    },
-                    1,
-                    2,
-                    TimeUnit.MILLISECONDS);
-        } catch (RejectedExecutionException closed) {
-            done.complete(none.getAsBoolean());
-            return done;
+        if (!done.isDone()) {
+            idleWaits.add(wait);
+            done.completeOnTimeout(false, Math.max(0, atMost.toMillis()), TimeUnit.MILLISECONDS);
+            done.whenComplete((ended, error) -> idleWaits.remove(wait));
+            LockSupport.unpark(watchdog);
         }
-        done.completeOnTimeout(false, Math.max(0, atMost.toMillis()), TimeUnit.MILLISECONDS);
-        done.whenComplete((ended, error) -> polling.cancel(false));
         return done;
+    }
+
+    private void completeIfIdle(IdleWait wait) {
+        if (running.stream().noneMatch(wait.which())) {
+            wait.done().complete(true);
+        }
     }
 
     /** The attempts that run here now, the oldest first. */
@@ -711,7 +830,7 @@ public final class TaskExecutor implements AutoCloseable {
 
     /** How many attempts wait for a thread. */
     public int queued() {
-        return pool.waiting();
+        return threads.pools().stream().mapToInt(FairPool::waiting).sum();
     }
 
     /** How many of one task may wait. */
@@ -733,7 +852,8 @@ public final class TaskExecutor implements AutoCloseable {
     public void close() {
         draining = true;
         running.forEach(entry -> entry.stop(RunningAttempt.Stop.SHUTDOWN));
-        pool.close().forEach(Runnable::run);
-        watchdog.shutdownNow();
+        threads.close().forEach(Runnable::run);
+        closed = true;
+        LockSupport.unpark(watchdog);
     }
 }

@@ -11,6 +11,7 @@ import org.springframework.beans.factory.config.ConfigurableBeanFactory;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 import reactor.core.publisher.Mono;
+import reactor.util.context.Context;
 
 /**
  * Calls a task's method on its bean, through the bean's proxy so that transactions and other advice apply, but past the
@@ -59,7 +60,11 @@ public final class TaskInvoker {
     }
 
     private static @Nullable Object future(@Nullable Object result) {
-        return result instanceof Mono<?> mono ? mono.toFuture() : result;
+        // Operators may call other tasks on any thread, so the depth goes into the subscriber's context.
+        return result instanceof Mono<?> mono
+                ? mono.contextWrite(Context.of(Nesting.class, Nesting.depthOfNextCall()))
+                        .toFuture()
+                : result;
     }
 
     /**

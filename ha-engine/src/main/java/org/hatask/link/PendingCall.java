@@ -13,6 +13,9 @@ final class PendingCall {
     /** The header with what the application names of the caller's context. */
     static final String CONTEXT = "ha-context";
 
+    /** The header with the depth of a nested call, as a decimal number. */
+    static final String DEPTH = "ha-depth";
+
     private final long id;
     private final Attempt attempt;
     private final byte @Nullable [] arguments;
@@ -78,11 +81,16 @@ final class PendingCall {
     /** The caller's context always goes along, and comes first: of too many headers the last stay behind. */
     private Map<String, String> headers(boolean traced) {
         Map<String, String> trace = traced ? attempt.trace().headers() : Map.of();
-        if (attempt.callerContext().isEmpty()) {
+        if (attempt.callerContext().isEmpty() && attempt.depth() == 0) {
             return trace;
         }
         Map<String, String> headers = new LinkedHashMap<>();
-        headers.put(CONTEXT, attempt.callerContext());
+        if (attempt.depth() > 0) {
+            headers.put(DEPTH, Integer.toString(attempt.depth()));
+        }
+        if (!attempt.callerContext().isEmpty()) {
+            headers.put(CONTEXT, attempt.callerContext());
+        }
         headers.putAll(trace);
         return headers;
     }

@@ -10,6 +10,7 @@ import java.util.stream.Collectors;
 import org.hatask.cluster.Partition;
 import org.hatask.execute.ArgumentCodec;
 import org.hatask.execute.Attempt;
+import org.hatask.execute.Nesting;
 import org.hatask.execute.Outcome;
 import org.hatask.execute.Refusal;
 import org.hatask.execute.TaskDefinition;
@@ -86,7 +87,8 @@ public final class TaskReceiver {
                 deadline,
                 callerNode,
                 call.headers().getOrDefault(PendingCall.CONTEXT, ""),
-                Trace.of(call.headers()));
+                Trace.of(call.headers()),
+                depth(call));
         CompletableFuture<Outcome> running;
         try {
             running = executor.submit(attempt, () -> codec.readArguments(task, call.arguments()));
@@ -95,6 +97,16 @@ public final class TaskReceiver {
             running = CompletableFuture.failedFuture(e);
         }
         running.whenComplete((outcome, error) -> answer.accept(answer(call, task, outcome, error)));
+    }
+
+    /** Returns the depth of the call; a malformed header counts as none, like any other. */
+    private static int depth(Frame.Call call) {
+        try {
+            int depth = Integer.parseInt(call.headers().getOrDefault(PendingCall.DEPTH, "0"));
+            return Math.max(0, Math.min(depth, Nesting.MAX_DEPTH));
+        } catch (NumberFormatException e) {
+            return 0;
+        }
     }
 
     void cancel(Frame.Call call, String callerNode) {

@@ -28,7 +28,7 @@ public final class ExecutorMeters implements MeterBinder {
     @Override
     public void bindTo(MeterRegistry registry) {
         gauge(registry, "ha.executor.in.flight", "Attempts that run here or wait for a thread", executor::inFlight);
-        gauge(registry, "ha.executor.queued", "Attempts of other nodes that wait for a thread", executor::queued);
+        gauge(registry, "ha.executor.queued", "Attempts that wait for a thread", executor::queued);
         gauge(
                 registry,
                 "ha.executor.threads",

@@ -25,7 +25,7 @@ final class TaskMeters {
 
     private static final Logger log = LoggerFactory.getLogger(TaskMeters.class);
 
-    /** Limits of the histograms' buckets: from a call in place to what an operator would call long. */
+    /** Limits of the histograms' buckets: from a local call to what an operator would call long. */
     private static final Duration[] BUCKETS = {
         Duration.ofMillis(1),
         Duration.ofMillis(5),

@@ -83,6 +83,7 @@ public final class PropagatedContext implements CallerContext {
 
     private final ContextRegistry registry;
     private final Set<String> staying = ConcurrentHashMap.newKeySet();
+    private final Set<Object> uncleared = ConcurrentHashMap.newKeySet();
 
     public PropagatedContext(ContextRegistry registry) {
         this.registry = registry;
@@ -144,6 +145,28 @@ public final class PropagatedContext implements CallerContext {
             JsonNode value = values.get(String.valueOf(accessor.key()));
             if (value != null) {
                 set(accessor, value);
+            }
+        }
+    }
+
+    @Override
+    public void clear() {
+        for (ThreadLocalAccessor<?> accessor : registry.getThreadLocalAccessors()) {
+            try {
+                if (accessor instanceof ObservationThreadLocalAccessor observations) {
+                    // Its setValue() would open one more scope instead of removing any.
+                    observations.getObservationRegistry().setCurrentObservationScope(null);
+                } else if (accessor.getValue() != null) {
+                    accessor.setValue();
+                }
+            } catch (RuntimeException e) {
+                if (uncleared.add(accessor.key())) {
+                    log.warn(
+                            "The context value '{}' could not be cleared after a task; the next task may see it."
+                                    + " Implement setValue() without parameters in its ThreadLocalAccessor",
+                            accessor.key(),
+                            e);
+                }
             }
         }
     }

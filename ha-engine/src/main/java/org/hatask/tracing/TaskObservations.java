@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Makes an observation of every call, below it one of every attempt, and below that, on the node that executes it for another
- * one, one of its run. Of an attempt in place there is no third one: the method runs in the scope of the attempt itself. What
+ * one, one of its run. Of a local attempt there is no third one: the method runs in the scope of the attempt itself. What
  * belongs together is told by Micrometer's propagation, for which the link carries headers.
  *
  * <p>Handlers are the application's; what one throws costs the observation, never the call. Thread-safe.

@@ -7,6 +7,7 @@ import static org.hatask.cluster.NodeBuilder.aNode;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
@@ -42,6 +43,8 @@ class DispatcherTest {
     @SuppressWarnings("unused")
     static class Desk {
 
+        final CompletableFuture<String> returned = new CompletableFuture<>();
+
         @HaTask
         public String quote() {
             return "";
@@ -49,9 +52,11 @@ class DispatcherTest {
 
         @HaTask
         public CompletableFuture<String> later() {
-            return new CompletableFuture<>();
+            return returned;
         }
     }
+
+    private final Desk desk = new Desk();
 
     private final CompletableFuture<Outcome> answer = new CompletableFuture<>();
     private volatile CompletableFuture<Outcome> asked = new CompletableFuture<>();
@@ -69,7 +74,7 @@ class DispatcherTest {
                 new ExecutorSettings(1, 1),
                 () -> 0,
                 () -> self,
-                new TaskInvoker(new StaticListableBeanFactory()),
+                new TaskInvoker(new StaticListableBeanFactory(Map.of("bean", desk))),
                 System::nanoTime,
                 TaskObserver.NONE,
                 CallerContext.NONE);
@@ -121,11 +126,11 @@ class DispatcherTest {
     }
 
     private Object call() throws Throwable {
-        return dispatcher.call(task("quote"), new Object[0], arguments -> () -> "here");
+        return dispatcher.call(task("quote"), new Object[0]);
     }
 
     private CompletableFuture<Object> callLater() {
-        return dispatcher.callAsync(task("later"), new Object[0], arguments -> () -> "here");
+        return dispatcher.callAsync(task("later"), new Object[0]);
     }
 
     private static TaskDefinition task(String method) {
@@ -180,32 +185,16 @@ class DispatcherTest {
     }
 
     @Test
-    void aFutureThatAMethodInPlaceReturnsCompleteIsSoForItsCaller() {
-        cluster.setMembers(List.of(self), Orders.NONE);
-        CompletableFuture<String> complete = CompletableFuture.completedFuture("here");
-
-        CompletableFuture<Object> call =
-                dispatcher.callAsync(task("later"), new Object[0], arguments -> () -> complete);
-
-        assertThat(call).isCompletedWithValue("here");
-        assertThat(callbacks).hasValue(0);
-        assertThat(fitness.told).containsExactly("begin n1", "ended n1 Succeeded");
-    }
-
-    @Test
     void whatDependsOnAFutureRunsOnTheThreadsForThatAndNotWhereTheMethodCompletesIt() {
         cluster.setMembers(List.of(self), Orders.NONE);
-        CompletableFuture<String> returned = new CompletableFuture<>();
-        CompletableFuture<Object> call =
-                dispatcher.callAsync(task("later"), new Object[0], arguments -> () -> returned);
-        AtomicInteger callbacksBefore = new AtomicInteger(-1);
-        call.thenAccept(value -> callbacksBefore.set(callbacks.get()));
+        CompletableFuture<Object> call = callLater();
+        CompletableFuture<Integer> callbacksBefore = call.thenApply(value -> callbacks.get());
         assertThat(call).isNotDone();
 
-        returned.complete("here");
+        desk.returned.complete("here");
 
+        assertThat(callbacksBefore).succeedsWithin(PATIENCE).isEqualTo(1);
         assertThat(call).isCompletedWithValue("here");
-        assertThat(callbacksBefore).hasValue(1);
     }
 
     // ---- while the node is asked after its connection broke

@@ -84,6 +84,7 @@ class ExecutionTest {
     private RetryBudget budget = new RetryBudget(0, 1000, () -> nanos);
     private final Recorder recorder = new Recorder();
     private boolean stopped;
+    private int depth;
     private boolean strategyWantsNone;
 
     private static Node node(String id) {
@@ -110,6 +111,7 @@ class ExecutionTest {
                 null,
                 decisions,
                 callerRemaining,
+                depth,
                 new Execution.Environment(
                         () -> view,
                         (which, key, candidates) ->
@@ -819,6 +821,20 @@ class ExecutionTest {
         assertThat(second.atMost()).isEqualTo(Duration.ofMillis(600));
         pass(second);
         assertThat(tried(execution.next()).node()).isEqualTo(n2);
+    }
+
+    @Test
+    void aNestedCallIsRefusedLongBeforeItsTimeoutWhenAllNodesStayBusy() {
+        depth = 1;
+        Execution execution = execution("master");
+        long start = nanos;
+
+        allEndWith(execution, BUSY);
+
+        assertThat(thrown(execution.next()))
+                .isInstanceOf(TaskRejectedException.class)
+                .hasMessageContaining("could deadlock");
+        assertThat(Duration.ofNanos(nanos - start)).isEqualTo(Execution.NESTED_PATIENCE);
     }
 
     @Test

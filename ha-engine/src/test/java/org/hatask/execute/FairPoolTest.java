@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -14,6 +15,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class FairPoolTest {
 
@@ -21,12 +24,14 @@ class FairPoolTest {
 
     private final CountDownLatch leave = new CountDownLatch(1);
     private final List<String> done = new CopyOnWriteArrayList<>();
-    private final FairPool pool = new FairPool(2, Executors.defaultThreadFactory());
+    private final ExecutorService threads = Executors.newCachedThreadPool();
+    private final FairPool pool = new FairPool(2, threads, true);
 
     @AfterEach
     void close() {
         leave.countDown();
         pool.close();
+        threads.shutdownNow();
     }
 
     private void hold() {
@@ -168,7 +173,7 @@ class FairPoolTest {
     @Test
     void closedAtAnyMomentItExecutesOrHandsBackEachThatItTook() throws InterruptedException {
         for (int i = 0; i < 500; i++) {
-            FairPool closing = new FairPool(2, Executors.defaultThreadFactory());
+            FairPool closing = new FairPool(2, threads, true);
             AtomicInteger executed = new AtomicInteger();
             AtomicInteger taken = new AtomicInteger();
             CountDownLatch enough = new CountDownLatch(i % 50);
@@ -193,6 +198,39 @@ class FairPoolTest {
                     .until(() -> executed.get() + left == taken.get());
         }
         assertThat(done).hasSize(500);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void anErrorCostsNoSlot(boolean reuseThreads) {
+        FairPool failing = new FairPool(1, threads, reuseThreads);
+        for (int i = 0; i < 3; i++) {
+            failing.execute("a", () -> {
+                throw new OutOfMemoryError("from the test");
+            });
+        }
+        failing.execute("a", () -> done.add("after"));
+
+        await().atMost(LONG).until(() -> done.contains("after") && failing.room("a") == 1);
+    }
+
+    @Test
+    void workForWhichNoThreadCouldBeStartedRunsLater() {
+        AtomicInteger starts = new AtomicInteger();
+        FairPool starved = new FairPool(
+                1,
+                work -> {
+                    if (starts.getAndIncrement() == 0) {
+                        throw new OutOfMemoryError("unable to create native thread");
+                    }
+                    threads.execute(work);
+                },
+                true);
+        starved.execute("a", () -> done.add("later"));
+
+        starved.resume();
+
+        await().atMost(LONG).until(() -> done.contains("later"));
     }
 
     @Test

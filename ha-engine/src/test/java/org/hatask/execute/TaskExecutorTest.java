@@ -5,18 +5,30 @@ import static org.awaitility.Awaitility.await;
 import static org.hatask.cluster.NodeBuilder.aNode;
 
 import java.io.IOException;
+import java.lang.management.BufferPoolMXBean;
+import java.lang.management.ManagementFactory;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
@@ -29,11 +41,16 @@ import org.hatask.cluster.Partition;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.mockito.Mockito;
 import org.slf4j.MDC;
 import org.springframework.beans.factory.support.StaticListableBeanFactory;
+import org.springframework.context.i18n.LocaleContextHolder;
+import org.springframework.security.authentication.TestingAuthenticationToken;
+import org.springframework.security.core.context.SecurityContextHolder;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 @Timeout(120)
 class TaskExecutorTest {
@@ -84,6 +101,7 @@ class TaskExecutorTest {
     private final Desk desk = new Desk();
     private final AtomicLong heldEpoch = new AtomicLong();
     private final AtomicLong skippedNanos = new AtomicLong();
+    private final AtomicInteger watchdogErrors = new AtomicInteger();
     private Node self = aNode("n1", "i1").at("http://localhost:1").build();
     private final StaticListableBeanFactory beans = new StaticListableBeanFactory();
     private final Recorder recorder = new Recorder();
@@ -108,6 +126,9 @@ class TaskExecutorTest {
     }
 
     private long nanoTime() {
+        if (Thread.currentThread().getName().startsWith("ha-watchdog-") && watchdogErrors.getAndDecrement() > 0) {
+            throw new OutOfMemoryError("from the test");
+        }
         return System.nanoTime() + skippedNanos.get();
     }
 
@@ -121,6 +142,18 @@ class TaskExecutorTest {
 
     private Attempt attempt(String method, Duration time, long epoch) {
         return new Attempt(Tasks.of(Desk.class, method), "t1", 1, epoch, nanoTime() + time.toNanos(), "n7");
+    }
+
+    private CompletableFuture<Outcome> local(Attempt attempt, Callable<Object> body) {
+        return executor.submitLocal(attempt, () -> new Object[0], (arguments, call) -> body);
+    }
+
+    /** Starts an attempt whose method returns this future, and waits until the executor follows the future. */
+    private CompletableFuture<Outcome> returning(CompletableFuture<Object> future) {
+        int before = future.getNumberOfDependents();
+        CompletableFuture<Outcome> outcome = local(attempt("later"), () -> future);
+        await().until(() -> future.getNumberOfDependents() > before);
+        return outcome;
     }
 
     private static Map<String, String> logContext() {
@@ -137,15 +170,17 @@ class TaskExecutorTest {
         Attempt inner = new Attempt(Tasks.of(Desk.class, "context"), "t2", 3, 0, outer.deadlineNanos(), "n7");
         MDC.put("request", "r1");
         try {
-            executor.runInPlace(outer, () -> {
-                seen.add(logContext());
-                executor.runInPlace(inner, () -> {
-                    seen.add(logContext());
-                    throw new IOException("from the method");
-                });
-                seen.add(logContext());
-                return null;
-            });
+            local(outer, () -> {
+                        seen.add(logContext());
+                        local(inner, () -> {
+                                    seen.add(logContext());
+                                    throw new IOException("from the method");
+                                })
+                                .join();
+                        seen.add(logContext());
+                        return null;
+                    })
+                    .join();
             assertThat(logContext()).containsEntry("request", "r1").doesNotContainKey("ha.task.name");
         } finally {
             MDC.remove("request");
@@ -170,12 +205,122 @@ class TaskExecutorTest {
     }
 
     @Test
-    void inPlaceMeansOnTheCallersThread() {
-        Thread caller = Thread.currentThread();
-
-        assertThat(executor.runInPlace(attempt("context"), Thread::currentThread)
+    void aLocalAttemptRunsOnAThreadOfTheExecutor() {
+        assertThat(local(attempt("context"), () -> Thread.currentThread().getName())
                         .join())
-                .isEqualTo(new Outcome.Succeeded(caller));
+                .isInstanceOfSatisfying(
+                        Outcome.Succeeded.class,
+                        ran -> assertThat(ran.value()).asString().startsWith("ha-task-"));
+        assertThat(executor.inFlight()).isZero();
+    }
+
+    @Test
+    void localAttemptsAreNotLimitedByThreadsOrQueue() {
+        CountDownLatch all = new CountDownLatch(40);
+        List<CompletableFuture<Outcome>> outcomes = new ArrayList<>();
+        for (int i = 0; i < 40; i++) {
+            outcomes.add(local(attempt(i % 2 == 0 ? "context" : "later"), () -> {
+                all.countDown();
+                all.await();
+                return null;
+            }));
+        }
+
+        assertThat(outcomes)
+                .allSatisfy(outcome -> assertThat(outcome).succeedsWithin(LONG).isEqualTo(new Outcome.Succeeded(null)));
+    }
+
+    @Test
+    void aCallerThatGivesUpInterruptsItsLocalAttempt() throws InterruptedException {
+        CompletableFuture<Outcome> outcome = local(attempt("hold"), () -> desk.hold("a"));
+        desk.entered.await();
+
+        outcome.cancel(true);
+
+        await().untilTrue(desk.interrupted);
+        await().until(() -> executor.inFlight() == 0);
+    }
+
+    @Test
+    void directCallsLeaveDurableAttemptsTheirThreads() throws InterruptedException {
+        executor.submit(attempt("hold"), () -> new Object[] {"a"});
+        desk.entered.await();
+
+        assertThat(executor.room("bean.hold")).isOne();
+    }
+
+    @Test
+    void anAttemptFindsNoHolderThatAnEarlierOneFilledOnItsThread() {
+        Set<Thread> used = ConcurrentHashMap.newKeySet();
+        AtomicBoolean reused = new AtomicBoolean();
+        Callable<Object> body = () -> {
+            Thread thread = Thread.currentThread();
+            reused.set(!used.add(thread));
+            List<Object> seen = Arrays.asList(
+                    MDC.get("request"),
+                    LocaleContextHolder.getLocaleContext(),
+                    SecurityContextHolder.getContext().getAuthentication(),
+                    TransactionSynchronizationManager.getCurrentTransactionName(),
+                    TransactionSynchronizationManager.getResource("pool"),
+                    thread.isInterrupted() ? "interrupted" : null,
+                    thread.getContextClassLoader() == null ? "no class loader" : null);
+            MDC.put("request", "r1");
+            LocaleContextHolder.setLocale(Locale.FRENCH);
+            SecurityContextHolder.getContext().setAuthentication(new TestingAuthenticationToken("ann", ""));
+            TransactionSynchronizationManager.setCurrentTransactionName("t");
+            TransactionSynchronizationManager.bindResource("pool", "connection");
+            thread.setContextClassLoader(null);
+            thread.interrupt();
+            return seen;
+        };
+
+        while (!reused.get()) {
+            assertThat(local(attempt("context"), body).join())
+                    .isEqualTo(new Outcome.Succeeded(Collections.nCopies(7, null)));
+        }
+    }
+
+    /** The JDK keeps a direct buffer in a thread-local, and frees it only if that thread-local stays with its thread. */
+    @Test
+    void writingToAFileChannelAbandonsNoDirectBuffers(@TempDir Path directory) throws IOException {
+        BufferPoolMXBean direct = ManagementFactory.getPlatformMXBeans(BufferPoolMXBean.class).stream()
+                .filter(pool -> pool.getName().equals("direct"))
+                .findAny()
+                .orElseThrow();
+        long before = direct.getCount();
+        ByteBuffer bytes = ByteBuffer.allocate(64 * 1024);
+        try (FileChannel file =
+                FileChannel.open(directory.resolve("file"), StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
+            for (int i = 0; i < 300; i++) {
+                assertThat(local(attempt("context"), () -> file.write(bytes.clear(), 0))
+                                .join())
+                        .isInstanceOf(Outcome.Succeeded.class);
+            }
+        }
+
+        assertThat(direct.getCount() - before).isLessThan(100);
+    }
+
+    @Test
+    void theWatchdogSurvivesAnError() throws InterruptedException {
+        CompletableFuture<Outcome> outcome = executor.submit(attempt("hold"), () -> new Object[] {"a"});
+        desk.entered.await();
+        watchdogErrors.set(2);
+        await().until(() -> watchdogErrors.get() <= 0);
+
+        pass(LONG);
+
+        assertThat(outcome).succeedsWithin(LONG).isInstanceOf(Outcome.Unknown.class);
+    }
+
+    @Test
+    void anErrorInTheExecutorsOwnCodeFinishesTheAttempt() {
+        CompletableFuture<Outcome> outcome =
+                executor.submitLocal(attempt("context"), () -> new Object[0], (arguments, call) -> {
+                    throw new OutOfMemoryError("from the test");
+                });
+
+        assertThat(outcome).succeedsWithin(LONG).isInstanceOf(Outcome.Unknown.class);
         assertThat(executor.inFlight()).isZero();
     }
 
@@ -183,7 +328,7 @@ class TaskExecutorTest {
     void whatTheMethodThrowsIsAFailure() {
         IllegalStateException error = new IllegalStateException("x");
 
-        assertThat(executor.runInPlace(attempt("context"), () -> {
+        assertThat(local(attempt("context"), () -> {
                             throw error;
                         })
                         .join())
@@ -264,7 +409,7 @@ class TaskExecutorTest {
 
     @Test
     void anInterruptOfATaskNeverReachesItsCallersThread() {
-        executor.runInPlace(attempt("hold"), () -> {
+        local(attempt("hold"), () -> {
                     pass(LONG);
                     while (!TaskContext.current().isCancelled()) {
                         Thread.onSpinWait();
@@ -425,7 +570,7 @@ class TaskExecutorTest {
     @Test
     void aFutureIsCancelledWithItsAttempt() {
         CompletableFuture<Object> future = new CompletableFuture<>();
-        CompletableFuture<Outcome> outcome = executor.runInPlace(attempt("later"), () -> future);
+        CompletableFuture<Outcome> outcome = returning(future);
         assertThat(executor.inFlight()).isOne();
 
         executor.cancel("t1", 1, "test");
@@ -446,7 +591,7 @@ class TaskExecutorTest {
                 Thread.currentThread().interrupt();
             }
         });
-        CompletableFuture<Outcome> outcome = executor.runInPlace(attempt("later"), () -> future);
+        CompletableFuture<Outcome> outcome = returning(future);
 
         // Returns, as it must on the threads of the election and of the watchdog.
         executor.cancel("t1", 1, "test");
@@ -463,7 +608,7 @@ class TaskExecutorTest {
         CompletableFuture<String> thread = new CompletableFuture<>();
         future.whenComplete(
                 (value, error) -> thread.complete(Thread.currentThread().getName()));
-        executor.runInPlace(attempt("later"), () -> future);
+        returning(future);
 
         executor.cancel("t1", 1, "test");
 
@@ -480,12 +625,12 @@ class TaskExecutorTest {
                 throw new UnsupportedOperationException("not this one");
             }
         };
-        executor.runInPlace(attempt("later"), () -> stubborn);
+        returning(stubborn);
         pass(LONG);
         await().untilTrue(tried);
         CompletableFuture<Object> future = new CompletableFuture<>();
 
-        executor.runInPlace(attempt("later"), () -> future);
+        returning(future);
         pass(LONG);
 
         await().atMost(LONG).until(future::isCancelled);
@@ -537,7 +682,7 @@ class TaskExecutorTest {
     void checkMasterThrowsOnceTheMastershipIsOver() {
         heldEpoch.set(4);
         executor.masterTasks().open(4);
-        Outcome outcome = executor.runInPlace(attempt("master", LONG, 4), () -> {
+        Outcome outcome = local(attempt("master", LONG, 4), () -> {
                     TaskContext.current().checkMaster();
                     heldEpoch.set(0);
                     TaskContext.current().checkMaster();
@@ -555,15 +700,14 @@ class TaskExecutorTest {
         executor.masterTasks().open(4);
         CountDownLatch entered = new CountDownLatch(1);
         CountDownLatch leave = new CountDownLatch(1);
-        CompletableFuture<Outcome> deaf =
-                CompletableFuture.supplyAsync(() -> executor.runInPlace(attempt("master", LONG, 4), () -> {
-                            entered.countDown();
-                            while (leave.getCount() > 0) {
-                                Thread.onSpinWait();
-                            }
-                            return null;
-                        })
-                        .join());
+        CompletableFuture<Outcome> deaf = CompletableFuture.supplyAsync(() -> local(attempt("master", LONG, 4), () -> {
+                    entered.countDown();
+                    while (leave.getCount() > 0) {
+                        Thread.onSpinWait();
+                    }
+                    return null;
+                })
+                .join());
         entered.await();
         assertThat(executor.masterTasksEnded(Partition.CLUSTER, Duration.ofMillis(50))
                         .join())
@@ -706,23 +850,22 @@ class TaskExecutorTest {
 
     @Test
     void anObserverIsToldWhatBeginsAndHowItEnds() {
-        String here = Thread.currentThread().getName().replaceAll("[0-9]+$", "");
         Attempt own =
                 new Attempt(Tasks.of(Desk.class, "context"), "t1", 1, 0, System.nanoTime() + LONG.toNanos(), "n1");
-        executor.runInPlace(own, () -> "x").join();
+        local(own, () -> "x").join();
         executor.submit(attempt("context"), () -> new Object[0]).join();
-        executor.runInPlace(own, () -> {
+        local(own, () -> {
                     throw new IllegalStateException("x");
                 })
                 .join();
 
         assertThat(recorder.told)
                 .containsExactly(
-                        "begun LOCAL on " + here,
+                        "begun LOCAL on ha-task-",
                         "ran SUCCEEDED",
                         "begun REMOTE on ha-task-",
                         "ran SUCCEEDED",
-                        "begun LOCAL on " + here,
+                        "begun LOCAL on ha-task-",
                         "ran FAILED");
     }
 
@@ -738,7 +881,8 @@ class TaskExecutorTest {
                 recorder,
                 CallerContext.NONE)) {
             Attempt own = new Attempt(Tasks.of(Desk.class, "context"), "t1", 1, 0, LONG.toNanos(), "n1");
-            timed.runInPlace(own, () -> nanos.addAndGet(5_000_000)).join();
+            timed.submitLocal(own, () -> new Object[0], (arguments, call) -> () -> nanos.addAndGet(5_000_000))
+                    .join();
         }
 
         assertThat(recorder.tookNanos).containsExactly(5_000_000L);
@@ -746,8 +890,7 @@ class TaskExecutorTest {
 
     @Test
     void anObserverIsToldNothingOfWhatWasRefused() {
-        executor.runInPlace(attempt("context", Duration.ofNanos(-1), 0), () -> "x")
-                .join();
+        local(attempt("context", Duration.ofNanos(-1), 0), () -> "x").join();
 
         assertThat(recorder.told).isEmpty();
     }

@@ -175,7 +175,7 @@ class MasterRoleTest {
 
     private CompletableFuture<Outcome> attempt(Callable<Object> body) {
         Attempt attempt = new Attempt(BOOK, "t1", 1, held.get(), System.nanoTime() + 60_000_000_000L, "n7");
-        return executor.runInPlace(attempt, body);
+        return executor.submitLocal(attempt, () -> new Object[0], (arguments, call) -> body);
     }
 
     private Outcome attempt() {

@@ -97,13 +97,10 @@ class AskAfterBreakTest {
     }
 
     private CompletableFuture<Object> call(String argument) {
-        Dispatcher.LocalCall notHere = arguments -> {
-            throw new AssertionError("not for this node");
-        };
         return CompletableFuture.supplyAsync(
                 () -> {
                     try {
-                        return dispatcher.call(TestTasks.ECHO, new Object[] {argument}, notHere);
+                        return dispatcher.call(TestTasks.ECHO, new Object[] {argument});
                     } catch (RuntimeException e) {
                         throw e;
                     } catch (Throwable e) {
@@ -114,9 +111,7 @@ class AskAfterBreakTest {
     }
 
     private CompletableFuture<Object> callAsync(String argument) {
-        return dispatcher.callAsync(TestTasks.ECHO, new Object[] {argument}, arguments -> {
-            throw new AssertionError("not for this node");
-        });
+        return dispatcher.callAsync(TestTasks.ECHO, new Object[] {argument});
     }
 
     private void awaitExecuted(int times) {

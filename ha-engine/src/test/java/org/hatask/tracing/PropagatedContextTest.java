@@ -54,6 +54,15 @@ class PropagatedContextTest {
     }
 
     @Test
+    void clearRemovesTheRegisteredValues() {
+        value.set("left behind");
+
+        new PropagatedContext(registry).clear();
+
+        assertThat(value.get()).isNull();
+    }
+
+    @Test
     void withoutAnyValueNothingTravels() {
         assertThat(context.capture()).isEmpty();
     }

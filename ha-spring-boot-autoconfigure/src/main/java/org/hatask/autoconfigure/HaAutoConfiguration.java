@@ -187,11 +187,15 @@ public class HaAutoConfiguration {
             ClusterState cluster,
             TaskInvoker invoker,
             ObjectProvider<TaskObserver> observers,
-            ObjectProvider<CallerContext> callerContext) {
+            ObjectProvider<CallerContext> callerContext,
+            Environment environment) {
+        boolean virtualThreads = Runtime.version().feature() >= 21
+                && environment.getProperty("spring.threads.virtual.enabled", Boolean.class, false);
         return new TaskExecutor(
                 new ExecutorSettings(
                         properties.executor().effectiveThreads(),
-                        properties.executor().queueCapacity()),
+                        properties.executor().queueCapacity(),
+                        virtualThreads),
                 masterships,
                 () -> cluster.view().self(),
                 invoker,

@@ -2,6 +2,7 @@ package org.hatask.autoconfigure;
 
 import java.util.concurrent.ExecutorService;
 import org.hatask.execute.DaemonThreads;
+import org.hatask.execute.GrowingPool;
 
 /**
  * The engine's threads in one bean: as beans of their own, executors would replace the application's default executor.
@@ -18,7 +19,7 @@ record HaThreads(ExecutorService events, ExecutorService duties, ExecutorService
         return new HaThreads(
                 DaemonThreads.oneWhileNeeded("ha-events-"),
                 DaemonThreads.oneWhileNeeded("ha-duties-"),
-                DaemonThreads.whileNeeded(CALLBACKS, "ha-callback-"));
+                new GrowingPool(CALLBACKS, "ha-callback-"));
     }
 
     @Override

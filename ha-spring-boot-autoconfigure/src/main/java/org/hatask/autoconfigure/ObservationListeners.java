@@ -10,7 +10,7 @@ import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.util.ClassUtils;
 
 /**
- * Who hears of observations. The actuator makes meters of them all, also where nothing is traced, and calls in place would cost
+ * Who hears of observations. The actuator makes meters of them all, also where nothing is traced, and local calls would cost
  * several times as much for meters that are not wanted.
  */
 final class ObservationListeners {

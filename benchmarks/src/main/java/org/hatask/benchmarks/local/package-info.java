@@ -1,2 +1,2 @@
-/** Calls that are executed in place: what is left of the call's own speed. */
+/** Measures calls that run on the caller's own node. */
 package org.hatask.benchmarks.local;

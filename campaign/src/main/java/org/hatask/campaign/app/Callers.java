@@ -107,7 +107,7 @@ class Callers {
         } catch (HaException | RegisterException e) {
             result = e.getClass().getSimpleName();
         } catch (InterruptedException e) {
-            // What stops an attempt in place ends its method with this, which is the method's own error.
+            // The task methods declare this exception, so it counts as their own error.
             result = "InterruptedException";
         } catch (Throwable e) {
             result = "untyped:" + e;

@@ -1,0 +1,185 @@
+package org.hatask.execute;
+
+import java.lang.management.ManagementFactory;
+import java.lang.management.ThreadInfo;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+import org.springframework.util.ClassUtils;
+
+/**
+ * Finds the deadlocks between a task and its caller that {@link Nesting} cannot prevent: over a lock, over the connections of a pool, and over
+ * threads when a task makes its calls on threads of its own.
+ *
+ * <p>Any thread may register a call. Only the watchdog thread calls {@link #check}.
+ */
+final class DeadlockDetector {
+
+    /** The time between two checks. */
+    static final Duration INTERVAL = Duration.ofMillis(500);
+
+    private static final String HIKARI_SOURCE = "com.zaxxer.hikari.HikariDataSource";
+
+    /** The public methods in which a thread waits for the work of another thread. */
+    private static final Map<String, Set<String>> JOINS = Map.of(
+            "java.util.concurrent.CompletableFuture", Set.of("get", "join"),
+            "java.util.concurrent.FutureTask", Set.of("get"),
+            "java.util.concurrent.ForkJoinTask", Set.of("get", "join", "invoke"),
+            "java.lang.Thread", Set.of("join"),
+            "reactor.core.publisher.Mono", Set.of("block", "blockOptional"),
+            "reactor.core.publisher.Flux", Set.of("blockFirst", "blockLast"));
+
+    /** A direct call that this node has made and that has not finished. */
+    private static final class OpenCall {
+
+        private final Thread caller = Thread.currentThread();
+        private final List<Object> resources;
+
+        OpenCall(List<Object> resources) {
+            this.resources = resources;
+        }
+    }
+
+    private final Set<OpenCall> calls = ConcurrentHashMap.newKeySet();
+
+    private final boolean virtualThreads;
+
+    /** The calls that held all connections of a pool at the previous check. */
+    private Set<OpenCall> formerHolders = Set.of();
+
+    DeadlockDetector(boolean virtualThreads) {
+        this.virtualThreads = virtualThreads;
+    }
+
+    /**
+     * Registers a call of the current thread.
+     *
+     * @param resources the keys of the resources that its transaction holds
+     * @return the action to run when the call has finished
+     */
+    Runnable register(List<Object> resources) {
+        OpenCall call = new OpenCall(resources);
+        calls.add(call);
+        return () -> calls.remove(call);
+    }
+
+    void check(Collection<RunningAttempt> running, Collection<FairPool> pools) {
+        if (calls.isEmpty()) {
+            return;
+        }
+        running.forEach(DeadlockDetector::checkLock);
+        checkConnections(running);
+        pools.forEach(pool -> pool.relieve(DeadlockDetector::isJoining));
+    }
+
+    @SuppressWarnings("deprecation") // Thread.threadId() needs Java 19.
+    private static void checkLock(RunningAttempt attempt) {
+        Thread thread = attempt.thread();
+        if (thread == null
+                || attempt.stopped() != null
+                || attempt.blockedCallers().isEmpty()
+                || attempt.runningFor().compareTo(INTERVAL) < 0) {
+            return;
+        }
+        ThreadInfo info = ManagementFactory.getThreadMXBean().getThreadInfo(thread.getId());
+        if (info != null
+                && info.getThreadState() != Thread.State.TIMED_WAITING
+                && attempt.blockedCallers().stream().anyMatch(caller -> caller.getId() == info.getLockOwnerId())) {
+            attempt.stopDeadlocked("it waits for the lock " + info.getLockName() + ", which its caller holds on thread "
+                    + info.getLockOwnerName() + ". A task runs on another thread than its caller."
+                    + " Call it outside the lock, and not while Spring creates a bean.");
+            attempt.lockedOut().complete(null);
+        }
+    }
+
+    private void checkConnections(Collection<RunningAttempt> running) {
+        Set<OpenCall> before = formerHolders;
+        Set<OpenCall> holders = holdersOfExhaustedPools();
+        formerHolders = holders;
+        if (holders.isEmpty() || !holders.equals(before)) {
+            return;
+        }
+        List<Thread> holding = holders.stream().map(call -> call.caller).toList();
+        for (RunningAttempt attempt : running) {
+            Thread thread = attempt.thread();
+            boolean awaited = attempt.details().depth() > 0
+                    || attempt.blockedCallers().stream().anyMatch(holding::contains);
+            if (thread != null && awaited && isWaitingForConnection(thread)) {
+                attempt.stopDeadlocked("it waits for a database connection, and all connections of the pool are held by"
+                        + " transactions that wait for tasks. Call tasks outside transactions, or make the pool larger"
+                        + " than the number of such callers.");
+                if (virtualThreads) {
+                    // HikariCP can spin for ever if a connection is returned while interrupted virtual threads still
+                    // count as waiting.
+                    return;
+                }
+            }
+        }
+    }
+
+    /** Returns the calls whose waiting callers together hold every connection of a pool. */
+    private Set<OpenCall> holdersOfExhaustedPools() {
+        Map<Object, Set<OpenCall>> byResource = new HashMap<>();
+        for (OpenCall call : calls) {
+            call.resources.forEach(
+                    key -> byResource.computeIfAbsent(key, k -> new HashSet<>()).add(call));
+        }
+        Set<OpenCall> holders = new HashSet<>();
+        byResource.forEach((resource, open) -> {
+            Integer size = poolSize(resource);
+            if (size != null
+                    && open.size() >= size
+                    && open.stream()
+                                    .map(call -> call.caller)
+                                    .distinct()
+                                    .filter(DeadlockDetector::isJoining)
+                                    .count()
+                            >= size) {
+                holders.addAll(open);
+            }
+        });
+        return holders;
+    }
+
+    /** Returns the size of a HikariCP pool, Spring Boot's default; null for any other resource. */
+    private static @Nullable Integer poolSize(Object resource) {
+        try {
+            Class<?> hikari =
+                    ClassUtils.forName(HIKARI_SOURCE, resource.getClass().getClassLoader());
+            return resource instanceof DataSource source && source.isWrapperFor(hikari)
+                    ? (Integer) hikari.getMethod("getMaximumPoolSize").invoke(source.unwrap(hikari))
+                    : null;
+        } catch (ReflectiveOperationException | SQLException | RuntimeException e) {
+            return null;
+        }
+    }
+
+    private static boolean isWaitingForConnection(Thread thread) {
+        return isParked(thread)
+                && Arrays.stream(thread.getStackTrace())
+                        .anyMatch(frame -> frame.getClassName().equals(HIKARI_SOURCE)
+                                && frame.getMethodName().equals("getConnection"));
+    }
+
+    /** Returns whether the thread waits for the work of another thread. */
+    static boolean isJoining(Thread thread) {
+        return isParked(thread)
+                && Arrays.stream(thread.getStackTrace())
+                        .anyMatch(frame -> JOINS.getOrDefault(frame.getClassName(), Set.of())
+                                .contains(frame.getMethodName()));
+    }
+
+    private static boolean isParked(Thread thread) {
+        Thread.State state = thread.getState();
+        return state == Thread.State.WAITING || state == Thread.State.TIMED_WAITING;
+    }
+}

@@ -1,0 +1,63 @@
+package org.hatask;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.concurrent.CompletableFuture;
+import org.hatask.test.HaClusterTest;
+import org.hatask.test.HaTestCluster;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Import;
+import org.springframework.stereotype.Component;
+
+/** Attempts run on virtual threads if the application asks for them and the JDK has them. */
+@HaClusterTest(
+        nodes = 2,
+        classes = VirtualThreadsTest.Application.class,
+        properties = {"spring.threads.virtual.enabled=true", "ha.dispatch.balance=round-robin"})
+@Timeout(120)
+class VirtualThreadsTest {
+
+    private static final InheritableThreadLocal<String> USER = new InheritableThreadLocal<>();
+
+    @Configuration(proxyBeanMethods = false)
+    @EngineAlone
+    @Import(Desk.class)
+    static class Application {}
+
+    @Component("desk")
+    static class Desk {
+
+        @HaTask
+        public String direct() {
+            return "virtual " + Thread.currentThread().toString().startsWith("VirtualThread") + ", user " + USER.get();
+        }
+
+        @HaTask
+        public CompletableFuture<String> later() {
+            return CompletableFuture.completedFuture(direct());
+        }
+
+        @HaTask(delivery = Delivery.DURABLE)
+        public CompletableFuture<String> durable() {
+            return later();
+        }
+    }
+
+    @Test
+    void localRemoteAndDurableAttemptsUseVirtualThreadsThatInheritNothing(HaTestCluster cluster) {
+        String expected = "virtual " + (Runtime.version().feature() >= 21) + ", user null";
+        Desk desk = cluster.node("n1").bean(Desk.class);
+        USER.set("ann");
+        try {
+            for (int i = 0; i < 4; i++) {
+                assertThat(desk.direct()).isEqualTo(expected);
+                assertThat(desk.later().join()).isEqualTo(expected);
+                assertThat(desk.durable().join()).isEqualTo(expected);
+            }
+        } finally {
+            USER.remove();
+        }
+    }
+}

@@ -1,0 +1,66 @@
+package org.hatask;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import org.hatask.test.HaClusterTest;
+import org.hatask.test.HaTestCluster;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Import;
+import org.springframework.stereotype.Component;
+
+/** Durable tasks wait for the results of durable tasks, on a node with two slots. */
+@HaClusterTest(
+        nodes = 1,
+        classes = WaitingParentsTest.Application.class,
+        properties = {"ha.durable.concurrency=2", "ha.durable.poll-interval=50ms"})
+@Timeout(120)
+class WaitingParentsTest {
+
+    private static final Duration LONG = Duration.ofSeconds(60);
+
+    @Configuration(proxyBeanMethods = false)
+    @EngineAlone
+    @Import(Desk.class)
+    static class Application {}
+
+    @Component("desk")
+    static class Desk {
+
+        private final BeanFactory beans;
+
+        Desk(BeanFactory beans) {
+            this.beans = beans;
+        }
+
+        /** Waits in both ways: by blocking, and by returning the future. */
+        @HaTask(delivery = Delivery.DURABLE, timeout = "10m")
+        public CompletableFuture<Integer> count(int left) {
+            if (left == 0) {
+                return CompletableFuture.completedFuture(0);
+            }
+            CompletableFuture<Integer> sum =
+                    beans.getBean(Desk.class).count(left - 1).thenApply(below -> below + 1);
+            return left % 2 == 0 ? CompletableFuture.completedFuture(sum.join()) : sum;
+        }
+    }
+
+    @Test
+    void aWaitFinishesIfTheAwaitedTaskHasASlot(HaTestCluster cluster) {
+        assertThat(cluster.node("n1").bean(Desk.class).count(1))
+                .succeedsWithin(LONG)
+                .isEqualTo(1);
+    }
+
+    @Test
+    void aWaitFailsIfWaitingTasksHoldAllSlots(HaTestCluster cluster) {
+        assertThat(cluster.node("n1").bean(Desk.class).count(2))
+                .failsWithin(LONG)
+                .withThrowableThat()
+                .withMessageContaining("which is a deadlock");
+    }
+}
