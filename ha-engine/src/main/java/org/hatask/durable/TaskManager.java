@@ -117,7 +117,14 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable {
                 parts.events()::accept);
         TaskStore reserved = store instanceof ReservedAccess access ? access.reserved() : store;
         TaskWorker worker = new TaskWorker(
-                reserved, watch, settings, parts, registry, schedules::insteadOfRunning, System::nanoTime, results::tell);
+                reserved,
+                watch,
+                settings,
+                parts,
+                registry,
+                schedules::insteadOfRunning,
+                System::nanoTime,
+                results::tell);
         TaskSupervisor supervisor =
                 new TaskSupervisor(reserved, worker.lease(), System::nanoTime, parts.events()::accept, this::wake);
         // The cluster may have changed before anybody listened, but then nothing of it was this node's concern.
@@ -140,7 +147,8 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable {
         new Recurring(waiting::look, scheduler, watch).every(WATCH);
         WaitingParents parents = new WaitingParents(store, parts, worker::hasSlot, System::nanoTime);
         new Recurring(parents::check, scheduler, watch).every(SUPERVISE);
-        running = new Running(watch, worker, results, parents, schedules, waiting, List.of(scheduler, takeover, housekeeping));
+        running = new Running(
+                watch, worker, results, parents, schedules, waiting, List.of(scheduler, takeover, housekeeping));
         worker.start();
     }
 

@@ -186,7 +186,10 @@ abstract class BoundedWorkConformanceTest {
     private void createTables() {
         List.of("", "_history", "_key", "_worker", "_paused")
                 .forEach(table -> jdbc.execute("DROP TABLE IF EXISTS ha_task" + table));
-        byte[] script = JdbcTaskStoreConformanceTest.settings().schema().script(database).getBytes(StandardCharsets.UTF_8);
+        byte[] script = JdbcTaskStoreConformanceTest.settings()
+                .schema()
+                .script(database)
+                .getBytes(StandardCharsets.UTF_8);
         new ResourceDatabasePopulator(new ByteArrayResource(script)).execute(dataSource);
         List.of("ha_task", "ha_task_history").forEach(this::disableAutomaticStatistics);
     }

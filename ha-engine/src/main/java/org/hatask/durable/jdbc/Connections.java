@@ -4,7 +4,6 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicBoolean;
-import javax.sql.DataSource;
 import org.hatask.TaskStoreException;
 import org.hatask.jdbc.ConnectionPool;
 import org.hatask.jdbc.Database;
@@ -13,9 +12,6 @@ import org.hatask.jdbc.SqlStates;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.jdbc.datasource.DataSourceUtils;
-import org.springframework.transaction.support.TransactionSynchronization;
-import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
  * Runs the task store's statements on one pool of HA Task's own connections, and translates their errors. The statements are never part
@@ -62,8 +58,7 @@ final class Connections implements AutoCloseable {
         this(pool, settings, new AtomicBoolean());
     }
 
-    private Connections(
-            ConnectionPool pool, JdbcStoreSettings settings, AtomicBoolean tablesChecked) {
+    private Connections(ConnectionPool pool, JdbcStoreSettings settings, AtomicBoolean tablesChecked) {
         this.pool = pool;
         this.settings = settings;
         this.tablesChecked = tablesChecked;

@@ -73,7 +73,8 @@ public final class JdbcTaskStore implements TaskStore, ReservedAccess, Initializ
 
         static Pools open(DataSource dataSource, JdbcStoreSettings settings) {
             ConnectionSource source = new ConnectionSource(dataSource, settings.dataSourceName());
-            Connections requests = new Connections(new ConnectionPool(source, REQUEST_CONNECTIONS, Kind.ON_DEMAND), settings);
+            Connections requests =
+                    new Connections(new ConnectionPool(source, REQUEST_CONNECTIONS, Kind.ON_DEMAND), settings);
             return new Pools(
                     requests,
                     requests.withPool(new ConnectionPool(source, WORKER_CONNECTIONS, Kind.RESERVED)),
@@ -87,7 +88,8 @@ public final class JdbcTaskStore implements TaskStore, ReservedAccess, Initializ
         leases = pools.leases();
         reserved = forWorker ? this : new JdbcTaskStore(dataSource, settings, pools, true);
         transaction = new ApplicationTransaction(dataSource, connections, settings);
-        // A transaction that submits reads the clock. All connections for requests may be waiting for a lock of that transaction.
+        // A transaction that submits reads the clock. All connections for requests may be waiting for a lock of that
+        // transaction.
         clock = forWorker
                 ? new DatabaseClock(() -> connections.once(JdbcTaskStore::millis), System::nanoTime)
                 : reserved.clock;

@@ -496,7 +496,8 @@ final class Sql {
     /** Statements that fail unless the tables and their columns are there. */
     List<String> probes() {
         return List.of(
-                "SELECT " + ALL_COLUMNS + ", ready_at, outdated_at, signature_hash, state_group FROM " + tasks + " WHERE 1 = 0",
+                "SELECT " + ALL_COLUMNS + ", ready_at, outdated_at, signature_hash, state_group FROM " + tasks
+                        + " WHERE 1 = 0",
                 "SELECT " + COLUMNS + ", state_group FROM " + history + " WHERE 1 = 0",
                 "SELECT task, idempotency_key, id FROM " + keys + " WHERE 1 = 0",
                 "SELECT worker, lease_end FROM " + workers + " WHERE 1 = 0",
