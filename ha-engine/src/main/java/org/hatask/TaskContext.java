@@ -61,6 +61,11 @@ public interface TaskContext {
         return "";
     }
 
+    /** Returns whether this attempt belongs to a stored task: a durable task or the run of a schedule. */
+    default boolean isDurable() {
+        return false;
+    }
+
     /** Time left for this attempt; zero when it is over. */
     Duration remaining();
 

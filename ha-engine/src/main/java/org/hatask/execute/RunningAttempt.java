@@ -157,7 +157,8 @@ final class RunningAttempt implements TaskContext {
         return engineError;
     }
 
-    boolean isDurable() {
+    @Override
+    public boolean isDurable() {
         return journal != null;
     }
 

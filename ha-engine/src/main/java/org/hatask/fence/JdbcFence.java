@@ -3,7 +3,7 @@ package org.hatask.fence;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
-import java.util.List;
+import java.time.Duration;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -11,6 +11,8 @@ import java.util.function.LongSupplier;
 import javax.sql.DataSource;
 import org.hatask.StaleEpochException;
 import org.hatask.TaskContext;
+import org.hatask.fence.FenceWatch.Waiter;
+import org.hatask.jdbc.ConnectionSource;
 import org.hatask.jdbc.Database;
 import org.hatask.jdbc.TableName;
 import org.jspecify.annotations.Nullable;
@@ -40,7 +42,11 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * before the queue. A transaction that was refused cannot be committed, even when it catches the exception.
  *
  * <p>Thread-safe. Works with every transaction manager of Spring that binds its connection to the {@link DataSource}: for
- * JDBC, for JPA, for JTA. Waits for the lock as long as the database and the transaction's timeout let it.
+ * JDBC, for JPA, for JTA.
+ *
+ * <p>A caller waits for a writer of this node as long as the database and the transaction's timeout allow. The transaction of a
+ * former master is ended after the caller has waited for half a second. If any other transaction keeps the lock for a second, callers
+ * fail with {@link FenceBlockedException}, so that they do not occupy the connection pool. Durable tasks keep waiting.
  */
 public class JdbcFence implements InitializingBean {
 
@@ -62,6 +68,7 @@ public class JdbcFence implements InitializingBean {
     private final String table;
     private final String defaultName;
     private final @Nullable LongSupplier alone;
+    private final FenceWatch watch;
 
     /** Names whose rows are known to be committed, so that they need not be made. Only grows, but for rows that vanish. */
     private final Set<String> committed = ConcurrentHashMap.newKeySet();
@@ -89,6 +96,11 @@ public class JdbcFence implements InitializingBean {
      *     of a task: gives the epoch that they see. Null for the nodes of other clusters
      */
     public JdbcFence(DataSource dataSource, String table, String defaultName, @Nullable LongSupplier alone) {
+        this(dataSource, table, defaultName, alone, FenceWatch.TICK);
+    }
+
+    /** Lets tests change the speed of the {@link FenceWatch}. */
+    JdbcFence(DataSource dataSource, String table, String defaultName, @Nullable LongSupplier alone, Duration tick) {
         if (!TableName.isPlain(table)) {
             throw new IllegalArgumentException(
                     "The fence's table is '" + table + "' but must be " + TableName.EXPECTED + ".");
@@ -98,6 +110,7 @@ public class JdbcFence implements InitializingBean {
         this.table = table;
         this.defaultName = requireName(defaultName);
         this.alone = alone;
+        this.watch = new FenceWatch(new ConnectionSource(dataSource, "of the fence"), table, tick);
     }
 
     /**
@@ -106,6 +119,7 @@ public class JdbcFence implements InitializingBean {
      *
      * @return the epoch
      * @throws StaleEpochException when a newer master has written, or this node's mastership is over; rolls back
+     * @throws FenceBlockedException when another transaction keeps the fence locked and cannot be ended; rolls back
      * @throws IllegalStateException outside of a transaction over this data source, outside of a task, or in a task that is
      *     not for the master
      * @throws FenceTableException when there is no such table
@@ -141,26 +155,49 @@ public class JdbcFence implements InitializingBean {
         }
         requireTransaction(name);
         try {
-            if (!committed.contains(name)) {
-                createRow(name);
+            Waiter waiter = watch.enter(
+                    name, epoch, TaskContext.find().map(TaskContext::isDurable).orElse(false));
+            try {
+                jdbc.execute((ConnectionCallback<@Nullable Void>) connection -> {
+                    lock(new FenceLock(connection, databaseOf(connection), table, name), waiter, name, epoch);
+                    return null;
+                });
+            } finally {
+                waiter.leave();
             }
-            boolean passed = raise(name, epoch);
-            if (!passed && written(name).isEmpty()) {
-                log.warn(
-                        "The row of the fence '{}' has vanished from {} and is made anew with epoch {}: whoever deleted it must"
-                                + " have known that no older master can write any more",
-                        name,
-                        table,
-                        epoch);
-                createRow(name);
-                passed = raise(name, epoch);
-            }
-            if (!passed) {
-                throw refuse(name, epoch);
-            }
+        } catch (StaleEpochException | FenceBlockedException e) {
+            neverCommit(e);
+            throw e;
         } catch (BadSqlGrammarException e) {
             throw tableProblem(e.getSQLException(), e);
         }
+    }
+
+    private void lock(FenceLock row, Waiter waiter, String name, long epoch) throws SQLException {
+        if (!committed.contains(name)) {
+            createRow(row, waiter, name, epoch);
+        }
+        boolean passed = row.raise(waiter, epoch);
+        if (!passed && row.storedEpoch(waiter).isEmpty()) {
+            log.warn(
+                    "The row of the fence '{}' has vanished from {} and is made anew with epoch {}: whoever deleted it must"
+                            + " have known that no older master can write any more",
+                    name,
+                    table,
+                    epoch);
+            createRow(row, waiter, name, epoch);
+            passed = row.raise(waiter, epoch);
+        }
+        if (!passed) {
+            throw refusal(name, epoch, row.storedEpoch(waiter));
+        }
+        register(new TransactionSynchronization() {
+            @Override
+            public void afterCompletion(int status) {
+                waiter.release();
+            }
+        });
+        waiter.acquired();
     }
 
     /**
@@ -179,8 +216,9 @@ public class JdbcFence implements InitializingBean {
             if (found == Database.H2) {
                 createTable(statement, found);
             }
+            String holder = found == Database.H2 || found == Database.MYSQL ? ", holder" : "";
             statement
-                    .executeQuery("SELECT name, epoch, passes FROM " + table + " WHERE 1 = 0")
+                    .executeQuery("SELECT name, epoch, passes" + holder + " FROM " + table + " WHERE 1 = 0")
                     .close();
         } catch (SQLException e) {
             if (isAboutTheTable(e)) {
@@ -191,6 +229,7 @@ public class JdbcFence implements InitializingBean {
                     table,
                     e.getMessage());
         }
+        watch.prepare();
     }
 
     private void createTable(Statement statement, Database found) {
@@ -229,44 +268,23 @@ public class JdbcFence implements InitializingBean {
         }
     }
 
-    private void createRow(String name) {
-        jdbc.execute((ConnectionCallback<@Nullable Void>) connection -> {
-            FenceRows.create(databaseOf(connection), connection, table, name);
-            return null;
-        });
+    private void createRow(FenceLock row, Waiter waiter, String name, long epoch) throws SQLException {
+        waiter.awaitTurnToCreate();
+        row.create(waiter, epoch);
         whenCommitted(() -> committed.add(name));
     }
 
-    /** The guarded statement. The counter makes it change the row every time, since some drivers count only those. */
-    private boolean raise(String name, long epoch) {
-        return jdbc.update(
-                        "UPDATE " + table + " SET epoch = ?, passes = passes + 1 WHERE name = ? AND epoch <= ?",
-                        epoch,
-                        name,
-                        epoch)
-                > 0;
-    }
-
-    /** With a lock, since that reads what is there now and not what a snapshot remembers. */
-    private OptionalLong written(String name) {
-        List<Long> epochs =
-                jdbc.queryForList("SELECT epoch FROM " + table + " WHERE name = ? FOR UPDATE", Long.class, name);
-        return epochs.isEmpty() ? OptionalLong.empty() : OptionalLong.of(epochs.get(0));
-    }
-
-    private StaleEpochException refuse(String name, long epoch) {
-        OptionalLong newer = written(name);
+    private static StaleEpochException refusal(String name, long epoch, OptionalLong newer) {
         StaleEpochException refusal = new StaleEpochException("The fence '" + name + "' refuses epoch " + epoch
                 + (epoch == NO_CLUSTER ? " (no cluster)" : "") + ": a master of epoch "
                 + (newer.isPresent() ? newer.getAsLong() : "unknown")
                 + " has written. Nothing of this transaction will be written.");
         log.info("{}", refusal.getMessage());
-        neverCommit(refusal);
         return refusal;
     }
 
     /** Whoever catches the refusal and goes on fails at the commit. */
-    private static void neverCommit(StaleEpochException refusal) {
+    private static void neverCommit(RuntimeException refusal) {
         register(new TransactionSynchronization() {
             @Override
             public void beforeCommit(boolean readOnly) {

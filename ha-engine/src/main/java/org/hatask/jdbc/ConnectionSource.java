@@ -111,7 +111,7 @@ public final class ConnectionSource {
     }
 
     /** Whether open connections are missing from the application's pool. False until the first connection was opened. */
-    boolean borrows() {
+    public boolean borrows() {
         Route known = route;
         return known != null && known.hikari() == null;
     }

@@ -465,7 +465,8 @@ abstract class FenceConformanceTest {
     }
 
     private JdbcFence newNode() {
-        return new JdbcFence(dataSource, "ha_fence", "desk");
+        // These tests decide when each writer ends. FrozenWriterConformanceTest covers writers that do not end.
+        return new JdbcFence(dataSource, "ha_fence", "desk", null, Duration.ofMinutes(1));
     }
 
     private void write(JdbcFence by, long epoch) {

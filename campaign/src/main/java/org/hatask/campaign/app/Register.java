@@ -2,6 +2,7 @@ package org.hatask.campaign.app;
 
 import org.hatask.StaleEpochException;
 import org.hatask.campaign.app.NodeSettings.Mutation;
+import org.hatask.fence.FenceBlockedException;
 import org.hatask.fence.JdbcFence;
 import org.springframework.dao.DataAccessException;
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -47,7 +48,7 @@ class Register {
                         term.partition(),
                         node);
             });
-        } catch (DataAccessException | TransactionException e) {
+        } catch (DataAccessException | TransactionException | FenceBlockedException e) {
             throw new RegisterException("the database did not take it", e);
         }
     }

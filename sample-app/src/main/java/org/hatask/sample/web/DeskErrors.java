@@ -6,6 +6,7 @@ import org.hatask.RemoteTaskException;
 import org.hatask.StaleEpochException;
 import org.hatask.TaskOutcomeUnknownException;
 import org.hatask.TaskRejectedException;
+import org.hatask.fence.FenceBlockedException;
 import org.hatask.sample.booking.ReferenceTakenException;
 import org.springframework.http.HttpHeaders;
 import org.springframework.http.HttpStatus;
@@ -22,7 +23,8 @@ class DeskErrors {
         NoMasterException.class,
         NoNodeAvailableException.class,
         TaskRejectedException.class,
-        StaleEpochException.class
+        StaleEpochException.class,
+        FenceBlockedException.class
     })
     ResponseEntity<ProblemDetail> nothingWasDone(RuntimeException e) {
         return ResponseEntity.status(HttpStatus.SERVICE_UNAVAILABLE)

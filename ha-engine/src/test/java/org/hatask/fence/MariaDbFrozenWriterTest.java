@@ -1,0 +1,40 @@
+package org.hatask.fence;
+
+import org.hatask.Proof;
+import org.hatask.jdbc.Database;
+import org.hatask.jdbc.DatabaseKind;
+import org.hatask.jdbc.DatabaseServer;
+import org.hatask.jdbc.NeedsDatabase;
+
+@NeedsDatabase(DatabaseKind.MARIADB)
+@Proof
+class MariaDbFrozenWriterTest extends FrozenWriterConformanceTest {
+
+    private final DatabaseServer server;
+
+    MariaDbFrozenWriterTest(DatabaseServer server) {
+        this.server = server;
+    }
+
+    @Override
+    String url() {
+        return server.url() + "?allowPublicKeyRetrieval=true";
+    }
+
+    @Override
+    String user() {
+        return server.user();
+    }
+
+    @Override
+    Database database() {
+        return Database.MYSQL;
+    }
+
+    @Override
+    void createGuest() {
+        admin.execute("CREATE USER IF NOT EXISTS guest@'127.0.0.1' IDENTIFIED BY 'guest'");
+        admin.execute("GRANT SELECT, INSERT, UPDATE ON ha_fence TO guest@'127.0.0.1'");
+        admin.execute("GRANT SELECT, INSERT ON entry TO guest@'127.0.0.1'");
+    }
+}
