@@ -1,5 +1,6 @@
 package org.hatask;
 
+import static com.tngtech.archunit.base.DescribedPredicate.describe;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
@@ -11,6 +12,8 @@ import com.tngtech.archunit.core.importer.Location;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
 
 /** The arrows between the packages, and which of them knows which library. */
 @AnalyzeClasses(packages = "org.hatask", importOptions = ArchitectureTest.Published.class)
@@ -64,8 +67,12 @@ class ArchitectureTest {
             .definedBy("org.hatask.jdbc")
             .layer("cluster")
             .definedBy("org.hatask.cluster")
+            .layer("supervision")
+            .definedBy("org.hatask.supervision")
             .layer("public")
             .definedBy("org.hatask")
+            .whereLayer("supervision")
+            .mayNotAccessAnyLayer()
             .whereLayer("generation")
             .mayNotBeAccessedByAnyLayer()
             .whereLayer("autoconfigure")
@@ -181,6 +188,19 @@ class ArchitectureTest {
             .should()
             .onlyDependOnClassesThat(resideInAnyPackage(
                     "java..", "org.hatask", "org.jspecify..", "org.springframework.core.annotation.."));
+
+    /** An unguarded scheduler silently drops a periodic task that has thrown. */
+    @ArchTest
+    static final ArchRule everySchedulerIsGuarded = noClasses()
+            .that()
+            .resideOutsideOfPackage("org.hatask.supervision")
+            .should()
+            .callCodeUnitWhere(describe(
+                    "creates an unguarded scheduler",
+                    call -> call.getTargetOwner().isEquivalentTo(Executors.class)
+                            ? call.getName().contains("Scheduled")
+                            : call.getTargetOwner().isEquivalentTo(ScheduledThreadPoolExecutor.class)
+                                    && call.getName().equals("<init>")));
 
     @ArchTest
     static final ArchRule nobodySleeps = noClasses().should().callMethod(Thread.class, "sleep", long.class);

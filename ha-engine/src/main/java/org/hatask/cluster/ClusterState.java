@@ -9,6 +9,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.function.UnaryOperator;
+import org.hatask.supervision.GuardedScheduler;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -145,12 +146,21 @@ public final class ClusterState {
                 return;
             }
             view = after;
-            notifier.execute(() -> listeners.forEach(listener -> listener.viewChanged(before, after)));
+            notifier.execute(() -> listeners.forEach(listener -> notify(listener, before, after)));
         }
         observers.forEach(Runnable::run);
         // Not on the notifier: a listener of the application that blocks there must hold up no call that waits for
         // this.
         before.changed().complete(null);
+    }
+
+    /** A listener that fails must not keep the change from the others. */
+    private static void notify(ClusterListener listener, ClusterView before, ClusterView after) {
+        try {
+            listener.viewChanged(before, after);
+        } catch (RuntimeException | Error e) {
+            GuardedScheduler.logFailure(e);
+        }
     }
 
     private static boolean isSame(ClusterView a, ClusterView b) {

@@ -108,7 +108,8 @@ final class AssignedCandidacy implements Candidacy {
                                         self.id());
                             }
                         },
-                        store.loop());
+                        store.loop())
+                .whenComplete(store.loop()::reportFailure);
     }
 
     @Override

@@ -190,7 +190,8 @@ final class Deposition {
                                 depose(session, master, writes);
                             }
                         },
-                        loop);
+                        loop)
+                .whenComplete(loop::reportFailure);
     }
 
     private boolean isEnough(List<String> names, Master master) {
@@ -270,6 +271,7 @@ final class Deposition {
                                         answer.detail());
                             }
                         },
-                        loop);
+                        loop)
+                .whenComplete(loop::reportFailure);
     }
 }

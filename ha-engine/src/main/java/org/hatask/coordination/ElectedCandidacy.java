@@ -153,7 +153,8 @@ abstract class ElectedCandidacy implements Candidacy {
                                         because);
                             }
                         },
-                        store.loop());
+                        store.loop())
+                .whenComplete(store.loop()::reportFailure);
     }
 
     private void enterIfMissing() {

@@ -3,12 +3,15 @@ package org.hatask.coordination;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.concurrent.Executor;
+import org.hatask.supervision.GuardedScheduler;
+import org.hatask.supervision.Supervised;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The one thread on which all of a node's coordination happens, and the clocks it goes by. Tasks run one after the other, in the
  * order in which they came, and must not wait for anything. A simulation has its own.
  */
-public interface Loop extends Executor {
+public interface Loop extends Executor, Supervised {
 
     /** Runs the task after that time, or at once when it is not positive. */
     void schedule(Duration delay, Runnable task);
@@ -24,4 +27,19 @@ public interface Loop extends Executor {
 
     /** The wall clock. Never compared with that of another node. */
     Instant now();
+
+    /**
+     * Ends a chain of futures: {@code chain.whenComplete(loop::reportFailure)}. A future keeps what its callback throws, so without this
+     * stage the failure would go unnoticed.
+     */
+    default void reportFailure(@Nullable Object result, @Nullable Throwable failure) {
+        if (failure != null) {
+            GuardedScheduler.logFailure(failure);
+        }
+    }
+
+    @Override
+    default @Nullable String check() {
+        return null;
+    }
 }

@@ -90,7 +90,8 @@ final class LowestNodeIdCandidacy extends ElectedCandidacy implements OwnRecord.
                                 holder.reconsider();
                             }
                         },
-                        store.loop());
+                        store.loop())
+                .whenComplete(store.loop()::reportFailure);
     }
 
     @Override

@@ -96,7 +96,8 @@ final class MasterWatch {
                                     holder.deposed("the record of the master is another's");
                                 }
                             },
-                            loop);
+                            loop)
+                    .whenComplete(loop::reportFailure);
         }
     }
 
@@ -125,7 +126,8 @@ final class MasterWatch {
                                 judge(session, epoch, found);
                             }
                         },
-                        loop);
+                        loop)
+                .whenComplete(loop::reportFailure);
     }
 
     /** Is it a master? */
@@ -144,7 +146,9 @@ final class MasterWatch {
                             + " was already seen: it is ignored");
             // A master who does not know the epochs that this node has seen must not stay: raising the epoch deposes
             // it.
-            takeover.raise(session, epoch.version()).thenRunAsync(holder::takeIfFree, loop);
+            takeover.raise(session, epoch.version())
+                    .thenRunAsync(holder::takeIfFree, loop)
+                    .whenComplete(loop::reportFailure);
         } else {
             state.setMaster(master.get());
             readHistoryIfIncomplete();
@@ -152,7 +156,9 @@ final class MasterWatch {
         boolean ours = MasterRecords.isOf(found, state.view().self()) || found.owner() == session.id();
         if (ours && holder.isLeftover(found)) {
             // The answer to its removal, or to its creation, got lost. Nobody can begin while it stands.
-            session.write(takeover.removal(epoch, found)).thenRunAsync(this::look, loop);
+            session.write(takeover.removal(epoch, found))
+                    .thenRunAsync(this::look, loop)
+                    .whenComplete(loop::reportFailure);
         }
     }
 
@@ -177,7 +183,8 @@ final class MasterWatch {
                                     history = List.copyOf(Records.readHistory(found.value()));
                                 }
                             },
-                            loop);
+                            loop)
+                    .whenComplete(loop::reportFailure);
         }
     }
 }

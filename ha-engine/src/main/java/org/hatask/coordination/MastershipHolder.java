@@ -259,7 +259,8 @@ final class MastershipHolder implements Mastership {
                                 enter(Phase.AWAY); // The next tick tries again.
                             }
                         }),
-                        loop);
+                        loop)
+                .whenComplete(loop::reportFailure);
     }
 
     /** Everything that could be missed or get lost is looked at again regularly. */
@@ -268,6 +269,9 @@ final class MastershipHolder implements Mastership {
             return;
         }
         StoreSession current = connected();
+        // Scheduled first, so that an exception below does not end the ticks.
+        Duration timeout = current == null ? store.sessionTimeout() : current.timeout();
+        loop.schedule(timeout.dividedBy(TICKS_PER_SESSION), this::tick);
         if (current != null && candidacy != null) {
             if (++ticks == TICKS_PER_WARM_WRITE) {
                 takeover.rehearse();
@@ -287,8 +291,6 @@ final class MastershipHolder implements Mastership {
                 reconsider();
             }
         }
-        Duration timeout = current == null ? store.sessionTimeout() : current.timeout();
-        loop.schedule(timeout.dividedBy(TICKS_PER_SESSION), this::tick);
     }
 
     private void waited(Candidacy current) {
@@ -324,7 +326,8 @@ final class MastershipHolder implements Mastership {
                                 stand();
                             }
                         }),
-                        loop);
+                        loop)
+                .whenComplete(loop::reportFailure);
     }
 
     // ---- who is entitled
@@ -361,10 +364,11 @@ final class MastershipHolder implements Mastership {
         Position taking = enter(Phase.TAKING);
         takeover.attempt(current, why, endedEpoch, isNew())
                 .exceptionally(e -> {
-                    log.error("[{}] unexpected error in the election; going on", store.cluster(), e);
+                    loop.reportFailure(null, e);
                     return NotTaken.NOT_NOW;
                 })
-                .thenAcceptAsync(during(taking, this::tried), loop);
+                .thenAcceptAsync(during(taking, this::tried), loop)
+                .whenComplete(loop::reportFailure);
     }
 
     private void tried(Attempt attempt) {
@@ -445,7 +449,8 @@ final class MastershipHolder implements Mastership {
                                 renewed(term, answer);
                             }
                         },
-                        loop);
+                        loop)
+                .whenComplete(loop::reportFailure);
     }
 
     private void renewed(Term term, Answer answer) {
@@ -469,7 +474,8 @@ final class MastershipHolder implements Mastership {
                                         release(term, store.name() + " refuses its signs of life");
                                     }
                                 }),
-                                loop);
+                                loop)
+                        .whenComplete(loop::reportFailure);
             case UNKNOWN, EXISTS -> {}
         }
     }
@@ -506,7 +512,8 @@ final class MastershipHolder implements Mastership {
                                 release(term, cause);
                             }
                         },
-                        loop);
+                        loop)
+                .whenComplete(loop::reportFailure);
     }
 
     private void release(Term term, String cause) {
@@ -530,7 +537,8 @@ final class MastershipHolder implements Mastership {
                                     released(releasing);
                                 }
                             }),
-                            loop);
+                            loop)
+                    .whenComplete(loop::reportFailure);
         }
     }
 

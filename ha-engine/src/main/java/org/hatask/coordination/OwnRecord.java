@@ -96,7 +96,9 @@ final class OwnRecord {
 
     private void look(StoreSession current) {
         asking = true;
-        current.read(List.of(path)).thenAcceptAsync(read -> looked(current, read), store.loop());
+        current.read(List.of(path))
+                .thenAcceptAsync(read -> looked(current, read), store.loop())
+                .whenComplete(store.loop()::reportFailure);
     }
 
     private void looked(StoreSession current, Answer read) {
@@ -143,7 +145,9 @@ final class OwnRecord {
         asking = true;
         known = Known.UNKNOWN;
         Write last = writes[writes.length - 1];
-        current.write(List.of(writes)).thenAcceptAsync(answer -> written(current, last, answer), store.loop());
+        current.write(List.of(writes))
+                .thenAcceptAsync(answer -> written(current, last, answer), store.loop())
+                .whenComplete(store.loop()::reportFailure);
     }
 
     private void written(StoreSession current, Write last, Answer answer) {
@@ -172,7 +176,8 @@ final class OwnRecord {
                                 unanswered(answer);
                             }
                         },
-                        store.loop());
+                        store.loop())
+                .whenComplete(store.loop()::reportFailure);
     }
 
     private void settled(Known now) {

@@ -3,16 +3,21 @@ package org.hatask.coordination;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Delayed;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
+import org.hatask.supervision.FirstError;
+import org.hatask.supervision.GuardedScheduler;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A {@link Loop} on one daemon thread at a time. An exception of a task is logged and stops nothing; after {@link #close()} tasks are
- * dropped in silence, since callbacks may come late.
+ * A {@link Loop} on one daemon thread at a time. A task that throws is logged, and later tasks still run. After an {@link Error}
+ * {@link #check()} fails, because the state that the loop owns may be half updated. After {@link #close()} tasks are dropped, because
+ * callbacks may come late.
  */
 public final class OwnThread implements Loop, AutoCloseable {
 
@@ -21,15 +26,45 @@ public final class OwnThread implements Loop, AutoCloseable {
     private static final Duration IDLE = Duration.ofSeconds(10);
 
     private final ScheduledThreadPoolExecutor executor;
+    private final FirstError error;
+    /** Built in advance, because the cause may be a heap that stays exhausted. */
+    private final String stalled;
+
+    // Written by the loop.
     private volatile @Nullable Thread thread;
+    private volatile boolean busy;
+    private volatile long finished;
+
+    // Owned by the supervisor's thread.
+    private long finishedAtLastCheck;
+    private int stalledChecks;
 
     public OwnThread(String name) {
-        executor = new ScheduledThreadPoolExecutor(1, task -> {
-            Thread created = new Thread(task, name);
+        error = new FirstError("thread " + name);
+        stalled = "thread " + name + " has made no progress for " + STALL_CHECKS + "s";
+        ThreadFactory threads = task -> {
+            Thread created = new Thread(null, task, name, 0, false);
             created.setDaemon(true);
-            thread = created;
             return created;
-        });
+        };
+        executor = new GuardedScheduler(1, threads) {
+            @Override
+            protected void beforeExecute(Thread current, Runnable task) {
+                thread = current;
+                busy = true;
+            }
+
+            @Override
+            protected void afterExecute(Runnable task, @Nullable Throwable failure) {
+                finished = finished + 1;
+                busy = false;
+            }
+
+            @Override
+            protected void failed(Throwable failure) {
+                error.report(failure);
+            }
+        };
         // Some have nothing to do for days. While something is scheduled the thread stays.
         executor.setKeepAliveTime(IDLE.toNanos(), TimeUnit.NANOSECONDS);
         executor.allowCoreThreadTimeOut(true);
@@ -41,7 +76,7 @@ public final class OwnThread implements Loop, AutoCloseable {
     @Override
     public void execute(Runnable task) {
         try {
-            executor.execute(guarded(task));
+            executor.execute(task);
         } catch (RejectedExecutionException closed) {
             log.trace("dropped after close");
         }
@@ -50,7 +85,7 @@ public final class OwnThread implements Loop, AutoCloseable {
     @Override
     public void schedule(Duration delay, Runnable task) {
         try {
-            executor.schedule(guarded(task), Math.max(0, delay.toNanos()), TimeUnit.NANOSECONDS);
+            executor.schedule(task, Math.max(0, delay.toNanos()), TimeUnit.NANOSECONDS);
         } catch (RejectedExecutionException closed) {
             log.trace("dropped after close");
         }
@@ -92,14 +127,22 @@ public final class OwnThread implements Loop, AutoCloseable {
         return Thread.currentThread() == thread;
     }
 
-    private static Runnable guarded(Runnable task) {
-        return () -> {
-            try {
-                task.run();
-            } catch (RuntimeException | LinkageError e) {
-                log.error("unexpected error; going on", e);
-            }
-        };
+    @Override
+    public void reportFailure(@Nullable Object result, @Nullable Throwable failure) {
+        error.report(failure);
+    }
+
+    /** Fails after an {@link Error}, and when a task is due but none has finished for {@link #STALL_CHECKS} checks. */
+    @Override
+    public @Nullable String check() {
+        long now = finished;
+        stalledChecks = now == finishedAtLastCheck && isTaskDue() ? stalledChecks + 1 : 0;
+        finishedAtLastCheck = now;
+        return stalledChecks >= STALL_CHECKS ? stalled : error.check();
+    }
+
+    private boolean isTaskDue() {
+        return busy || executor.getQueue().peek() instanceof Delayed next && next.getDelay(TimeUnit.NANOSECONDS) <= 0;
     }
 
     @Override

@@ -112,10 +112,10 @@ public final class StoreMembership implements Membership, OwnRecord.Watcher {
     /** A read that got lost between two interruptions, or a refused write, must not stay so. */
     private void tick() {
         if (!closed) {
+            loop.schedule(store.sessionTimeout(), this::tick);
             orders.check();
             recompute();
             record.check();
-            loop.schedule(store.sessionTimeout(), this::tick);
         }
     }
 
@@ -142,7 +142,8 @@ public final class StoreMembership implements Membership, OwnRecord.Watcher {
                             }
                             describe();
                         },
-                        loop);
+                        loop)
+                .whenComplete(loop::reportFailure);
     }
 
     private void reportAccess(Answer answer) {

@@ -287,7 +287,7 @@ public final class StoreOperations implements Operations {
         if (ended.isPresent()) {
             answer.complete(ended.get());
         } else if (!answer.isDone()) {
-            view.changed().thenRunAsync(() -> lookForEnd(id, answer), loop);
+            view.changed().thenRunAsync(() -> lookForEnd(id, answer), loop).whenComplete(loop::reportFailure);
         }
     }
 
@@ -419,7 +419,8 @@ public final class StoreOperations implements Operations {
                                 noteLater(change, tries);
                             }
                         },
-                        loop);
+                        loop)
+                .whenComplete(loop::reportFailure);
     }
 
     private void noteLater(UnaryOperator<Orders> change, int tries) {

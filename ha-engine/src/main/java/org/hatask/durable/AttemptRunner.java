@@ -6,6 +6,7 @@ import java.time.Instant;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
@@ -19,6 +20,9 @@ import org.hatask.execute.Outcome;
 import org.hatask.execute.TaskDefinition;
 import org.hatask.execute.TaskExecutor;
 import org.hatask.execute.Trace;
+import org.hatask.supervision.FirstError;
+import org.hatask.supervision.Heap;
+import org.hatask.supervision.Supervised;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -52,6 +56,8 @@ final class AttemptRunner {
     private final ChangeWriter starts;
     private final ChangeWriter writer;
     private final LongAdder superseded = new LongAdder();
+    /** An error between two steps of a task would leave the task claimed forever, under a lease that is still renewed. */
+    private final FirstError errors = new FirstError("the bookkeeping of a durable task");
 
     /**
      * @param ended told of tasks that ended here, on the writer's thread
@@ -86,8 +92,28 @@ final class AttemptRunner {
     /** Begins all for which there is a place. */
     void startMore() {
         for (TaskInHand next = hand.next(); next != null; next = hand.next()) {
-            begin(next);
+            try {
+                begin(next);
+            } catch (Error e) {
+                errors.report(e);
+            }
         }
+    }
+
+    Supervised errors() {
+        return errors;
+    }
+
+    /** Runs the next step of a task when the future completes. The future would keep what the step throws. */
+    private <T> void then(CompletableFuture<T> future, BiConsumer<T, @Nullable Throwable> step) {
+        future.whenComplete((value, error) -> {
+            Heap.awaitRoom();
+            try {
+                step.accept(value, error);
+            } catch (RuntimeException | Error e) {
+                errors.report(e);
+            }
+        });
     }
 
     /** Groups that have a master for each key have no durable tasks. */
@@ -113,7 +139,7 @@ final class AttemptRunner {
         } else if (begun) {
             execute(held, epoch);
         } else {
-            starts.change(held, record -> startedInTime(record, epoch)).whenComplete((written, error) -> {
+            then(starts.change(held, record -> startedInTime(record, epoch)), (written, error) -> {
                 if (error == null && written && held.record().state() == TaskState.RUNNING) {
                     execute(held, epoch);
                 } else {
@@ -176,7 +202,7 @@ final class AttemptRunner {
                     timeout + DEAF_AFTER.toNanos(),
                     TimeUnit.NANOSECONDS);
         }
-        awaited.whenComplete((what, error) -> {
+        then(awaited, (what, error) -> {
             end(held, stepAfter(held, what, error));
             startMore();
         });
@@ -206,8 +232,9 @@ final class AttemptRunner {
 
     private void writeLast(TaskInHand held, UnaryOperator<TaskRecord> step) {
         String progress = held.takeProgress();
-        writer.change(held, record -> step.apply(progress == null ? record : withProgress(record, progress)))
-                .whenComplete((written, error) -> {
+        then(
+                writer.change(held, record -> step.apply(progress == null ? record : withProgress(record, progress))),
+                (written, error) -> {
                     try {
                         letGo(held, error == null && written, error);
                     } finally {

@@ -11,9 +11,12 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
+import org.hatask.supervision.GuardedScheduler;
+import org.hatask.supervision.Heap;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -89,7 +92,7 @@ final class ChangeWriter implements AutoCloseable {
 
     ChangeWriter(TaskStore store, String name) {
         this.store = store;
-        this.thread = new Thread(this::run, name);
+        this.thread = new Thread(null, this::runUntilClosed, name, 0, false);
         thread.setDaemon(true);
         thread.start();
     }
@@ -116,10 +119,24 @@ final class ChangeWriter implements AutoCloseable {
         return change.written;
     }
 
+    /** Starts over after an error outside a write. That is safe because a change stays open until the store has answered. */
+    private void runUntilClosed() {
+        while (true) {
+            try {
+                run();
+                return;
+            } catch (Throwable e) {
+                GuardedScheduler.logFailure(e);
+                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(SHORTEST_PAUSE_MILLIS));
+            }
+        }
+    }
+
     private void run() {
         boolean troubled = false;
         long pause = 0;
         while (awaitWork(pause)) {
+            Heap.awaitRoom();
             List<Change> batch = next();
             if (batch.isEmpty()) {
                 pause = 0;
@@ -182,7 +199,8 @@ final class ChangeWriter implements AutoCloseable {
                 ended = true;
             }
             while (!arriving.isEmpty()) {
-                open.add(arriving.remove());
+                open.add(arriving.element());
+                arriving.remove(); // Only now, because adding can fail.
             }
             ended |= open.isEmpty();
         }
@@ -311,13 +329,15 @@ final class ChangeWriter implements AutoCloseable {
     }
 
     private void settle(Change change, boolean kept) {
-        open.remove(change);
+        Heap.awaitRoom();
         change.written.complete(kept);
+        open.remove(change);
     }
 
     private void fail(Change change, Throwable error) {
-        open.remove(change);
+        Heap.awaitRoom();
         change.written.completeExceptionally(error);
+        open.remove(change);
     }
 
     private void giveUp() {

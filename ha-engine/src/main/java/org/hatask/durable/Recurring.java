@@ -5,6 +5,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.hatask.supervision.GuardedScheduler;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -27,6 +28,7 @@ final class Recurring {
     /** How often the store had answered others when it first did not answer this. */
     private volatile int answersBefore = WELL;
 
+    /** @param scheduler a {@link GuardedScheduler}, which logs an {@link Error} and keeps the action scheduled */
     Recurring(Runnable action, ScheduledExecutorService scheduler, StoreWatch store) {
         this.action = action;
         this.scheduler = scheduler;
@@ -39,12 +41,13 @@ final class Recurring {
 
     /** Of several reasons before it is done, one counts. */
     void soon() {
+        Runnable task = () -> {
+            asked.set(false);
+            run();
+        };
         if (asked.compareAndSet(false, true)) {
             try {
-                scheduler.execute(() -> {
-                    asked.set(false);
-                    run();
-                });
+                scheduler.execute(task);
             } catch (RejectedExecutionException e) {
                 log.debug("This node stops, and looks after no durable tasks any more");
             }
@@ -68,7 +71,7 @@ final class Recurring {
             } else if (answers > answersBefore + 1) { // One of two was asked for after this had failed.
                 tell(e, null);
             }
-        } catch (RuntimeException | Error e) {
+        } catch (RuntimeException e) {
             tell(e, e);
         }
     }

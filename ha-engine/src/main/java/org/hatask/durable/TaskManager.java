@@ -9,7 +9,6 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
@@ -25,6 +24,8 @@ import org.hatask.execute.ArgumentCodec;
 import org.hatask.execute.TaskDefinition;
 import org.hatask.execute.TaskExecutor;
 import org.hatask.execute.TaskRegistry;
+import org.hatask.supervision.GuardedScheduler;
+import org.hatask.supervision.Supervised;
 import org.jspecify.annotations.Nullable;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.scheduling.concurrent.CustomizableThreadFactory;
@@ -34,7 +35,7 @@ import org.springframework.scheduling.concurrent.CustomizableThreadFactory;
  * order. Started after the node's own life cycle, on which it depends, and so stopped before: then nothing new is taken, and
  * what runs ends with all other tasks. What is left is interrupted by {@link #finish()}, before the node leaves.
  */
-public final class TaskManager implements SmartLifecycle, AutoCloseable {
+public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervised {
 
     private static final Duration LOOK = Duration.ofMillis(100);
     private static final Duration SUPERVISE = Duration.ofSeconds(1);
@@ -99,10 +100,10 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable {
         TaskStore store = store();
         CustomizableThreadFactory threads = new CustomizableThreadFactory("ha-durable-");
         threads.setDaemon(true);
-        ScheduledExecutorService scheduler = Executors.newScheduledThreadPool(2, threads);
+        ScheduledExecutorService scheduler = new GuardedScheduler(2, threads);
         // Separate threads, so that neither housekeeping nor a poll delays a takeover, and housekeeping delays no poll.
-        ScheduledExecutorService takeover = Executors.newSingleThreadScheduledExecutor(threads);
-        ScheduledExecutorService housekeeping = Executors.newSingleThreadScheduledExecutor(threads);
+        ScheduledExecutorService takeover = new GuardedScheduler(1, threads);
+        ScheduledExecutorService housekeeping = new GuardedScheduler(1, threads);
         StoreWatch watch = new StoreWatch(Clock.systemUTC());
         ResultWatch results = new ResultWatch(store, parts.callbacks(), System::nanoTime);
         Schedules schedules = new Schedules(
@@ -150,6 +151,12 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable {
         running = new Running(
                 watch, worker, results, parents, schedules, waiting, List.of(scheduler, takeover, housekeeping));
         worker.start();
+    }
+
+    @Override
+    public @Nullable String check() {
+        Running current = running;
+        return current == null ? null : current.worker().supervised().check();
     }
 
     private boolean storesSchedules() {

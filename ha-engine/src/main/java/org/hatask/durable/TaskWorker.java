@@ -3,7 +3,6 @@ package org.hatask.durable;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -13,6 +12,8 @@ import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.UnaryOperator;
 import org.hatask.execute.TaskRegistry;
+import org.hatask.supervision.GuardedScheduler;
+import org.hatask.supervision.Supervised;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -85,7 +86,7 @@ final class TaskWorker {
     private static ScheduledExecutorService thread(String name) {
         CustomizableThreadFactory threads = new CustomizableThreadFactory(name);
         threads.setDaemon(true);
-        return Executors.newSingleThreadScheduledExecutor(threads);
+        return new GuardedScheduler(1, threads);
     }
 
     void start() {
@@ -98,6 +99,10 @@ final class TaskWorker {
 
     WorkerLease lease() {
         return lease;
+    }
+
+    Supervised supervised() {
+        return runner.errors();
     }
 
     long superseded() {

@@ -1,10 +1,10 @@
 package org.hatask.durable;
 
 import java.time.Duration;
-import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import org.hatask.supervision.GuardedScheduler;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -62,7 +62,7 @@ final class WorkerLease {
         this.changed = changed;
         CustomizableThreadFactory threads = new CustomizableThreadFactory("ha-durable-lease-");
         threads.setDaemon(true);
-        this.thread = Executors.newSingleThreadScheduledExecutor(threads);
+        this.thread = new GuardedScheduler(1, threads);
     }
 
     /** Which process has registered as this worker. */
@@ -103,6 +103,9 @@ final class WorkerLease {
                 changed.run();
             }
         } catch (RuntimeException | Error e) {
+            if (e instanceof Error) {
+                GuardedScheduler.logFailure(e);
+            }
             // Whatever it is, the next renewal may do better; and without one nothing is started.
             watch.failed(String.valueOf(e.getMessage()));
         }

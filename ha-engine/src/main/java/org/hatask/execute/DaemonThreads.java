@@ -5,6 +5,8 @@ import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.hatask.supervision.GuardedScheduler;
+import org.hatask.supervision.Heap;
 
 /**
  * Makes the engine's threads, numbered and daemons. They inherit nothing of the thread that happened to need one more: its tenant
@@ -25,22 +27,31 @@ public final class DaemonThreads implements ThreadFactory {
      * with the newest task, before those in the queue.
      */
     public static ThreadPoolExecutor oneWhileNeeded(String prefix) {
-        return new ThreadPoolExecutor(
-                0, 1, 10, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), new DaemonThreads(prefix));
+        return pool(0, 1, prefix);
     }
 
     /** Executes on up to so many threads, each of which ends after ten idle seconds. */
     public static ThreadPoolExecutor whileNeeded(int threads, String prefix) {
-        ThreadPoolExecutor pool = new ThreadPoolExecutor(
-                threads, threads, 10, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), new DaemonThreads(prefix));
+        ThreadPoolExecutor pool = pool(threads, threads, prefix);
         pool.allowCoreThreadTimeOut(true);
         return pool;
+    }
+
+    private static ThreadPoolExecutor pool(int core, int max, String prefix) {
+        return new ThreadPoolExecutor(
+                core, max, 10, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), new DaemonThreads(prefix)) {
+            @Override
+            protected void beforeExecute(Thread thread, Runnable task) {
+                Heap.awaitRoom();
+            }
+        };
     }
 
     @Override
     public Thread newThread(Runnable work) {
         Thread thread = new Thread(null, work, prefix + count.incrementAndGet(), 0, false);
         thread.setDaemon(true);
+        thread.setUncaughtExceptionHandler((dying, error) -> GuardedScheduler.logFailure(error));
         thread.setContextClassLoader(DaemonThreads.class.getClassLoader());
         return thread;
     }

@@ -7,6 +7,7 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import org.hatask.supervision.Heap;
 
 /**
  * Runs callbacks of the application on a few threads, and adds threads while all of them are blocked. A callback may wait for a future that
@@ -44,6 +45,7 @@ public final class GrowingPool extends ThreadPoolExecutor {
 
     @Override
     protected void beforeExecute(Thread thread, Runnable callback) {
+        Heap.awaitRoom();
         started.incrementAndGet();
     }
 

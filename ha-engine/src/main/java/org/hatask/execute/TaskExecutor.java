@@ -28,6 +28,7 @@ import org.hatask.cluster.Mastership;
 import org.hatask.cluster.Node;
 import org.hatask.cluster.NodeState;
 import org.hatask.cluster.Partition;
+import org.hatask.supervision.Heap;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -404,6 +405,7 @@ public final class TaskExecutor implements AutoCloseable {
         } catch (Throwable e) {
             error = e;
         }
+        Heap.awaitRoom(); // Otherwise the outcome could be lost while another task fills the heap.
         observed.returned();
         return new Ran(observed, result, error);
     }

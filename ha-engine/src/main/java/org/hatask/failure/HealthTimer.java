@@ -3,6 +3,7 @@ package org.hatask.failure;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import org.hatask.execute.DaemonThreads;
+import org.hatask.supervision.GuardedScheduler;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -15,8 +16,7 @@ public final class HealthTimer implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(HealthTimer.class);
     private static final long PERIOD_MILLIS = 50;
 
-    private final ScheduledThreadPoolExecutor timer =
-            new ScheduledThreadPoolExecutor(1, new DaemonThreads("ha-health-"));
+    private final ScheduledThreadPoolExecutor timer = new GuardedScheduler(1, new DaemonThreads("ha-health-"));
 
     /** @param stuckTasks looks at this node before {@code health} looks at all */
     public HealthTimer(StuckTaskWatchdog stuckTasks, NodeHealth health) {

@@ -20,6 +20,7 @@ import org.hatask.fence.LockState.Writer;
 import org.hatask.jdbc.ConnectionPool;
 import org.hatask.jdbc.ConnectionSource;
 import org.hatask.jdbc.OwnConnection;
+import org.hatask.supervision.GuardedScheduler;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -62,7 +63,7 @@ final class FenceWatch {
     private final Map<String, Fence> fences = new HashMap<>();
 
     /** One thread ticks while the other inspects. */
-    private final ScheduledThreadPoolExecutor threads = new ScheduledThreadPoolExecutor(2, work -> {
+    private final ScheduledThreadPoolExecutor threads = new GuardedScheduler(2, work -> {
         Thread thread = new Thread(null, work, "ha-fence-watch", 0, false);
         thread.setDaemon(true);
         return thread;

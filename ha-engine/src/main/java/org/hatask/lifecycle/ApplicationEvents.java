@@ -62,7 +62,7 @@ final class ApplicationEvents implements AutoCloseable {
             publisher.publishEvent(event);
             current = null;
             problems.clear(PROBLEM);
-        } catch (RuntimeException | LinkageError | AssertionError e) {
+        } catch (RuntimeException | Error e) {
             current = null;
             log.error("A listener of the application failed on {}", event, e);
             problems.show(PROBLEM, "a listener of the application failed on " + event + ": " + e);

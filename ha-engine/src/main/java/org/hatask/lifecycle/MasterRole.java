@@ -12,6 +12,8 @@ import org.hatask.cluster.MastershipListener;
 import org.hatask.cluster.Operations;
 import org.hatask.cluster.Partition;
 import org.hatask.execute.TaskExecutor;
+import org.hatask.supervision.FirstError;
+import org.hatask.supervision.Supervised;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -24,7 +26,7 @@ import org.slf4j.LoggerFactory;
  * their own ({@code duties}), on which one follows the other. Between two of its steps the node may lose the mastership again:
  * admission asks the lease itself, so that nothing can begin by mistake.
  */
-public final class MasterRole implements MastershipListener {
+public final class MasterRole implements MastershipListener, Supervised {
 
     private static final Logger log = LoggerFactory.getLogger(MasterRole.class);
 
@@ -32,6 +34,7 @@ public final class MasterRole implements MastershipListener {
     private final MastershipListener audience;
     private final Executor duties;
     private final Duration drainTimeout;
+    private final FirstError errors = new FirstError("a promotion or demotion of this node");
 
     /** Belongs to the thread of the duties. */
     private @Nullable Gain takenUp;
@@ -104,8 +107,20 @@ public final class MasterRole implements MastershipListener {
     public MasterRole(Supplier<Parts> parts, MastershipListener audience, Executor duties, Duration drainTimeout) {
         this.parts = parts;
         this.audience = audience;
-        this.duties = duties;
+        this.duties = step -> duties.execute(() -> {
+            try {
+                step.run();
+            } catch (RuntimeException | Error e) {
+                errors.report(e);
+            }
+        });
         this.drainTimeout = drainTimeout;
+    }
+
+    /** Fails if an {@link Error} left the node half promoted or half demoted. */
+    @Override
+    public @Nullable String check() {
+        return errors.check();
     }
 
     /** Looks up what it needs now, and not while calls wait for a new master. */
@@ -232,6 +247,7 @@ public final class MasterRole implements MastershipListener {
                             layDown(gain);
                         },
                         duties);
+        laidDown.whenComplete((done, error) -> errors.report(error));
         warnWhenLate(laidDown, epoch);
         return laidDown;
     }

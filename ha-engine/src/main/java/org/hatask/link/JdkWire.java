@@ -42,7 +42,9 @@ final class JdkWire implements Wire {
             return;
         }
         socket.sendClose(sendable(code), "");
-        CompletableFuture.delayedExecutor(CLOSE_SECONDS, TimeUnit.SECONDS).execute(socket::abort);
+        // Without an executor this would wait for the common pool, which the application can saturate.
+        CompletableFuture.delayedExecutor(CLOSE_SECONDS, TimeUnit.SECONDS, Runnable::run)
+                .execute(socket::abort);
     }
 
     /** The platform lets clients send only some; the rest all say that this end wants no more of it. */

@@ -21,6 +21,7 @@ import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.TrustManager;
+import org.hatask.supervision.Heap;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -41,6 +42,7 @@ final class LinkClient implements Connector {
     private final Duration connectTimeout;
     private final Clients plain = new Clients(trustingNobody());
     private Clients secured = new Clients(ClientTls.ofPlatform());
+    private int exhaustions = Heap.exhaustions();
 
     /** They know whom to trust, so each change of that needs others. */
     private static final class Clients {
@@ -78,8 +80,8 @@ final class LinkClient implements Connector {
     @Override
     public void connect(URI uri, ClientTls tls, DiallingEndpoint end)
             throws InterruptedException, ExecutionException, ConnectException {
-        CompletableFuture<WebSocket> opening = client(uri.getScheme(), tls)
-                .newWebSocketBuilder()
+        HttpClient client = client(uri.getScheme(), tls);
+        CompletableFuture<WebSocket> opening = client.newWebSocketBuilder()
                 .subprotocols(LinkServer.SUBPROTOCOL)
                 .header(Handshake.HEADER, end.greeting())
                 .connectTimeout(connectTimeout)
@@ -92,9 +94,21 @@ final class LinkClient implements Connector {
         } catch (ExecutionException e) {
             if (e.getCause() instanceof ConnectException) {
                 knock(uri);
+            } else if (isClosed(e)) {
+                discard(client);
             }
             throw e;
         }
+    }
+
+    /** The platform reports a client whose thread has died only by this message. */
+    private static boolean isClosed(Throwable error) {
+        return String.valueOf(error.getMessage()).contains("selector manager closed");
+    }
+
+    private synchronized void discard(HttpClient client) {
+        plain.made.remove(client);
+        secured.made.remove(client);
     }
 
     /**
@@ -121,6 +135,12 @@ final class LinkClient implements Connector {
     public void close() {}
 
     private synchronized HttpClient client(String scheme, ClientTls tls) {
+        if (exhaustions != Heap.exhaustions()) {
+            // A client never recovers from an error on its thread. Healthy clients keep serving their open links.
+            exhaustions = Heap.exhaustions();
+            plain.made.clear();
+            secured.made.clear();
+        }
         if (scheme.equals("ws")) {
             return next(plain);
         }

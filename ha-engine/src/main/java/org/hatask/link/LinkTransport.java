@@ -30,6 +30,7 @@ import org.hatask.execute.Attempt;
 import org.hatask.execute.DaemonThreads;
 import org.hatask.execute.Outcome;
 import org.hatask.link.PeerLinks.Failure;
+import org.hatask.supervision.GuardedScheduler;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -234,7 +235,7 @@ public final class LinkTransport implements TaskTransport {
                 TimeUnit.SECONDS,
                 new SynchronousQueue<>(),
                 new DaemonThreads("ha-link-write-"));
-        this.timer = new ScheduledThreadPoolExecutor(1, new DaemonThreads("ha-link-timer-"));
+        this.timer = new GuardedScheduler(1, new DaemonThreads("ha-link-timer-"));
         this.timer.setRemoveOnCancelPolicy(true);
         this.heartbeats = new Heartbeats(settings.heartbeatInterval(), System.nanoTime());
         long period = heartbeats.periodNanos();

@@ -11,6 +11,7 @@ import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.data.ACL;
 import org.hatask.cluster.Coordination.State;
 import org.hatask.coordination.Store;
+import org.hatask.supervision.Heap;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -28,6 +29,8 @@ final class Connection {
     private final Function<String, List<ACL>> acl;
     private final List<Store.Listener> listeners = new CopyOnWriteArrayList<>();
     private final AtomicInteger interruptions = new AtomicInteger(1);
+    private final OpenRequests requests = new OpenRequests();
+
     private volatile State state = State.CONNECTING;
 
     /** The last session, connected or not. Belongs to the connection thread. */
@@ -50,6 +53,10 @@ final class Connection {
         return client;
     }
 
+    OpenRequests requests() {
+        return requests;
+    }
+
     State state() {
         return state;
     }
@@ -61,6 +68,7 @@ final class Connection {
     }
 
     private void stateChanged(ConnectionState newState) {
+        Heap.awaitRoom();
         switch (newState) {
             case CONNECTED, RECONNECTED -> connected();
             case SUSPENDED -> {
@@ -89,7 +97,7 @@ final class Connection {
             ZooKeeper zooKeeper = client.getZookeeperClient().getZooKeeper();
             current = last != null && last.id() == zooKeeper.getSessionId()
                     ? last
-                    : new Session(zooKeeper, tickTime, acl, interruptions);
+                    : new Session(zooKeeper, tickTime, acl, interruptions, requests);
         } catch (Exception e) {
             // Gone again already: Curator tells of the next state soon.
             log.debug("connection was lost as soon as it was made", e);

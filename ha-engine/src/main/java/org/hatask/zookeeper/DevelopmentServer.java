@@ -13,6 +13,7 @@ import java.util.Properties;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.hatask.coordination.OwnThread;
+import org.hatask.supervision.Supervised;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -25,7 +26,7 @@ import org.slf4j.LoggerFactory;
  * <p>The thread {@code ha-zookeeper-server} owns the state. Is the port taken by somebody else, then this node is just a
  * client of whatever listens there.
  */
-public final class DevelopmentServer implements AutoCloseable {
+public final class DevelopmentServer implements AutoCloseable, Supervised {
 
     public static final int DEFAULT_PORT = 21810;
 
@@ -51,6 +52,8 @@ public final class DevelopmentServer implements AutoCloseable {
     private @Nullable String reported;
     private boolean holdsPlace;
     private boolean closed;
+
+    private final RepairTimer repair = new RepairTimer();
 
     /**
      * @param port where it listens, not 0: the other nodes must find it
@@ -90,6 +93,27 @@ public final class DevelopmentServer implements AutoCloseable {
     /** Whether this process hosts the server now. */
     public boolean isHosting() {
         return server != null;
+    }
+
+    /** Restarts the server after the heap was exhausted, because the server does not replace a thread that has died. */
+    @Override
+    public @Nullable String check() {
+        if (repair.isDue()) {
+            thread.execute(this::restart);
+        }
+        return thread.check();
+    }
+
+    private void restart() {
+        EmbeddedZooKeeper running = server;
+        if (running != null && !closed) {
+            log.warn(
+                    "Restarting the embedded ZooKeeper server, because the heap was exhausted. Its data and sessions are kept");
+            server = null;
+            running.close();
+            release();
+            tryToHost();
+        }
     }
 
     private void tryToHost() {

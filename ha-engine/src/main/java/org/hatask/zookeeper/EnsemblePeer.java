@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.Properties;
 import org.hatask.coordination.OwnThread;
+import org.hatask.supervision.Supervised;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -19,7 +20,7 @@ import org.slf4j.LoggerFactory;
  * <p>The thread {@code ha-zookeeper-server} owns the state. When the process dies the quorum goes on without it while more
  * than half of the peers live.
  */
-public final class EnsemblePeer implements AutoCloseable {
+public final class EnsemblePeer implements AutoCloseable, Supervised {
 
     private static final Logger log = LoggerFactory.getLogger(EnsemblePeer.class);
     private static final Duration RETRY = Duration.ofSeconds(1);
@@ -36,6 +37,8 @@ public final class EnsemblePeer implements AutoCloseable {
     private @Nullable EmbeddedZooKeeper server;
     private @Nullable String reported;
     private boolean closed;
+
+    private final RepairTimer repair = new RepairTimer();
 
     /**
      * @param nodeId the own node, which need not be listed
@@ -105,6 +108,26 @@ public final class EnsemblePeer implements AutoCloseable {
                 log.warn("peer {} at {} cannot start, trying again: {}", peer.number(), peer.clientAddress(), problem);
             }
             thread.schedule(RETRY, () -> tryToStart(peer));
+        }
+    }
+
+    /** Restarts the server after the heap was exhausted, because the server does not replace a thread that has died. */
+    @Override
+    public @Nullable String check() {
+        if (repair.isDue()) {
+            thread.execute(this::restart);
+        }
+        return thread.check();
+    }
+
+    private void restart() {
+        EmbeddedZooKeeper running = server;
+        if (running != null && !closed) {
+            log.warn(
+                    "Restarting the embedded ZooKeeper server, because the heap was exhausted. Its data and sessions are kept");
+            server = null;
+            running.close();
+            own.ifPresent(this::tryToStart);
         }
     }
 

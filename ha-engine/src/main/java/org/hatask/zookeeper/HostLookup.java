@@ -4,8 +4,6 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
 import java.util.Collection;
-import org.apache.curator.utils.ZookeeperFactory;
-import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.client.ConnectStringParser;
 import org.apache.zookeeper.client.StaticHostProvider;
 import org.hatask.coordination.Problems;
@@ -30,12 +28,6 @@ final class HostLookup implements StaticHostProvider.Resolver {
 
     static Collection<InetSocketAddress> addresses(String connectString) {
         return new ConnectStringParser(connectString).getServerAddresses();
-    }
-
-    /** Makes clients that take any of the servers. */
-    ZookeeperFactory factory() {
-        return (connectString, sessionTimeout, watcher, canBeReadOnly) ->
-                new ZooKeeper(connectString, sessionTimeout, watcher, canBeReadOnly, servers(connectString));
     }
 
     StaticHostProvider servers(String connectString) {

@@ -50,9 +50,10 @@ final class OpenNodes implements Store.Listener {
                                     open.add(path);
                                 }
                             },
-                            store.loop());
+                            store.loop())
+                    .whenComplete(store.loop()::reportFailure);
         }
-        last.thenRunAsync(() -> tell(open), store.loop());
+        last.thenRunAsync(() -> tell(open), store.loop()).whenComplete(store.loop()::reportFailure);
     }
 
     /** Ours name one password, and besides it only whom ZooKeeper itself has authenticated. */

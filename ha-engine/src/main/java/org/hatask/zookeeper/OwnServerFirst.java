@@ -5,8 +5,6 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
-import org.apache.curator.utils.ZookeeperFactory;
-import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.client.HostProvider;
 
 /**
@@ -39,15 +37,12 @@ final class OwnServerFirst implements HostProvider {
     }
 
     /** @param ownServer {@code host:port} */
-    static ZookeeperFactory factory(String ownServer, HostLookup lookup) {
-        return (connectString, sessionTimeout, watcher, canBeReadOnly) -> {
-            HostProvider hosts = new OwnServerFirst(
-                    HostLookup.addresses(ownServer).iterator().next(),
-                    lookup.servers(connectString),
-                    Duration.ofMillis(sessionTimeout).dividedBy(PATIENCE_DIVISOR),
-                    System::nanoTime);
-            return new ZooKeeper(connectString, sessionTimeout, watcher, canBeReadOnly, hosts);
-        };
+    static HostProvider of(String ownServer, HostProvider all, int sessionTimeoutMillis) {
+        return new OwnServerFirst(
+                HostLookup.addresses(ownServer).iterator().next(),
+                all,
+                Duration.ofMillis(sessionTimeoutMillis).dividedBy(PATIENCE_DIVISOR),
+                System::nanoTime);
     }
 
     @Override

@@ -77,7 +77,8 @@ final class PlaceInQueue {
                                 inFront = ahead < CandidateQueue.FRONT;
                             }
                         },
-                        store.loop());
+                        store.loop())
+                .whenComplete(store.loop()::reportFailure);
     }
 
     private boolean isFarForNow() {

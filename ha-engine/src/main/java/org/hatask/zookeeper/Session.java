@@ -29,6 +29,7 @@ import org.hatask.coordination.Answer.Result;
 import org.hatask.coordination.Entry;
 import org.hatask.coordination.StoreSession;
 import org.hatask.coordination.Write;
+import org.hatask.zookeeper.OpenRequests.Request;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,6 +43,7 @@ final class Session implements StoreSession {
     private final Duration timeout;
     private final Function<String, List<ACL>> acl;
     private final SessionLease lease;
+    private final OpenRequests requests;
 
     /** How often the connection was interrupted; written by Curator's connection thread. */
     private final AtomicInteger interruptions;
@@ -53,12 +55,18 @@ final class Session implements StoreSession {
      * @param tickTime of the servers
      * @param acl for what is created, by its path
      */
-    Session(ZooKeeper zooKeeper, Duration tickTime, Function<String, List<ACL>> acl, AtomicInteger interruptions) {
+    Session(
+            ZooKeeper zooKeeper,
+            Duration tickTime,
+            Function<String, List<ACL>> acl,
+            AtomicInteger interruptions,
+            OpenRequests requests) {
         this.zooKeeper = zooKeeper;
         this.id = zooKeeper.getSessionId();
         this.timeout = Duration.ofMillis(zooKeeper.getSessionTimeout());
         this.acl = acl;
         this.interruptions = interruptions;
+        this.requests = requests;
         this.lease = new SessionLease(System::nanoTime, tickTime, timeout);
     }
 
@@ -166,12 +174,13 @@ final class Session implements StoreSession {
     }
 
     @Override
+    @SuppressWarnings("NullAway") // It does not see the nullable type argument inside the lambda.
     public CompletableFuture<@Nullable List<String>> names(String path, @Nullable Runnable changed) {
-        CompletableFuture<@Nullable List<String>> answer = new CompletableFuture<>();
+        Request<@Nullable List<String>> request = requests.<@Nullable List<String>>add(() -> null);
         ChildrenCallback callback =
-                (rc, requested, context, names) -> answer.complete(Code.get(rc) == Code.OK ? names : null);
+                (rc, requested, context, names) -> request.complete(Code.get(rc) == Code.OK ? names : null);
         zooKeeper.getChildren(path, changed == null ? null : new Told(changed), callback, null);
-        return answer;
+        return request.answer;
     }
 
     @Override
@@ -203,28 +212,29 @@ final class Session implements StoreSession {
     }
 
     private CompletableFuture<Code> createPersistent(String path) {
-        CompletableFuture<Code> answer = new CompletableFuture<>();
-        StringCallback callback = (rc, requested, context, name) -> answer.complete(Code.get(rc));
+        Request<Code> request = requests.add(() -> Code.CONNECTIONLOSS);
+        StringCallback callback = (rc, requested, context, name) -> request.complete(Code.get(rc));
         zooKeeper.create(path, new byte[0], acl.apply(path), CreateMode.PERSISTENT, callback, null);
-        return answer;
+        return request.answer;
     }
 
     /** All of them, all at once or none: writes only, or reads only. Completes on ZooKeeper's event thread. */
     CompletableFuture<Reply> multi(List<Op> operations) {
-        CompletableFuture<Reply> answer = new CompletableFuture<>();
         long sent = System.nanoTime();
-        MultiCallback callback = (rc, path, context, results) -> answer.complete(
+        Request<Reply> request = requests.add(() -> new Reply(Code.CONNECTIONLOSS, List.of(), sent, System.nanoTime()));
+        MultiCallback callback = (rc, path, context, results) -> request.complete(
                 new Reply(Code.get(rc), results == null ? List.of() : results, sent, System.nanoTime()));
         zooKeeper.multi(operations, callback, null);
-        return answer;
+        return request.answer;
     }
 
     /** Who may do what with the node; completes with null when that cannot be read. */
+    @SuppressWarnings("NullAway") // It does not see the nullable type argument inside the lambda.
     CompletableFuture<@Nullable List<ACL>> acl(String path) {
-        CompletableFuture<@Nullable List<ACL>> answer = new CompletableFuture<>();
+        Request<@Nullable List<ACL>> request = requests.<@Nullable List<ACL>>add(() -> null);
         ACLCallback callback =
-                (rc, requested, context, found, stat) -> answer.complete(Code.get(rc) == Code.OK ? found : null);
+                (rc, requested, context, found, stat) -> request.complete(Code.get(rc) == Code.OK ? found : null);
         zooKeeper.getACL(path, null, callback, null);
-        return answer;
+        return request.answer;
     }
 }

@@ -47,7 +47,9 @@ final class StrayCandidates {
         }
         looked = true;
         lookedNanos = now;
-        session.names(parent, null).thenAcceptAsync(names -> judge(session, names), store.loop());
+        session.names(parent, null)
+                .thenAcceptAsync(names -> judge(session, names), store.loop())
+                .whenComplete(store.loop()::reportFailure);
     }
 
     private void judge(Session session, @Nullable List<String> names) {
@@ -68,7 +70,8 @@ final class StrayCandidates {
                                 }
                             }
                         },
-                        store.loop());
+                        store.loop())
+                .whenComplete(store.loop()::reportFailure);
     }
 
     /** A candidate is ephemeral and holds the id and the incarnation of a member, or of this node. */
@@ -101,6 +104,7 @@ final class StrayCandidates {
                                                         + "): delete it, for nobody becomes master before");
                             }
                         },
-                        store.loop());
+                        store.loop())
+                .whenComplete(store.loop()::reportFailure);
     }
 }

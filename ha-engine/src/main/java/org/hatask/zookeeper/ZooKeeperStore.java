@@ -5,6 +5,7 @@ import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import javax.net.ssl.SSLContext;
 import org.apache.curator.framework.CuratorFramework;
 import org.apache.curator.framework.CuratorFrameworkFactory;
@@ -22,6 +23,8 @@ import org.hatask.coordination.Paths;
 import org.hatask.coordination.Problems;
 import org.hatask.coordination.Store;
 import org.hatask.coordination.StoreSession;
+import org.hatask.supervision.Heap;
+import org.hatask.supervision.Supervised;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -34,7 +37,7 @@ import org.slf4j.LoggerFactory;
  * <p>Construct everything that listens before {@link #start()}; close it all before {@link #close()}. The status is written
  * under this object's lock by Curator's connection thread.
  */
-public final class ZooKeeperStore implements Store, Coordination {
+public final class ZooKeeperStore implements Store, Coordination, Supervised {
 
     private static final Logger log = LoggerFactory.getLogger(ZooKeeperStore.class);
     private static final Duration REMINDER = Duration.ofSeconds(60);
@@ -49,6 +52,7 @@ public final class ZooKeeperStore implements Store, Coordination {
     private final OwnThread loop = new OwnThread("ha-coordination");
     private final OwnThread callbacks = new OwnThread("ha-zookeeper-callback");
     private final Problems problems;
+    private final List<Supervised> clients = new CopyOnWriteArrayList<>();
     private final Connection connection;
 
     private State state = State.CONNECTING;
@@ -121,12 +125,34 @@ public final class ZooKeeperStore implements Store, Coordination {
                 });
         String own = settings.ownServer();
         HostLookup lookup = new HostLookup(settings.cluster(), problems);
-        builder.zookeeperFactory(own == null ? lookup.factory() : OwnServerFirst.factory(own, lookup));
+        ClientSupervision supervision = new ClientSupervision((servers, sessionTimeout) -> own == null
+                ? lookup.servers(servers)
+                : OwnServerFirst.of(own, lookup.servers(servers), sessionTimeout));
+        builder.zookeeperFactory(supervision);
         String auth = settings.auth();
         if (auth != null) {
             builder.authorization("digest", auth.getBytes(StandardCharsets.UTF_8));
         }
-        return builder.build();
+        CuratorFramework client = builder.build();
+        client.getConnectionStateListenable().addListener(supervision);
+        clients.add(supervision);
+        return client;
+    }
+
+    /** Checks the threads of the clients. The {@link #loop()} has a check of its own. */
+    @Override
+    public @Nullable String check() {
+        if (!Heap.hasRoom()) {
+            return null; // A repair that is interrupted halfway would do harm.
+        }
+        connection.requests().expire();
+        for (Supervised client : clients) {
+            String failure = client.check();
+            if (failure != null) {
+                return failure;
+            }
+        }
+        return callbacks.check();
     }
 
     /** Starts to connect. Returns at once, whether or not ZooKeeper can be reached. */

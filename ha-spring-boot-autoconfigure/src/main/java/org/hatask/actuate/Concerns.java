@@ -19,6 +19,7 @@ import org.hatask.durable.DurableOutlook;
 import org.hatask.durable.StoreSilence;
 import org.hatask.durable.TaskCounts;
 import org.hatask.standby.StandbyStatus;
+import org.hatask.supervision.Supervisor;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,6 +41,7 @@ final class Concerns {
      * @param operated whether operators decide who is master
      * @param roles of the tasks that this application has, but for durable ones
      * @param durable how its durable tasks are, or null where it has none
+     * @param engineFailure why the engine of this node has failed, or null
      */
     record Known(
             Instant now,
@@ -54,7 +56,8 @@ final class Concerns {
             HaReport.FailureDetection failureDetection,
             @Nullable StandbyStatus standby,
             Set<Role> roles,
-            @Nullable DurableOutlook durable) {}
+            @Nullable DurableOutlook durable,
+            Supervisor.@Nullable Failure engineFailure) {}
 
     private Concerns(Known known) {
         this.known = known;
@@ -65,6 +68,7 @@ final class Concerns {
     }
 
     private HaReport.Status judge(FirstSeen firstSeen) {
+        engine();
         judge(Work.MASTER, masterProblem());
         if (!known.groups().isEmpty()) {
             groups();
@@ -300,6 +304,18 @@ final class Concerns {
 
     private boolean isDatabase() {
         return known.coordination().connectString().startsWith("jdbc:");
+    }
+
+    private void engine() {
+        Supervisor.Failure failure = known.engineFailure();
+        if (failure != null) {
+            found.add(critical(
+                    Runbook.ENGINE_FAILED,
+                    known.self().id(),
+                    "has a failed engine and leaves the cluster: " + failure.reason(),
+                    failure.since(),
+                    "Restart the process, and ask another node for the status of the cluster"));
+        }
     }
 
     private void coordination() {

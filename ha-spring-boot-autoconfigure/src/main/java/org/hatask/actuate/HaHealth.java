@@ -9,11 +9,12 @@ import org.hatask.cluster.Coordination;
 import org.hatask.cluster.Master;
 import org.hatask.cluster.Mastership;
 import org.hatask.standby.StandbyStatus;
+import org.hatask.supervision.Supervisor;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Health {@code ha}. Out of service until this node has joined. Afterwards it stays up when ZooKeeper goes away, since tasks
- * for any node go on over the last known membership; the details tell.
+ * for any node go on over the last known membership; the details tell. Down when the engine has failed for good.
  */
 public final class HaHealth {
 
@@ -67,6 +68,11 @@ public final class HaHealth {
             details.put("standby", beans);
         }
         details.put("status", reporter.status());
+        Supervisor.Failure failure = reporter.engineFailure();
+        if (failure != null) {
+            details.put("reason", "the engine has failed: " + failure.reason());
+            return new Report("DOWN", details);
+        }
         return new Report(view.isJoined() ? "UP" : "OUT_OF_SERVICE", details);
     }
 }

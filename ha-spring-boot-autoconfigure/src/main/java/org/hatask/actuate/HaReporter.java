@@ -26,6 +26,7 @@ import org.hatask.execute.TaskRegistry;
 import org.hatask.failure.NodeHealth;
 import org.hatask.link.LinkTransport;
 import org.hatask.standby.StandbyStatus;
+import org.hatask.supervision.Supervisor;
 import org.jspecify.annotations.Nullable;
 
 /** Gathers what this node knows of the cluster. Asks no store, so it answers also while ZooKeeper is away. */
@@ -44,6 +45,7 @@ public final class HaReporter {
     private final StatisticsPoller poller;
     private final FirstSeen firstSeen = new FirstSeen();
     private final RecentEvents events;
+    private final Supervisor supervisor;
     private final Clock clock;
     private final Supplier<@Nullable StandbyStatus> standby;
     private final Supplier<@Nullable DurableOutlook> durable;
@@ -62,6 +64,7 @@ public final class HaReporter {
             RecentEvents events,
             Supplier<@Nullable StandbyStatus> standby,
             Supplier<@Nullable DurableOutlook> durable,
+            Supervisor supervisor,
             Clock clock) {
         this.clusterName = clusterName;
         this.architecture = architecture;
@@ -77,6 +80,7 @@ public final class HaReporter {
         this.events = events;
         this.standby = standby;
         this.durable = durable;
+        this.supervisor = supervisor;
         this.clock = clock;
     }
 
@@ -136,6 +140,10 @@ public final class HaReporter {
         return Concerns.judge(known(view, ownNode(view), ClusterStatistics.NONE), firstSeen);
     }
 
+    Supervisor.@Nullable Failure engineFailure() {
+        return supervisor.failure();
+    }
+
     /** Whether tasks of this kind can run now; null where this application has none. Thread-safe. */
     public @Nullable Boolean canRun(HaReport.Work work) {
         return status().canRun().get(work);
@@ -160,7 +168,8 @@ public final class HaReporter {
                         .filter(task -> !task.isRecorded())
                         .map(TaskDefinition::role)
                         .collect(Collectors.toSet()),
-                durable.get());
+                durable.get(),
+                supervisor.failure());
     }
 
     private List<HaReport.Change> history() {

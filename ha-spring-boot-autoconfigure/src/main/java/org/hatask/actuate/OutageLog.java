@@ -2,7 +2,6 @@ package org.hatask.actuate;
 
 import java.util.EnumSet;
 import java.util.Set;
-import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -10,6 +9,7 @@ import java.util.stream.Collectors;
 import org.hatask.actuate.HaReport.Severity;
 import org.hatask.actuate.HaReport.Work;
 import org.hatask.execute.DaemonThreads;
+import org.hatask.supervision.GuardedScheduler;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -83,7 +83,7 @@ public final class OutageLog implements SmartLifecycle {
 
     @Override
     public void start() {
-        ScheduledExecutorService started = Executors.newSingleThreadScheduledExecutor(new DaemonThreads("ha-status-"));
+        ScheduledExecutorService started = new GuardedScheduler(1, new DaemonThreads("ha-status-"));
         started.scheduleWithFixedDelay(this::lookAgain, PERIOD_SECONDS, PERIOD_SECONDS, TimeUnit.SECONDS);
         timer = started;
     }

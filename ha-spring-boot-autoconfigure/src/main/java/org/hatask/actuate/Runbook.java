@@ -18,7 +18,8 @@ enum Runbook {
     NODE_DRAINED,
     MANY_NODES_SICK,
     TASK_OVERDUE,
-    STANDBY_FAILED;
+    STANDBY_FAILED,
+    ENGINE_FAILED;
 
     /** Such as {@code no-master}, the anchor of its heading. */
     String anchor() {

@@ -4,6 +4,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import org.hatask.link.ClusterKeys;
+import org.hatask.supervision.Supervised;
 import org.hatask.zookeeper.DevelopmentServer;
 import org.hatask.zookeeper.EnsemblePeer;
 import org.hatask.zookeeper.EnsembleSettings;
@@ -20,10 +21,12 @@ import org.springframework.util.StringUtils;
  * @param connectString where it is
  * @param own that server of it which lives in this process, {@code host:port}; null when none does
  * @param tickTime its tick
+ * @param hosted checks the server in this process
  * @param stop ends what is hosted here
  */
-record CoordinationServer(String connectString, @Nullable String own, Duration tickTime, Runnable stop)
-        implements AutoCloseable {
+record CoordinationServer(
+        String connectString, @Nullable String own, Duration tickTime, Supervised hosted, Runnable stop)
+        implements AutoCloseable, Supervised {
 
     private static final Logger log = LoggerFactory.getLogger(CoordinationServer.class);
 
@@ -66,7 +69,7 @@ record CoordinationServer(String connectString, @Nullable String own, Duration t
     }
 
     static CoordinationServer external(HaProperties.Zookeeper zookeeper, String connectString) {
-        return new CoordinationServer(connectString, null, zookeeper.tickTime(), () -> {});
+        return new CoordinationServer(connectString, null, zookeeper.tickTime(), () -> null, () -> {});
     }
 
     static CoordinationServer ensemble(
@@ -78,7 +81,7 @@ record CoordinationServer(String connectString, @Nullable String own, Duration t
         String own = ensemble.peerOf(nodeId)
                 .map(EnsembleSettings.Peer::clientAddress)
                 .orElse(null);
-        return new CoordinationServer(ensemble.connectString(), own, tick, peer::close);
+        return new CoordinationServer(ensemble.connectString(), own, tick, peer, peer::close);
     }
 
     static CoordinationServer development(HaProperties.Zookeeper zookeeper) {
@@ -93,7 +96,12 @@ record CoordinationServer(String connectString, @Nullable String own, Duration t
                         + " ha.zookeeper.connect-string or ha.zookeeper.embedded.ensemble to survive the loss of a machine",
                 server.connectString());
         server.start();
-        return new CoordinationServer(server.connectString(), null, tick, server::close);
+        return new CoordinationServer(server.connectString(), null, tick, server, server::close);
+    }
+
+    @Override
+    public @Nullable String check() {
+        return hosted.check();
     }
 
     @Override

@@ -88,7 +88,7 @@ import org.springframework.util.function.SingletonSupplier;
         after = {HaCoordinationAutoConfiguration.class, HaLinkAutoConfiguration.class},
         afterName = "org.springframework.cloud.loadbalancer.config.LoadBalancerAutoConfiguration")
 @EnableConfigurationProperties(HaProperties.class)
-@Import({HaFailureConfiguration.class, HaContextConfiguration.class})
+@Import({HaFailureConfiguration.class, HaContextConfiguration.class, HaSupervisionConfiguration.class})
 public class HaAutoConfiguration {
 
     /** Static, and what it needs looked up late, so that no other bean is made before its time because of it. */

@@ -23,6 +23,7 @@ import org.hatask.link.LinkTransport;
 import org.hatask.metrics.RunnableMeters;
 import org.hatask.standby.ColdStandby;
 import org.hatask.standby.StandbyStatus;
+import org.hatask.supervision.Supervisor;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.actuate.autoconfigure.endpoint.condition.ConditionalOnAvailableEndpoint;
@@ -72,7 +73,8 @@ public class HaEndpointAutoConfiguration {
             NodeHealth health,
             RecentEvents events,
             ObjectProvider<ColdStandby> standby,
-            TaskManager durable) {
+            TaskManager durable,
+            Supervisor supervisor) {
         HaReporter reporter = new HaReporter(
                 name.value(),
                 Architectures.of(properties),
@@ -87,6 +89,7 @@ public class HaEndpointAutoConfiguration {
                 events,
                 status(standby),
                 durable::outlook,
+                supervisor,
                 Clock.systemUTC());
         transport.answerPollsWith(reporter::statistics);
         return reporter;

@@ -60,7 +60,8 @@ class ConcernsTest {
                         failureDetection,
                         null,
                         Set.of(Role.MASTER, Role.ANY),
-                        durable),
+                        durable,
+                        null),
                 firstSeen);
     }
 

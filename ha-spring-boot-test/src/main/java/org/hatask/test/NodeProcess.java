@@ -9,6 +9,7 @@ import org.hatask.coordination.memory.MemoryStore;
 import org.hatask.durable.TaskManager;
 import org.hatask.execute.TaskExecutor;
 import org.hatask.link.MemoryPort;
+import org.hatask.supervision.Supervisor;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -92,6 +93,7 @@ final class NodeProcess {
         requireAwake();
         CompletableFuture<Void> over = new CompletableFuture<>();
         paused = over;
+        context.getBean(Supervisor.class).stop(); // Otherwise it would take a long pause for a stalled loop.
         hold(store.loop(), over);
         hold(port.reader(), over);
         cut();
@@ -117,7 +119,9 @@ final class NodeProcess {
         tasks.setCut(false);
         store.restore();
         port.restore();
-        paused.complete(null);
+        if (paused.complete(null)) {
+            context.getBean(Supervisor.class).start();
+        }
     }
 
     /** Leaves in order. */

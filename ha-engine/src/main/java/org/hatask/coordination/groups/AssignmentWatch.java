@@ -88,12 +88,14 @@ final class AssignmentWatch {
             return;
         }
         restoring = true;
-        write(session, List.of(), known.with(known.groups())).thenAccept(done -> {
-            restoring = false;
-            if (!done) {
-                store.loop().schedule(PAUSE, this::look);
-            }
-        });
+        write(session, List.of(), known.with(known.groups()))
+                .thenAccept(done -> {
+                    restoring = false;
+                    if (!done) {
+                        store.loop().schedule(PAUSE, this::look);
+                    }
+                })
+                .whenComplete(store.loop()::reportFailure);
     }
 
     /**
@@ -129,6 +131,7 @@ final class AssignmentWatch {
                                 learn(found);
                             }
                         },
-                        store.loop());
+                        store.loop())
+                .whenComplete(store.loop()::reportFailure);
     }
 }

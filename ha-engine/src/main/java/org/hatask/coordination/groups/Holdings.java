@@ -161,19 +161,20 @@ final class Holdings {
                 ? listener.rebalancing(partition, known.epoch)
                 : listener.handingOver(partition, known.epoch).handle((done, error) -> true);
         idle.thenAcceptAsync(
-                isIdle -> {
-                    if (held.get(partition) != known) {
-                        return;
-                    }
-                    if (isIdle) {
-                        known.phase = Phase.ENDED;
-                        ended.run();
-                    } else {
-                        known.phase = Phase.LEADING;
-                        postponed = true;
-                    }
-                },
-                loop);
+                        isIdle -> {
+                            if (held.get(partition) != known) {
+                                return;
+                            }
+                            if (isIdle) {
+                                known.phase = Phase.ENDED;
+                                ended.run();
+                            } else {
+                                known.phase = Phase.LEADING;
+                                postponed = true;
+                            }
+                        },
+                        loop)
+                .whenComplete(loop::reportFailure);
     }
 
     /** Tells the listener what is new, as soon as the session is proved. */

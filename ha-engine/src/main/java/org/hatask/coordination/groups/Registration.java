@@ -68,7 +68,8 @@ final class Registration {
         Leader next = new Leader(self.id(), self.incarnation(), ++number);
         asked = next;
         current.write(List.of(Write.createOwned(store.paths().leader(next), content)))
-                .thenAcceptAsync(answer -> entered(current, next, answer), store.loop());
+                .thenAcceptAsync(answer -> entered(current, next, answer), store.loop())
+                .whenComplete(store.loop()::reportFailure);
     }
 
     private void entered(StoreSession current, Leader next, Answer answer) {
@@ -106,7 +107,8 @@ final class Registration {
                                 store.loop().schedule(store.sessionTimeout().dividedBy(4), () -> look(current, next));
                             }
                         },
-                        store.loop());
+                        store.loop())
+                .whenComplete(store.loop()::reportFailure);
     }
 
     /** This node leads nothing any more and wants nothing. */

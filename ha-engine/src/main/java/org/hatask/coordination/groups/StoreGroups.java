@@ -181,7 +181,8 @@ public final class StoreGroups implements Mastership, AutoCloseable {
                                     delete(current, member);
                                 }
                             },
-                            loop);
+                            loop)
+                    .whenComplete(loop::reportFailure);
         });
     }
 
@@ -267,7 +268,9 @@ public final class StoreGroups implements Mastership, AutoCloseable {
             session = current;
         }
         if (!watching) {
-            current.createMissing(paths.persistent()).thenAcceptAsync(this::watch, loop);
+            current.createMissing(paths.persistent())
+                    .thenAcceptAsync(this::watch, loop)
+                    .whenComplete(loop::reportFailure);
         }
         renew();
     }
@@ -299,6 +302,9 @@ public final class StoreGroups implements Mastership, AutoCloseable {
         }
         ticks++;
         StoreSession current = connected();
+        // Scheduled first, so that an exception below does not end the ticks.
+        Duration timeout = current == null ? store.sessionTimeout() : current.timeout();
+        loop.schedule(timeout.dividedBy(TICKS_PER_SESSION), this::tick);
         if (current != null) {
             if (!watching) {
                 onConnected(current); // An answer got lost.
@@ -317,8 +323,6 @@ public final class StoreGroups implements Mastership, AutoCloseable {
                 assign();
             }
         }
-        Duration timeout = current == null ? store.sessionTimeout() : current.timeout();
-        loop.schedule(timeout.dividedBy(TICKS_PER_SESSION), this::tick);
     }
 
     /** Who has just started may die at once, and leaves it to others if there are any. */
@@ -353,7 +357,8 @@ public final class StoreGroups implements Mastership, AutoCloseable {
                                 holdings.announce();
                             }
                         },
-                        loop);
+                        loop)
+                .whenComplete(loop::reportFailure);
     }
 
     // ---- being master
@@ -397,12 +402,14 @@ public final class StoreGroups implements Mastership, AutoCloseable {
         Assignment now = watch.assignment();
         Assignment next = new Allocator(now, candidates(), 0).handedOver(ended, self, leaving != null, loop.now());
         handingOver = true;
-        watch.write(current, guards(now, next), next).thenAccept(done -> {
-            handingOver = false;
-            if (done) {
-                handOver(); // What has ended meanwhile. Else the next tick tries again.
-            }
-        });
+        watch.write(current, guards(now, next), next)
+                .thenAccept(done -> {
+                    handingOver = false;
+                    if (done) {
+                        handOver(); // What has ended meanwhile. Else the next tick tries again.
+                    }
+                })
+                .whenComplete(loop::reportFailure);
     }
 
     /** Nobody gets anything who is not there any more. */
@@ -492,7 +499,8 @@ public final class StoreGroups implements Mastership, AutoCloseable {
                     } else {
                         again = true;
                     }
-                });
+                })
+                .whenComplete(loop::reportFailure);
     }
 
     /**

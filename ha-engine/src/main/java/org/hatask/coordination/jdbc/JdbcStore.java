@@ -32,6 +32,9 @@ import org.hatask.coordination.Watches;
 import org.hatask.coordination.Write;
 import org.hatask.coordination.jdbc.Line.Question;
 import org.hatask.coordination.jdbc.Tables.Glance;
+import org.hatask.supervision.FirstError;
+import org.hatask.supervision.GuardedScheduler;
+import org.hatask.supervision.Heap;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -122,9 +125,16 @@ public final class JdbcStore implements Store, Coordination {
                 CompletableFuture<T> answer = new CompletableFuture<>();
                 statements.execute(() -> {
                     try {
-                        answer.complete(question.to(tables));
+                        T value = question.to(tables);
+                        Heap.awaitRoom();
+                        answer.complete(value);
                     } catch (SQLException | RuntimeException e) {
+                        Heap.awaitRoom();
                         answer.completeExceptionally(e);
+                    } catch (Error e) {
+                        // A statement has no state here. Its outcome is unknown, as after a lost connection.
+                        GuardedScheduler.logFailure(e);
+                        answer.completeExceptionally(new SQLException(e.toString(), e));
                     }
                 });
                 return answer;
@@ -188,13 +198,23 @@ public final class JdbcStore implements Store, Coordination {
                     next.renewed(asked);
                     return refresh().thenApply(read -> connected(next));
                 })
-                .whenComplete((done, error) -> {
+                .exceptionally(error -> failed(error, false))
+                .thenRun(() -> {
                     connecting = false;
                     if (session == null) {
                         loop.schedule(retry, this::connect);
                         retry = shorter(retry.multipliedBy(2), LAST_RETRY);
                     }
-                });
+                })
+                .whenComplete(loop::reportFailure);
+    }
+
+    /** Handles the failure of a request. A failed statement was already logged; an {@link Error} comes from a step on the loop. */
+    private <T extends @Nullable Object> T failed(Throwable error, T result) {
+        if (FirstError.isError(error)) {
+            loop.reportFailure(null, error);
+        }
+        return result;
     }
 
     private boolean connected(JdbcSession current) {
@@ -244,17 +264,17 @@ public final class JdbcStore implements Store, Coordination {
         askedNanos = loop.nanoTime();
         CompletableFuture<T> answer = new CompletableFuture<>();
         line.ask(question)
-                .whenCompleteAsync(
+                .handleAsync(
                         (value, error) -> {
                             askedNanos = null;
                             if (error != null) {
                                 unanswered(error);
-                                answer.completeExceptionally(error);
-                            } else {
-                                answer.complete(value);
+                                return answer.completeExceptionally(error);
                             }
+                            return answer.complete(value);
                         },
-                        loop);
+                        loop)
+                .whenComplete(loop::reportFailure);
         return answer;
     }
 
@@ -328,11 +348,12 @@ public final class JdbcStore implements Store, Coordination {
         }
         JdbcSession current = session;
         CompletableFuture<Boolean> looked = current == null ? DONE : request(current, this::refresh, () -> false);
-        looked.whenComplete((done, error) -> {
-            loop.schedule(pause, this::look);
-            Duration latest = LATEST_LOOK_PER_NODE.multipliedBy(sessions.size());
-            pause = shorter(pause.multipliedBy(2), latest.compareTo(LATEST_LOOK) > 0 ? latest : LATEST_LOOK);
-        });
+        looked.thenRun(() -> {
+                    loop.schedule(pause, this::look);
+                    Duration latest = LATEST_LOOK_PER_NODE.multipliedBy(sessions.size());
+                    pause = shorter(pause.multipliedBy(2), latest.compareTo(LATEST_LOOK) > 0 ? latest : LATEST_LOOK);
+                })
+                .whenComplete(loop::reportFailure);
     }
 
     private CompletableFuture<Boolean> renewIfDue(JdbcSession current) {
@@ -390,7 +411,8 @@ public final class JdbcStore implements Store, Coordination {
                 .thenCompose(next -> session == by ? renewIfDue(by) : DONE)
                 .thenCompose(
                         next -> session == by ? request.get() : CompletableFuture.completedFuture(unanswered.get()))
-                .handle((value, error) -> answer.complete(error == null ? value : unanswered.get()));
+                .handle((value, error) -> answer.complete(error == null ? value : failed(error, unanswered.get())))
+                .whenComplete(loop::reportFailure);
         if (loop.isCurrent()) {
             enqueue.run();
         } else {

@@ -9,9 +9,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
@@ -28,6 +27,8 @@ import org.apache.zookeeper.Watcher.Event.EventType;
 import org.apache.zookeeper.Watcher.Event.KeeperState;
 import org.apache.zookeeper.data.Stat;
 import org.hatask.durable.ClaimRequest;
+import org.hatask.supervision.GuardedScheduler;
+import org.hatask.supervision.Heap;
 import org.hatask.zookeeper.Reply;
 import org.hatask.zookeeper.ZooKeeperAccess;
 import org.jspecify.annotations.Nullable;
@@ -63,7 +64,7 @@ final class MirrorKeeper implements AutoCloseable {
     private final ConnectionStateListener connections = (client, state) -> connectionChanged(state);
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
     private final AtomicBoolean tellsSoon = new AtomicBoolean();
-    private final ExecutorService thread = Executors.newSingleThreadExecutor(task -> {
+    private final ScheduledExecutorService thread = new GuardedScheduler(1, task -> {
         Thread created = new Thread(task, "ha-task-store");
         created.setDaemon(true);
         return created;
@@ -200,11 +201,10 @@ final class MirrorKeeper implements AutoCloseable {
     /** Tells in a moment, when it may be this node's turn to take a task. Of several who ask meanwhile one counts. */
     void tellSoon() {
         if (tellsSoon.compareAndSet(false, true)) {
-            CompletableFuture.delayedExecutor(SOON.toMillis(), TimeUnit.MILLISECONDS, this::execute)
-                    .execute(() -> {
-                        tellsSoon.set(false);
-                        tell();
-                    });
+            schedule(SOON, () -> {
+                tellsSoon.set(false);
+                tell();
+            });
         }
     }
 
@@ -307,8 +307,16 @@ final class MirrorKeeper implements AutoCloseable {
     private void readAll(Requests via) {
         become(Phase.READING, "the tasks are still being read");
         Round round = new Round(via, ++reading);
+        restartReads();
         round.layout(
                 () -> round.watch(() -> round.time(() -> round.workers(() -> round.paused(() -> round.bucket(0))))));
+    }
+
+    /** A read whose answer was dropped by an error would otherwise hold up every later read of its task. */
+    private void restartReads() {
+        Map<String, List<Consumer<Code>>> waiting = new HashMap<>(askedAgain);
+        askedAgain.clear();
+        waiting.forEach((id, callers) -> callers.forEach(caller -> refresh(id, caller)));
     }
 
     private Watcher watcher() {
@@ -635,15 +643,23 @@ final class MirrorKeeper implements AutoCloseable {
     }
 
     private void execute(Runnable task) {
+        schedule(Duration.ZERO, task);
+    }
+
+    private void schedule(Duration delay, Runnable task) {
         try {
-            thread.execute(() -> {
-                try {
-                    task.run();
-                } catch (RuntimeException e) {
-                    log.error("unexpected error in the task store; reading everything anew", e);
-                    away("an unexpected error: " + e, false);
-                }
-            });
+            thread.schedule(
+                    () -> {
+                        try {
+                            task.run();
+                        } catch (RuntimeException | Error e) {
+                            Heap.awaitRoom();
+                            away("an unexpected error: " + e, false);
+                            log.error("unexpected error in the task store; reading everything anew", e);
+                        }
+                    },
+                    delay.toNanos(),
+                    TimeUnit.NANOSECONDS);
         } catch (RejectedExecutionException closed) {
             log.trace("dropped after close");
         }
