@@ -252,10 +252,7 @@ final class FenceLock {
 
     private List<long[]> query(String sql, Object... values) throws SQLException {
         try (PreparedStatement statement = prepare(sql, values)) {
-            // H2 would store the timeout in the session.
-            if (database != Database.H2) {
-                statement.setQueryTimeout(INSPECTION_TIMEOUT_SECONDS);
-            }
+            database.setTimeout(statement, INSPECTION_TIMEOUT_SECONDS);
             List<long[]> rows = new ArrayList<>();
             try (ResultSet result = statement.executeQuery()) {
                 while (result.next()) {

@@ -14,6 +14,7 @@ import org.hatask.TaskContext;
 import org.hatask.fence.FenceWatch.Waiter;
 import org.hatask.jdbc.ConnectionSource;
 import org.hatask.jdbc.Database;
+import org.hatask.jdbc.SqlStates;
 import org.hatask.jdbc.TableName;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -221,7 +222,7 @@ public class JdbcFence implements InitializingBean {
                     .executeQuery("SELECT name, epoch, passes" + holder + " FROM " + table + " WHERE 1 = 0")
                     .close();
         } catch (SQLException e) {
-            if (isAboutTheTable(e)) {
+            if (SqlStates.isAboutTables(e)) {
                 throw tableProblem(e, e);
             }
             log.warn(
@@ -234,7 +235,7 @@ public class JdbcFence implements InitializingBean {
 
     private void createTable(Statement statement, Database found) {
         try {
-            statement.execute(FenceRows.ddl(found, table));
+            statement.execute(FenceTable.ddl(found, table));
         } catch (SQLException e) {
             // Two nodes at once, or no right to create it: what follows tells whether it is there.
             log.debug("Creating {} failed", table, e);
@@ -322,13 +323,9 @@ public class JdbcFence implements InitializingBean {
         return new FenceTableException(
                 "The fence's table " + table + " is missing or not as it must be: " + said.getMessage(),
                 "Create it in the database of the data source, for example in a migration:\n\n"
-                        + FenceRows.ddl(known, table)
+                        + FenceTable.ddl(known, table)
                         + "\n\nIf it is there, look at its columns, and at the rights of the user.",
                 cause);
-    }
-
-    private static boolean isAboutTheTable(SQLException e) {
-        return e.getSQLState() != null && e.getSQLState().startsWith("42");
     }
 
     private static String requireName(String name) {

@@ -343,7 +343,7 @@ abstract class FenceConformanceTest {
                         .isThrownBy(other::afterPropertiesSet)
                         .satisfies(e -> {
                             assertThat(e.problem()).contains("other_fence");
-                            assertThat(e.cure()).contains(FenceRows.ddl(database(), "other_fence"));
+                            assertThat(e.cure()).contains(FenceTable.ddl(database(), "other_fence"));
                         });
                 runScript("other_fence");
             }
@@ -503,7 +503,7 @@ abstract class FenceConformanceTest {
         try (Connection connection = dataSource.getConnection()) {
             ScriptUtils.executeSqlScript(
                     connection,
-                    new ByteArrayResource(FenceRows.ddl(database(), table).getBytes()));
+                    new ByteArrayResource(FenceTable.ddl(database(), table).getBytes()));
         } catch (SQLException e) {
             throw new IllegalStateException(e);
         }

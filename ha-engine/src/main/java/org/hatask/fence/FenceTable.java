@@ -4,17 +4,12 @@ import org.hatask.jdbc.Database;
 import org.hatask.jdbc.Schema;
 
 /** Provides the script that creates the table of a fence. */
-final class FenceRows {
+final class FenceTable {
 
-    private FenceRows() {}
-
-    /** Returns the schema of a fence table. */
-    static Schema schema(String table) {
-        return new Schema(FenceRows.class, JdbcFence.DEFAULT_TABLE, table);
-    }
+    private FenceTable() {}
 
     /** Returns the script that creates the table. */
     static String ddl(Database database, String table) {
-        return schema(table).script(database);
+        return new Schema(FenceTable.class, JdbcFence.DEFAULT_TABLE, table).script(database);
     }
 }
