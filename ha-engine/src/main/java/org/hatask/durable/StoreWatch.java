@@ -50,7 +50,7 @@ final class StoreWatch {
         silent(problem);
     }
 
-    /** Time passes; called four times a second. A pool of connections may keep a question for half a minute before it fails. */
+    /** Time passes; called four times a second. A request to the store may hang for many seconds before it fails. */
     synchronized void tick() {
         if (asking && ++ticks == PATIENCE) {
             silent("no answer within seconds");

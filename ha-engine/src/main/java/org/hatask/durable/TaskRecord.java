@@ -341,7 +341,7 @@ public record TaskRecord(
         });
     }
 
-    /** By a supervisor: its time to live is over, PENDING or RETRY_WAIT → FAILED. */
+    /** By the {@link Housekeeper}: the time to live is over, PENDING or RETRY_WAIT → FAILED. */
     public TaskRecord expired(Instant now) {
         require(TaskState.PENDING, TaskState.RETRY_WAIT);
         return with(change -> {

@@ -519,8 +519,8 @@ public record HaProperties(
      * @param lease how long a node that the task store does not hear of keeps the durable tasks it has. A node that leaves the
      *     cluster without notice loses them earlier
      * @param concurrency how many durable tasks of one name a node executes at the same time while there are no others; several names
-     *     share up to twice as many, but no more than it has threads for. Default is two fifths of the
-     *     connection pool (4 with a pool of 10), and at most ha.executor.threads
+     *     share up to twice as many. ha.executor.threads is the upper limit. Default is two fifths of the
+     *     connection pool (4 with a pool of 10), or ha.executor.threads if there is no pool
      * @param pollInterval how often a node looks for durable tasks that are due
      * @param retention how long durable tasks are kept once they are over
      */

@@ -7,7 +7,7 @@ import java.util.Set;
 import org.hatask.coordination.Contents;
 
 /**
- * The two tables, for one cluster and one node. Every method is one statement that commits by itself: so no row is locked while a
+ * The two data tables, for one cluster and one node. Every method is one statement that commits by itself: so no row is locked while a
  * node thinks, or is stopped in the middle.
  */
 interface Tables {
