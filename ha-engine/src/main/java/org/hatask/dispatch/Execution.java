@@ -66,7 +66,7 @@ final class Execution {
      * How long a nested call waits for busy nodes. Only the limits of a link refuse such a call, and its own parents may be the calls that
      * exhaust them.
      */
-    static final Duration NESTED_PATIENCE = Duration.ofSeconds(3);
+    static final Duration NESTED_MAX_WAIT = Duration.ofSeconds(3);
 
     private final TaskDefinition task;
     private final int depth;
@@ -378,7 +378,7 @@ final class Execution {
             onlyBusy = false;
         }
         // A full queue empties while time allows; whatever else is wrong has the time of an election to mend itself.
-        long patience = unplacedSince + (onlyBusy ? NESTED_PATIENCE : environment.electionWait()).toNanos();
+        long patience = unplacedSince + (onlyBusy ? NESTED_MAX_WAIT : environment.electionWait()).toNanos();
         long until = onlyBusy && depth == 0 || attemptDeadline - patience < 0 ? attemptDeadline : patience;
         if (until - now <= 0) {
             return finish(nobodyTookIt(view, nobody, Duration.ofNanos(now - unplacedSince)));

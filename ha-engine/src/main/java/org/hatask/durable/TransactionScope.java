@@ -24,7 +24,10 @@ import org.springframework.transaction.support.TransactionSynchronizationUtils;
  */
 public final class TransactionScope implements TransactionSynchronization {
 
-    private static final Set<String> AFTER_THE_END = Set.of("invokeAfterCommit", "invokeAfterCompletion");
+    /** The methods in which Spring runs the callbacks of a completed transaction. */
+    private static final Set<String> AFTER_METHODS = Set.of("invokeAfterCommit", "invokeAfterCompletion");
+
+    /** The methods in which Spring logs an exception of a callback instead of throwing it. */
     private static final Set<String> SWALLOWING = Set.of("triggerBeforeCompletion", "invokeAfterCompletion");
 
     /** The keys of the resources that this transaction has bound; null if its start was not observed. */
@@ -95,9 +98,9 @@ public final class TransactionScope implements TransactionSynchronization {
         if (scope != null && scope.resources != null) {
             return scope.resources.contains(key)
                     ? !scope.committed && !TransactionSynchronizationManager.isCurrentTransactionReadOnly()
-                    : !isCalledFrom(AFTER_THE_END);
+                    : !isCalledFrom(AFTER_METHODS);
         }
-        return !TransactionSynchronizationManager.isCurrentTransactionReadOnly() && !isCalledFrom(AFTER_THE_END);
+        return !TransactionSynchronizationManager.isCurrentTransactionReadOnly() && !isCalledFrom(AFTER_METHODS);
     }
 
     /** Records a write to the resource that is bound under this key. */

@@ -24,7 +24,7 @@ import org.hatask.execute.TaskExecutor;
 final class WaitingParents {
 
     /** How long other nodes get to claim the awaited tasks. */
-    private static final Duration PATIENCE = Duration.ofSeconds(3);
+    private static final Duration GRACE_PERIOD = Duration.ofSeconds(3);
 
     private static final int MAX_LOOKUPS = 500;
 
@@ -64,7 +64,7 @@ final class WaitingParents {
         if (waiting.isEmpty() || !waiting.equals(stalled)) {
             stalled = waiting;
             stalledSince = now;
-        } else if (now - stalledSince >= PATIENCE.toNanos()) {
+        } else if (now - stalledSince >= GRACE_PERIOD.toNanos()) {
             stalledSince = now;
             failBlockedWaits();
         }

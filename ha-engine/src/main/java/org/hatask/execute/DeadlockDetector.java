@@ -78,7 +78,7 @@ final class DeadlockDetector {
         }
         running.forEach(DeadlockDetector::checkLock);
         checkConnections(running);
-        pools.forEach(pool -> pool.relieve(DeadlockDetector::isJoining));
+        pools.forEach(pool -> pool.startBeyondLimit(DeadlockDetector::isJoining));
     }
 
     @SuppressWarnings("deprecation") // Thread.threadId() needs Java 19.
@@ -97,7 +97,7 @@ final class DeadlockDetector {
             attempt.stopDeadlocked("it waits for the lock " + info.getLockName() + ", which its caller holds on thread "
                     + info.getLockOwnerName() + ". A task runs on another thread than its caller."
                     + " Call it outside the lock, and not while Spring creates a bean.");
-            attempt.lockedOut().complete(null);
+            attempt.lockCycle().complete(null);
         }
     }
 

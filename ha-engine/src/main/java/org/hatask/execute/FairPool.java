@@ -45,7 +45,7 @@ final class FairPool {
     private final Executor threads;
     private final boolean reuseThreads;
 
-    /** The work that was running at the previous call of {@link #relieve}. */
+    /** The work that was running at the previous call of {@link #startBeyondLimit}. */
     private Set<Work> runningBefore = Set.of();
 
     /** What one thread executes; for that thread. */
@@ -253,7 +253,7 @@ final class FairPool {
      *
      * @param isJoining whether a thread waits for the work of another thread
      */
-    void relieve(Predicate<Thread> isJoining) {
+    void startBeyondLimit(Predicate<Thread> isJoining) {
         List<String> tasks;
         Set<Work> now;
         Set<Work> before;

@@ -45,7 +45,7 @@ final class RunningAttempt implements TaskContext {
     private @Nullable Runnable onStop;
     private @Nullable Runnable releaseSlot;
     private final CompletableFuture<Outcome> outcome = new CompletableFuture<>();
-    private final CompletableFuture<Void> lockedOut = new CompletableFuture<>();
+    private final CompletableFuture<Void> lockCycle = new CompletableFuture<>();
     private volatile String deadlock = "";
     private volatile List<Thread> blockedCallers = List.of();
     private volatile @Nullable Throwable engineError;
@@ -143,8 +143,8 @@ final class RunningAttempt implements TaskContext {
     }
 
     /** Completes when the attempt is found waiting for a lock of its caller. An interrupt does not end such a wait. */
-    CompletableFuture<Void> lockedOut() {
-        return lockedOut;
+    CompletableFuture<Void> lockCycle() {
+        return lockCycle;
     }
 
     /** Records an error of the engine's own code, without allocating memory. The watchdog then finishes the attempt. */

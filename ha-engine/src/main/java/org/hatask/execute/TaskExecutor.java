@@ -197,7 +197,7 @@ public final class TaskExecutor implements AutoCloseable {
             entry.blockCurrentThread();
         }
         CompletableFuture<Outcome> result = entry.outcome().copy();
-        entry.lockedOut().thenRun(() -> result.completeExceptionally(new HaException(entry.deadlock())));
+        entry.lockCycle().thenRun(() -> result.completeExceptionally(new HaException(entry.deadlock())));
         result.whenComplete((outcome, error) -> {
             if (!entry.outcome().isDone()) {
                 abandoned.incrementAndGet();

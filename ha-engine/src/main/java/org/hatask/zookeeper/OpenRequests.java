@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class OpenRequests {
 
-    private static final int PATIENCE_CHECKS = 10;
+    private static final int TIMEOUT_CHECKS = 10;
 
     /** The requests, each with the number of checks before it was sent. */
     private final Map<Request<?>, Long> open = new ConcurrentHashMap<>();
@@ -54,7 +54,7 @@ final class OpenRequests {
         long now = checks + 1;
         checks = now;
         open.forEach((request, sent) -> {
-            if (now - sent > PATIENCE_CHECKS) {
+            if (now - sent > TIMEOUT_CHECKS) {
                 request.giveUp();
             }
         });

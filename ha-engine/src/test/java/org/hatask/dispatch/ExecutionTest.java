@@ -834,7 +834,7 @@ class ExecutionTest {
         assertThat(thrown(execution.next()))
                 .isInstanceOf(TaskRejectedException.class)
                 .hasMessageContaining("could deadlock");
-        assertThat(Duration.ofNanos(nanos - start)).isEqualTo(Execution.NESTED_PATIENCE);
+        assertThat(Duration.ofNanos(nanos - start)).isEqualTo(Execution.NESTED_MAX_WAIT);
     }
 
     @Test
