@@ -104,7 +104,7 @@ final class AttemptRunner {
         return errors;
     }
 
-    /** Runs the next step of a task when the future completes. The future would keep what the step throws. */
+    /** Runs the next step of a task when the future completes, and reports an exception of that step. */
     private <T> void then(CompletableFuture<T> future, BiConsumer<T, @Nullable Throwable> step) {
         future.whenComplete((value, error) -> {
             Heap.awaitRoom();

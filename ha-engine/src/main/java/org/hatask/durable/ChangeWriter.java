@@ -200,7 +200,7 @@ final class ChangeWriter implements AutoCloseable {
             }
             while (!arriving.isEmpty()) {
                 open.add(arriving.element());
-                arriving.remove(); // Only now, because adding can fail.
+                arriving.remove(); // Removed last, so that an OutOfMemoryError in add loses no change.
             }
             ended |= open.isEmpty();
         }

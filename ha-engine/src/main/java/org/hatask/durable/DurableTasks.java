@@ -38,7 +38,7 @@ public final class DurableTasks implements HaTasks, DurableCalls {
 
     private static final int MAX_KEY = 200;
 
-    /** How many tasks of one submission a message names. */
+    /** The largest number of tasks that an error message lists. */
     private static final int MAX_NAMED = 20;
 
     /** Longest delay and time to live. */
@@ -293,7 +293,7 @@ public final class DurableTasks implements HaTasks, DurableCalls {
         }
     }
 
-    /** Fails while the transaction can still be rolled back. */
+    /** Throws if the task is too large, while the transaction can still be rolled back. */
     private static void requireFit(TaskStore store, TaskRecord record) {
         if (!store.fits(record)) {
             throw new TaskStoreException(

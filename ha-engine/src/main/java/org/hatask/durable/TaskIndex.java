@@ -23,7 +23,7 @@ import org.hatask.durable.TaskQuery.Position;
  */
 final class TaskIndex {
 
-    /** How many expired tasks at the head of a queue are skipped before a claim turns to the newest tasks. */
+    /** How many expired tasks at the head of a queue a claim skips before it reads the newest tasks. */
     private static final int SKIPPED_AT_MOST = 1000;
 
     private static final Comparator<Position> BY_TIME =

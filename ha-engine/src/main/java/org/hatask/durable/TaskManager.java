@@ -216,7 +216,7 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
                 + Long.toString(lastId.incrementAndGet(), Character.MAX_RADIX);
     }
 
-    /** The store has these now. To look for work is not worth it for those that are paused. */
+    /** Wakes the poller after these tasks were stored, unless all of them are paused. */
     void submitted(List<TaskRecord> tasks) {
         Running current = running;
         if (current != null && !tasks.stream().map(TaskRecord::task).allMatch(current.waiting()::isPaused)) {

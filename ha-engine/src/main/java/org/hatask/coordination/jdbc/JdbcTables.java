@@ -29,7 +29,7 @@ final class JdbcTables implements Tables, AutoCloseable {
     private final String sessions;
     private final int timeoutSeconds;
 
-    /** False until the tables were checked, and again after a statement has missed them. */
+    /** False until the tables were checked, and again after an error about a table. */
     private boolean tablesChecked;
 
     /** Found out at the first connection, always to the same value. */

@@ -27,9 +27,9 @@ final class Claim {
 
     /** The parts of a queue that a claim reads. A later window is read only if the earlier ones had too few claimable tasks. */
     enum Window {
-        /** As many as were asked for. Usually the only window that is read. */
+        /** The oldest due tasks, as many as were requested. Usually the only window that is read. */
         OLDEST,
-        /** The tasks behind those, while other nodes claim the oldest. */
+        /** The next tasks in the queue. Needed while other nodes claim the oldest ones. */
         FURTHER,
         /** Keeps the queue moving while housekeeping removes a large number of expired tasks from its head. */
         NEWEST;
@@ -138,7 +138,7 @@ final class Claim {
                         row.getString(1), row.getString(2), row.getLong(3), row.getLong(4), row.getInt(5) == 1));
     }
 
-    /** Locks the first candidates. The parts grow, so that many rows locked by other nodes cost few statements. */
+    /** Locks the first candidates. The batch size doubles, so that many locked rows cost few statements. */
     private void lock(Statements statements, List<Candidate> candidates, TaskRows locked) throws SQLException {
         int from = 0;
         for (int size = missing(locked); from < candidates.size() && missing(locked) > 0; size *= 2) {

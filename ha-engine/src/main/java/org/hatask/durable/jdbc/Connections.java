@@ -32,7 +32,7 @@ final class Connections implements AutoCloseable {
     /** Set by the first connection, always to an equal value. */
     private volatile @Nullable Sql sql;
 
-    /** Shared by all pools of a store. False until the tables were checked, and again after a statement has missed them. */
+    /** Shared by all pools of a store. False until the tables were checked, and again after an error about a table. */
     private final AtomicBoolean tablesChecked;
 
     /**
@@ -76,7 +76,7 @@ final class Connections implements AutoCloseable {
         return run(Kind.ONCE, usualLimit, work);
     }
 
-    /** Runs such a statement with a shorter time limit. */
+    /** Runs a statement like {@link #once(Work)}, but with a shorter time limit. */
     <T> T once(Duration atMost, Work<T> work) {
         Limit asked = Limit.of(atMost, Duration.ofSeconds(1));
         return run(Kind.ONCE, asked.statementSeconds() < usualLimit.statementSeconds() ? asked : usualLimit, work);
@@ -97,8 +97,7 @@ final class Connections implements AutoCloseable {
             try {
                 return pool.execute(limit.network(), connection -> runOn(connection, kind, limit, work));
             } catch (SQLException e) {
-                // The pool has discarded a read-only connection. After a failover, a new connection reaches the new
-                // primary.
+                // The pool has discarded the read-only connection, and a new one reaches the new primary.
                 boolean repeat =
                         SqlStates.isRolledBack(e) && attempt < TRIES || SqlStates.isReadOnly(e) && attempt == 1;
                 if (!repeat) {

@@ -23,7 +23,10 @@ import org.hatask.execute.DaemonThreads;
  */
 final class GroupCommit {
 
-    /** The number of submitters that write directly, and the number of writer threads. Together they fit the connections for requests. */
+    /**
+     * The number of submitters that write directly, and also the number of writer threads.
+     * The pool for requests has one connection for each of them.
+     */
     static final int WRITERS = 2;
 
     /** Characters of arguments above which a commit is not what a task costs. */

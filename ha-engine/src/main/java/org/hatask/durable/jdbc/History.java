@@ -20,7 +20,7 @@ final class History {
         this.connections = connections;
     }
 
-    /** Moves what has ended, as far as others do not have it in hand right now. Returns whether more may be left. */
+    /** Moves finished tasks to the history and skips locked rows. Returns whether more may be left. */
     boolean moveEnded() {
         for (int round = 0; round < MOST_ROUNDS; round++) {
             int moved = connections.transaction(History::moveSome);

@@ -88,8 +88,8 @@ public final class JdbcTaskStore implements TaskStore, ReservedAccess, Initializ
         leases = pools.leases();
         reserved = forWorker ? this : new JdbcTaskStore(dataSource, settings, pools, true);
         transaction = new ApplicationTransaction(dataSource, connections, settings);
-        // A transaction that submits reads the clock. All connections for requests may be waiting for a lock of that
-        // transaction.
+        // The clock uses the connections of the worker. A transaction that submits reads the clock,
+        // and all connections for requests may be waiting for a lock of that transaction.
         clock = forWorker
                 ? new DatabaseClock(() -> connections.once(JdbcTaskStore::millis), System::nanoTime)
                 : reserved.clock;

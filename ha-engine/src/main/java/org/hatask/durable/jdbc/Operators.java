@@ -166,8 +166,8 @@ final class Operators {
             int atMost) {
         List<TaskRecord> page = new ArrayList<>();
         Position after = start;
-        // A page that is not full would be taken for the last, so tasks that are corrupt or changed meanwhile are
-        // replaced.
+        // The caller treats a short page as the last page.
+        // So further tasks replace those that are corrupt or have changed meanwhile.
         while (page.size() < atMost) {
             int size = Math.min(atMost - page.size(), TaskQuery.MAX);
             List<Position> positions = positions(names, ranges, after, size);

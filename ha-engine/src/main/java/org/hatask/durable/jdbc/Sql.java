@@ -170,8 +170,8 @@ final class Sql {
         deleteKey = "DELETE FROM " + keys + " WHERE task = ? AND idempotency_key = ?";
         ownerOf = "SELECT id FROM " + keys + " WHERE task = ? AND idempotency_key = ?";
         moveBack = "DELETE FROM " + history + " WHERE id = ? AND version = ?";
-        // A range with an order, because PostgreSQL reads the whole table for an equality that it estimates to be
-        // common.
+        // Uses an ordered range instead of an equality.
+        // PostgreSQL reads the whole table if it estimates that the value of an equality is common.
         heldBy = "SELECT " + SUMMARY + ", worker, node_id FROM " + indexed(tasks, "_held")
                 + " WHERE worker >= ? AND worker <= ? AND " + database.seldomFalse(HELD) + " ORDER BY worker"
                 + limit(Integer.MAX_VALUE);
@@ -390,8 +390,8 @@ final class Sql {
                 + (database == Database.MYSQL ? " FOR UPDATE" : "");
     }
 
-    // Lists and counts, name by name. One statement reads all ranges of a name, so it finds a task that changes its
-    // state.
+    // Lists and counts, for one task name at a time.
+    // One statement reads all ranges of a name, so it does not miss a task that changes its state.
 
     /** Sets the parameters that select the names after this one. */
     static Parameters bindNameAfter(Parameters parameters, String previous) throws SQLException {

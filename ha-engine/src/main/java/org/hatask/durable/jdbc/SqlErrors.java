@@ -52,9 +52,8 @@ final class SqlErrors {
         return new StoreUnavailableException(
                 "The database of durable tasks (data source " + settings.dataSourceName()
                         + ") does not answer as it should: " + e.getMessage()
-                        + ". Whether it did what it was asked for is not known. Check that it runs, that it accepts writes and"
-                        + " new connections, and that"
-                        + " ha.task-store.statement-timeout ("
+                        + ". Whether it did what it was asked for is not known. Check that the database runs, that it"
+                        + " accepts writes and new connections, and that ha.task-store.statement-timeout ("
                         + settings.statementTimeout().toMillis() + " ms) is enough.",
                 e);
     }

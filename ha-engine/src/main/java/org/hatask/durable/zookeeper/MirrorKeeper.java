@@ -312,7 +312,7 @@ final class MirrorKeeper implements AutoCloseable {
                 () -> round.watch(() -> round.time(() -> round.workers(() -> round.paused(() -> round.bucket(0))))));
     }
 
-    /** A read whose answer was dropped by an error would otherwise hold up every later read of its task. */
+    /** Restarts the open reads. A read that lost its answer would block all later reads of its task. */
     private void restartReads() {
         Map<String, List<Consumer<Code>>> waiting = new HashMap<>(askedAgain);
         askedAgain.clear();
