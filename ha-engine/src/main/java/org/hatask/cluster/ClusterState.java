@@ -154,7 +154,7 @@ public final class ClusterState {
         before.changed().complete(null);
     }
 
-    /** A listener that fails must not keep the change from the others. */
+    /** Notifies one listener and logs its failure, so that the other listeners are still notified. */
     private static void notify(ClusterListener listener, ClusterView before, ClusterView after) {
         try {
             listener.viewChanged(before, after);

@@ -29,7 +29,7 @@ public interface Loop extends Executor, Supervised {
     Instant now();
 
     /**
-     * Ends a chain of futures: {@code chain.whenComplete(loop::reportFailure)}. A future keeps what its callback throws, so without this
+     * Ends a chain of futures: {@code chain.whenComplete(loop::reportFailure)}. A future only stores the exception of its callback, so without this
      * stage the failure would go unnoticed.
      */
     default void reportFailure(@Nullable Object result, @Nullable Throwable failure) {

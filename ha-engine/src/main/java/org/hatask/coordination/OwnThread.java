@@ -27,7 +27,7 @@ public final class OwnThread implements Loop, AutoCloseable {
 
     private final ScheduledThreadPoolExecutor executor;
     private final FirstError error;
-    /** Built in advance, because the cause may be a heap that stays exhausted. */
+    /** The message for a stall. Built in advance, because the cause may be a heap that stays exhausted. */
     private final String stalled;
 
     // Written by the loop.

@@ -63,8 +63,8 @@ final class Execution {
     private static final Duration ASK_PAUSE = Duration.ofMillis(200);
 
     /**
-     * How long a nested call waits for busy nodes. Only the limits of a link refuse such a call, and its own parents may be the calls that
-     * exhaust them.
+     * How long a nested call waits for busy nodes. A node refuses such a call only at the limits of a link.
+     * The parents of the call may have used up those limits, so a longer wait could deadlock.
      */
     static final Duration NESTED_MAX_WAIT = Duration.ofSeconds(3);
 

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.util.ClassUtils;
 
 /**
- * Finds the deadlocks between a task and its caller that {@link Nesting} cannot prevent: over a lock, over the connections of a pool, and over
+ * Finds the deadlocks between a task and its caller that {@link Nesting} cannot prevent: waits for a lock, for the connections of a pool, and for
  * threads when a task makes its calls on threads of its own.
  *
  * <p>Any thread may register a call. Only the watchdog thread calls {@link #check}.
@@ -118,7 +118,7 @@ final class DeadlockDetector {
                         + " transactions that wait for tasks. Call tasks outside transactions, or make the pool larger"
                         + " than the number of such callers.");
                 if (virtualThreads) {
-                    // HikariCP can spin for ever if a connection is returned while interrupted virtual threads still
+                    // HikariCP can spin forever if a connection is returned while interrupted virtual threads still
                     // count as waiting.
                     return;
                 }

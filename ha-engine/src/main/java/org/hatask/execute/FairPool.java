@@ -190,7 +190,7 @@ final class FairPool {
                 log.error("Unexpected error on a thread of task {}; the thread continues", work.task, e);
             } finally {
                 executing.remove();
-                // What a task leaves behind is not for the next one.
+                // Clears the interrupt flag, which must not affect the next task.
                 Thread.interrupted();
             }
         }
@@ -248,7 +248,7 @@ final class FairPool {
 
     /**
      * Starts waiting work beyond the limit for each task whose running work has not changed since the previous call and only waits for other
-     * threads. That work may be waiting for calls in this very queue, whose depth is unknown because another thread made them. The newest work
+     * threads. That work may be waiting for calls in this queue, whose depth is unknown because another thread made them. The newest work
      * starts first, since a nested call arrives after its parent.
      *
      * @param isJoining whether a thread waits for the work of another thread

@@ -206,7 +206,7 @@ public final class TaskExecutor implements AutoCloseable {
                 entry.stop(RunningAttempt.Stop.CALLER_GAVE_UP);
             }
         });
-        // Attempts that ignore their interrupt outlive their callers, who then no longer limit them.
+        // An attempt that ignores its interrupt runs on without a caller, so the pool must limit such attempts.
         boolean atOnce = blocking && attempt.depth() <= TaskThreads.SHALLOW && abandoned.get() < settings.threads();
         start(entry, atOnce ? null : threads.pool(TaskThreads.Source.LOCAL, attempt.depth()), arguments, decorator);
         return result;
@@ -598,7 +598,10 @@ public final class TaskExecutor implements AutoCloseable {
         };
     }
 
-    /** A plain loop, because a scheduled executor needs memory between two runs and never repeats a run that has failed. */
+    /**
+     * Runs the watchdog in a plain loop. A scheduled executor allocates memory between two runs,
+     * and never repeats a run that has failed.
+     */
     private void watchUntilClosed() {
         Throwable unreported = null;
         long watched = System.nanoTime();

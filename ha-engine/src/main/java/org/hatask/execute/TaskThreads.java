@@ -18,7 +18,7 @@ import java.util.concurrent.TimeUnit;
  */
 final class TaskThreads {
 
-    /** Up to this depth, calls of this node have generous limits. Deeper calls are probably a recursion, which must not use all threads. */
+    /** Up to this depth, local calls have high limits. Deeper calls are probably a recursion and get few threads. */
     static final int SHALLOW = 4;
 
     /** As many as Tomcat has request threads by default, so that each request can wait for a future of its own. */
@@ -71,7 +71,7 @@ final class TaskThreads {
         }
     }
 
-    /** Returns the pool for such attempts; it is closed if this object is. */
+    /** Returns the pool for this source and depth. After {@link #close()} the returned pool is closed too. */
     FairPool pool(Source source, int depth) {
         Key key = new Key(depth > SHALLOW ? Source.REMOTE : source, depth);
         FairPool known = pools.get(key);

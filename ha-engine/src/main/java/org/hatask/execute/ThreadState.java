@@ -58,7 +58,7 @@ final class ThreadState {
         }
     }
 
-    /** With Spring Security's MODE_GLOBAL the user belongs to the whole process, so it must stay. */
+    /** Clears the user, except with Spring Security's MODE_GLOBAL, where the user belongs to the whole process. */
     private static void clearUser(Method strategy, Method clear) {
         Object used = ReflectionUtils.invokeMethod(strategy, null);
         if (used != null && !used.getClass().getName().endsWith(".GlobalSecurityContextHolderStrategy")) {

@@ -100,7 +100,7 @@ final class FenceWatch {
     /**
      * Registers a writer that is about to take the lock. The caller must call {@link Waiter#leave} when its statements have returned.
      *
-     * @param durable whether the writer is a durable task. Such a writer is never rejected: the task would fail for good, and
+     * @param durable whether the writer is a durable task. Such a writer is never rejected: the task would fail permanently, and
      *     {@code ha.durable.concurrency} already limits the connections of durable tasks
      * @throws FenceBlockedException if the fence is blocked and enough callers already wait
      */
@@ -351,7 +351,7 @@ final class FenceWatch {
             return waiters.stream().anyMatch(waiter -> !waiter.durable && waiter.rejection == null);
         }
 
-        /** Returns whether a writer has committed since the last inspection: the queue is long, but it moves. */
+        /** Returns whether a writer has committed since the last inspection: the fence is then busy, not blocked. */
         boolean hasNewCommit(long passesNow) {
             if (passesNow == Held.UNKNOWN) {
                 return false;

@@ -98,7 +98,7 @@ public final class ConnectionSource {
         return known;
     }
 
-    /** A wrapper around the pool may switch every connection to another schema. */
+    /** Compares a wrapped connection with a direct one, because a wrapper may switch the schema. */
     private boolean reachesSameTables(HikariConnector hikari) throws SQLException {
         try (Connection wrapped = dataSource.getConnection();
                 Connection direct = hikari.open()) {
@@ -110,7 +110,7 @@ public final class ConnectionSource {
         return Arrays.asList(connection.getMetaData().getURL(), connection.getCatalog(), connection.getSchema());
     }
 
-    /** Whether open connections are missing from the application's pool. False until the first connection was opened. */
+    /** Returns whether connections are borrowed from the application's pool. False before the first one is open. */
     public boolean borrows() {
         Route known = route;
         return known != null && known.hikari() == null;

@@ -32,7 +32,7 @@ public record Schema(Class<?> owner, String defaultTable, String table) {
     private static final Pattern INDEX = Pattern.compile("CREATE (?:UNIQUE )?INDEX IF NOT EXISTS (\\S+)\\s+ON (\\S+)");
     private static final Pattern VERSION = Pattern.compile("INSERT INTO (\\S+) \\(version\\) SELECT (\\d+)");
 
-    /** Nodes that start together fail each other's attempts. An attempt that fails that way leaves less to create. */
+    /** Nodes that start together can make each other's attempts fail. Each such failure leaves less to create. */
     private static final int ATTEMPTS = 10;
 
     private static final int TIMEOUT_SECONDS = 2;
@@ -118,7 +118,7 @@ public record Schema(Class<?> owner, String defaultTable, String table) {
         return tables.isEmpty() ? "the version row is missing" : "missing tables: " + String.join(", ", tables);
     }
 
-    /** The node works without an index, only more slowly. So a table that is busy or large does not stop the start. */
+    /** Creates missing indexes or logs a warning. Startup continues, because the node works without an index. */
     private void addIndexes(OwnConnection connection, boolean mayCreate, List<String> indexes) throws SQLException {
         String reason = "ha.jdbc.initialize-schema is not set to always";
         if (mayCreate) {
@@ -129,7 +129,7 @@ public record Schema(Class<?> owner, String defaultTable, String table) {
                 reason = e.getMessage();
             }
         }
-        // H2 is not asked for its indexes, so they may exist.
+        // The indexes of H2 are not checked, so they may exist already.
         if (connection.database() != Database.H2) {
             log.warn(
                     "Indexes for {} are missing and were not created ({}). Queries will be slow with many rows. Run: {};",

@@ -101,7 +101,7 @@ final class LinkClient implements Connector {
         }
     }
 
-    /** The platform reports a client whose thread has died only by this message. */
+    /** Returns whether the thread of an HTTP client has died. The JDK reports that only by this message. */
     private static boolean isClosed(Throwable error) {
         return String.valueOf(error.getMessage()).contains("selector manager closed");
     }

@@ -99,7 +99,7 @@ public final class TaskReceiver {
         running.whenComplete((outcome, error) -> answer.accept(answer(call, task, outcome, error)));
     }
 
-    /** Returns the depth of the call; a malformed header counts as none, like any other. */
+    /** Returns the depth of the call, or 0 if the header is missing or malformed. */
     private static int depth(Frame.Call call) {
         try {
             int depth = Integer.parseInt(call.headers().getOrDefault(PendingCall.DEPTH, "0"));

@@ -5,7 +5,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Remembers an {@link Error} that interrupted a step of a state machine. The state may be half updated and no later step is certain to
- * repair it, so the part has failed for good. Thread-safe.
+ * repair it, so the part has failed permanently. Thread-safe.
  */
 public final class FirstError implements Supervised {
 

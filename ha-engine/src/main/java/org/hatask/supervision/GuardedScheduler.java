@@ -25,7 +25,7 @@ public class GuardedScheduler extends ScheduledThreadPoolExecutor {
         setThreadFactory(worker -> factory.newThread(() -> runWorker(worker)));
     }
 
-    /** Even an idle worker allocates, and the superclass tries only once to replace a worker that died. */
+    /** Runs a worker and replaces it if it dies. The superclass tries only once, which fails on a full heap. */
     private void runWorker(Runnable worker) {
         try {
             worker.run();
@@ -43,7 +43,7 @@ public class GuardedScheduler extends ScheduledThreadPoolExecutor {
         }
     }
 
-    /** Also serves {@link #execute}. Blocks if the heap is exhausted, so that the task is not lost. */
+    /** Schedules the task, also for {@link #execute}. Blocks while the heap is exhausted, so no task is lost. */
     @Override
     public ScheduledFuture<?> schedule(Runnable task, long delay, TimeUnit unit) {
         Runnable once = null;
@@ -63,7 +63,7 @@ public class GuardedScheduler extends ScheduledThreadPoolExecutor {
         }
     }
 
-    /** A try that failed to start a thread has already queued the task. */
+    /** Makes the task run at most once. A schedule call that failed to start a thread has already queued it. */
     private Runnable once(Runnable task) {
         AtomicBoolean started = new AtomicBoolean();
         return () -> {

@@ -5,7 +5,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Turns an exhausted heap into a pause. An {@link OutOfMemoryError} can strike at any allocation and leave state half updated, whereas
+ * Turns an exhausted heap into a pause. An {@link OutOfMemoryError} can occur at any allocation and leave state half updated, whereas
  * the engine is designed to survive pauses. So engine threads call {@link #awaitRoom()} before each step.
  *
  * <p>The JVM clears soft references before it throws an {@code OutOfMemoryError}. A softly referenced reserve therefore signals the
@@ -30,7 +30,7 @@ public final class Heap {
     private static long failedNanos;
 
     static {
-        // Links what the wait needs now, because linking allocates.
+        // Links the methods that awaitRoom calls in advance, because linking allocates memory.
         LockSupport.parkNanos(0);
         Thread.currentThread().isInterrupted();
         failedNanos = System.nanoTime();
@@ -63,8 +63,8 @@ public final class Heap {
         if (failed && System.nanoTime() - failedNanos < RETRY_NANOS) {
             return false;
         }
-        // The heap may be free again before any engine thread runs. What filled it still counts as used until the next
-        // collection.
+        // The heap may be free again before any engine thread runs.
+        // The objects that filled it still count as used until the next garbage collection.
         exhausted |= isNearlyFull();
         try {
             reserve = new SoftReference<>(new byte[(int) (RESERVE_BYTES / CHUNK_BYTES)][CHUNK_BYTES]);
@@ -82,7 +82,7 @@ public final class Heap {
         return true;
     }
 
-    /** The JVM also clears soft references for one oversized allocation, which harms no other thread. */
+    /** Distinguishes a full heap from one oversized allocation, which also clears soft references. */
     private static boolean isNearlyFull() {
         Runtime runtime = Runtime.getRuntime();
         return runtime.totalMemory() - runtime.freeMemory() > runtime.maxMemory() / 100 * NEARLY_FULL_PERCENT;

@@ -10,7 +10,7 @@ import org.slf4j.LoggerFactory;
 import org.springframework.context.SmartLifecycle;
 
 /**
- * Checks the parts of one node's engine. When a part has failed for good, the node leaves the cluster and reports that it is broken, so
+ * Checks the parts of one node's engine. When a part has failed permanently, the node leaves the cluster and reports that it is broken, so
  * that other nodes take over and the platform restarts the process.
  *
  * <p>The supervisor's thread owns the state. It is a plain thread whose loop allocates nothing, and it repeats a step that throws.

@@ -15,7 +15,7 @@ final class OpenRequests {
 
     private static final int TIMEOUT_CHECKS = 10;
 
-    /** The requests, each with the number of checks before it was sent. */
+    /** The open requests, each with the value of {@link #checks} when it was sent. */
     private final Map<Request<?>, Long> open = new ConcurrentHashMap<>();
 
     /** Written by the supervisor's thread. */

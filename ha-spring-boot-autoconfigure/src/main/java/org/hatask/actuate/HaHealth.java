@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Health {@code ha}. Out of service until this node has joined. Afterwards it stays up when ZooKeeper goes away, since tasks
- * for any node go on over the last known membership; the details tell. Down when the engine has failed for good.
+ * for any node go on over the last known membership; the details tell. Down when the engine has failed permanently.
  */
 public final class HaHealth {
 
