@@ -12,6 +12,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.hatask.actuate.HaEndpoint;
@@ -168,6 +169,26 @@ class DurableFaultsTest {
                 .anyMatch(event -> event.taskId().equals(id)
                         && event.fromNode().equals(nodeOf("t1"))
                         && event.state() == TaskState.PENDING));
+    }
+
+    @Test
+    void aScheduledRunStartsLaterIfTheStoreFailsBetweenItsClaimAndItsStart() {
+        AtomicBoolean failed = new AtomicBoolean();
+        LINES.values()
+                .forEach(line -> line.set(
+                        Line.CUT,
+                        method -> StackWalker.getInstance()
+                                        .walk(frames -> frames.anyMatch(
+                                                frame -> frame.getMethodName().equals("insteadOfRunning")))
+                                && failed.compareAndSet(false, true)));
+        HaSchedules schedules = nodes.node("n1").bean(HaSchedules.class);
+
+        schedules.put("desk.again", "s", Timing.atRate(Duration.ofSeconds(1)), "t-schedule");
+
+        await().until(() -> RAN_ON.containsKey("t-schedule"));
+        assertThat(failed).isTrue();
+        GATES.get("t-schedule").countDown();
+        schedules.remove("desk.again", "s");
     }
 
     @Test

@@ -161,7 +161,13 @@ final class AttemptRunner {
     /** The record says that it runs, and now it does, unless that took so long that it must not. */
     private void execute(TaskInHand held, long epoch) {
         TaskRecord record = held.record();
-        UnaryOperator<TaskRecord> instead = insteadOfRunning.apply(record);
+        UnaryOperator<TaskRecord> instead;
+        try {
+            instead = insteadOfRunning.apply(record);
+        } catch (RuntimeException e) {
+            log.warn("Task {} could not be started and is released: {}", held, e.getMessage());
+            instead = claimed -> claimed.givenBack(store.now());
+        }
         if (instead != null) {
             end(held, instead);
             return;
