@@ -32,8 +32,10 @@ import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.stereotype.Component;
+import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.annotation.EnableTransactionManagement;
 import org.springframework.transaction.annotation.Transactional;
+import org.springframework.transaction.support.TransactionTemplate;
 import reactor.core.publisher.Mono;
 
 /** Tasks call tasks on two nodes with default limits. The calls finish, or fail with a clear error long before their timeout. */
@@ -337,6 +339,22 @@ class NestedCallsTest {
             }
             assertThat(refused).isPositive();
         }
+    }
+
+    @Test
+    void transactionsOfBothNodesThatWaitForEachOthersPoolFailWithTheReason() throws Exception {
+        together = new CountDownLatch(20);
+        List<Future<Object>> calls = fromBothNodes(10, node -> {
+            PlatformTransactionManager manager = nodes.node("n" + (node + 1)).bean(PlatformTransactionManager.class);
+            new TransactionTemplate(manager).executeWithoutResult(status -> {
+                Desk.meet();
+                desk(node).innerTransaction(KEYS[1 - node]);
+            });
+            return null;
+        });
+
+        assertThat(calls).anySatisfy(call -> assertThatThrownBy(call::get)
+                .hasMessageContaining("all connections of the pool are held"));
     }
 
     @Test

@@ -38,6 +38,16 @@ final class DeadlockDetector {
             "reactor.core.publisher.Mono", Set.of("block", "blockOptional"),
             "reactor.core.publisher.Flux", Set.of("blockFirst", "blockLast"));
 
+    /** HTTP clients wait for their responses in the same methods. */
+    private static final List<String> HTTP_CLIENTS =
+            List.of("jdk.internal.net.http.", "org.springframework.http.client.");
+
+    /**
+     * How many checks a pool must stay exhausted before a task fails whose caller is not one of the holders. That caller may be a
+     * transaction on another node, but the holders may also just wait for slow tasks.
+     */
+    private static final int UNPROVEN_CHECKS = 6;
+
     /** A direct call that this node has made and that has not finished. */
     private static final class OpenCall {
 
@@ -53,8 +63,14 @@ final class DeadlockDetector {
 
     private final boolean virtualThreads;
 
+    /** The calls that were open at the previous check. */
+    private Set<OpenCall> formerCalls = Set.of();
+
     /** The calls that held all connections of a pool at the previous check. */
     private Set<OpenCall> formerHolders = Set.of();
+
+    /** The number of consecutive checks that found these holders again. */
+    private int stalledChecks;
 
     DeadlockDetector(boolean virtualThreads) {
         this.virtualThreads = virtualThreads;
@@ -74,11 +90,15 @@ final class DeadlockDetector {
 
     void check(Collection<RunningAttempt> running, Collection<FairPool> pools) {
         if (calls.isEmpty()) {
+            formerCalls = Set.of();
             return;
         }
         running.forEach(DeadlockDetector::checkLock);
         checkConnections(running);
-        pools.forEach(pool -> pool.startBeyondLimit(DeadlockDetector::isJoining));
+        // A task that waits for a call of its helper thread leaves that call open from one check to the next.
+        boolean callIsStuck = formerCalls.stream().anyMatch(calls::contains);
+        formerCalls = Set.copyOf(calls);
+        pools.forEach(pool -> pool.startBeyondLimit(thread -> callIsStuck && isJoining(thread)));
     }
 
     @SuppressWarnings("deprecation") // Thread.threadId() needs Java 19.
@@ -105,13 +125,14 @@ final class DeadlockDetector {
         Set<OpenCall> before = formerHolders;
         Set<OpenCall> holders = holdersOfExhaustedPools();
         formerHolders = holders;
-        if (holders.isEmpty() || !holders.equals(before)) {
+        stalledChecks = holders.isEmpty() || !holders.equals(before) ? 0 : stalledChecks + 1;
+        if (stalledChecks == 0) {
             return;
         }
         List<Thread> holding = holders.stream().map(call -> call.caller).toList();
         for (RunningAttempt attempt : running) {
             Thread thread = attempt.thread();
-            boolean awaited = attempt.details().depth() > 0
+            boolean awaited = stalledChecks >= UNPROVEN_CHECKS && !attempt.isDurable()
                     || attempt.blockedCallers().stream().anyMatch(holding::contains);
             if (thread != null && awaited && isWaitingForConnection(thread)) {
                 attempt.stopDeadlocked("it waits for a database connection, and all connections of the pool are held by"
@@ -170,12 +191,15 @@ final class DeadlockDetector {
                                 && frame.getMethodName().equals("getConnection"));
     }
 
-    /** Returns whether the thread waits for the work of another thread. */
+    /** Returns whether the thread waits for the work of another thread, and not for the response to an HTTP request. */
     static boolean isJoining(Thread thread) {
-        return isParked(thread)
-                && Arrays.stream(thread.getStackTrace())
-                        .anyMatch(frame -> JOINS.getOrDefault(frame.getClassName(), Set.of())
-                                .contains(frame.getMethodName()));
+        if (!isParked(thread)) {
+            return false;
+        }
+        List<StackTraceElement> stack = List.of(thread.getStackTrace());
+        return stack.stream().anyMatch(frame -> JOINS.getOrDefault(frame.getClassName(), Set.of())
+                        .contains(frame.getMethodName()))
+                && stack.stream().noneMatch(frame -> HTTP_CLIENTS.stream().anyMatch(frame.getClassName()::startsWith));
     }
 
     private static boolean isParked(Thread thread) {

@@ -1,6 +1,8 @@
 package org.hatask.execute;
 
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -8,16 +10,20 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.hatask.supervision.Heap;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Runs callbacks of the application on a few threads, and adds threads while all of them are blocked. A callback may wait for a future that
+ * Runs callbacks of the application on a few threads, and adds threads while all of them wait for futures. A callback may wait for a future that
  * only a later callback completes, so any fixed number of threads could deadlock.
  */
 public final class GrowingPool extends ThreadPoolExecutor {
 
     private static final Executor LATER = CompletableFuture.delayedExecutor(100, TimeUnit.MILLISECONDS, Runnable::run);
 
+    private static final int MAX_THREADS = 1000;
+
     private final int usualSize;
+    private final Set<Thread> active = ConcurrentHashMap.newKeySet();
     private final AtomicLong started = new AtomicLong();
     private final AtomicBoolean checkScheduled = new AtomicBoolean();
 
@@ -47,6 +53,12 @@ public final class GrowingPool extends ThreadPoolExecutor {
     protected void beforeExecute(Thread thread, Runnable callback) {
         Heap.awaitRoom();
         started.incrementAndGet();
+        active.add(thread);
+    }
+
+    @Override
+    protected void afterExecute(Runnable callback, @Nullable Throwable failure) {
+        active.remove(Thread.currentThread());
     }
 
     private void scheduleCheck() {
@@ -68,7 +80,10 @@ public final class GrowingPool extends ThreadPoolExecutor {
     private void check(long startedBefore) {
         try {
             boolean stalled = started.get() == startedBefore && !getQueue().isEmpty();
-            setCorePoolSize(stalled ? Math.max(usualSize, 2 * getActiveCount()) : usualSize);
+            // More threads do not help callbacks that wait for a connection or for I/O.
+            boolean grow =
+                    stalled && active.size() < MAX_THREADS && active.stream().allMatch(DeadlockDetector::isJoining);
+            setCorePoolSize(grow ? Math.max(usualSize, Math.min(MAX_THREADS, 2 * active.size())) : usualSize);
         } finally {
             checkScheduled.set(false);
             scheduleCheck();
