@@ -68,7 +68,7 @@ public final class ConnectionPool implements AutoCloseable {
             reusable = true;
             return result;
         } catch (SQLException e) {
-            reusable = SqlStates.isRolledBack(e) || SqlStates.isCausedByValues(e);
+            reusable = SqlStates.isRolledBack(e) || SqlStates.isCausedByValues(e) || SqlStates.isStatementTimeout(e);
             throw e;
         } finally {
             try {

@@ -32,13 +32,21 @@ final class HikariConnector {
     }
 
     /** Returns null if the data source does not lead to a HikariCP pool, or the pool gets its connections from JNDI. */
-    static @Nullable HikariConnector of(DataSource dataSource) throws SQLException {
-        if (!dataSource.isWrapperFor(HikariDataSource.class)) {
+    static @Nullable HikariConnector of(DataSource dataSource) {
+        HikariDataSource pool = poolBehind(dataSource);
+        if (pool == null) {
             return null;
         }
-        HikariDataSource pool = dataSource.unwrap(HikariDataSource.class);
         DataSource driver = driverOf(pool);
         return driver == null ? null : new HikariConnector(pool, driver);
+    }
+
+    private static @Nullable HikariDataSource poolBehind(DataSource dataSource) {
+        try {
+            return dataSource.isWrapperFor(HikariDataSource.class) ? dataSource.unwrap(HikariDataSource.class) : null;
+        } catch (SQLException | UnsupportedOperationException e) {
+            return null; // Some data sources do not support unwrapping.
+        }
     }
 
     private static @Nullable DataSource driverOf(HikariConfig pool) {
@@ -62,8 +70,8 @@ final class HikariConnector {
     }
 
     /** Whether the data source still leads to this pool. A router or a refreshed bean may lead to another pool after a failover. */
-    boolean isBehind(DataSource dataSource) throws SQLException {
-        return dataSource.isWrapperFor(HikariDataSource.class) && dataSource.unwrap(HikariDataSource.class) == pool;
+    boolean isBehind(DataSource dataSource) {
+        return poolBehind(dataSource) == pool;
     }
 
     /** Opens a connection to the same catalog and schema as the pool's connections. */

@@ -1,6 +1,7 @@
 package org.hatask.jdbc;
 
 import java.sql.SQLException;
+import java.sql.SQLTimeoutException;
 import java.util.Set;
 
 /** Classifies the errors of the supported databases. */
@@ -31,6 +32,11 @@ public final class SqlStates {
 
     static boolean isMissingTable(SQLException e) {
         return e.getSQLState() != null && MISSING_TABLE.contains(e.getSQLState());
+    }
+
+    /** Whether the database cancelled a statement that ran or waited for too long. The connection is intact. */
+    static boolean isStatementTimeout(SQLException e) {
+        return e instanceof SQLTimeoutException || "57014".equals(e.getSQLState()) || "55P03".equals(e.getSQLState());
     }
 
     static boolean isCausedByValues(SQLException e) {

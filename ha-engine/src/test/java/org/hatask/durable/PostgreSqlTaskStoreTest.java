@@ -183,7 +183,7 @@ class PostgreSqlTaskStoreTest extends DatabaseServerTaskStoreTest {
     }
 
     @Test
-    void leasesAndResultsDoNotWaitBehindBlockedSubmissions() {
+    void leasesResultsAndOtherSubmissionsDoNotWaitBehindSubmissionsOfALockedKey() {
         register("w.1");
         submit(task("mail").build(newest));
         List<Future<?>> blocked = new ArrayList<>();
@@ -194,7 +194,7 @@ class PostgreSqlTaskStoreTest extends DatabaseServerTaskStoreTest {
                     .toList()
                     .forEach(task -> startSubmitter(newest, task, blocked));
             eventually(() -> assertThat(jdbc.queryForList("SELECT pid FROM pg_locks WHERE NOT granted"))
-                    .hasSize(4));
+                    .hasSize(3));
 
             assertThat(inOtherThread(() -> {
                         TaskStore reserved = newest.reserved();
@@ -205,6 +205,8 @@ class PostgreSqlTaskStoreTest extends DatabaseServerTaskStoreTest {
                                         .get(0);
                     }))
                     .isTrue();
+            assertThat(inOtherThread(() -> submit(task("mail").build(newest))).version())
+                    .isEqualTo(1);
             assertThat(blocked).noneMatch(Future::isDone);
         });
         blocked.forEach(answer -> assertThat(answer).succeedsWithin(Duration.ofSeconds(30)));

@@ -6,14 +6,16 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
+import org.hatask.durable.ReservedAccess;
+import org.hatask.durable.TaskStore;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.jdbc.metadata.CompositeDataSourcePoolMetadataProvider;
-import org.springframework.boot.jdbc.metadata.DataSourcePoolMetadata;
 import org.springframework.boot.jdbc.metadata.DataSourcePoolMetadataProvider;
+import org.springframework.boot.jdbc.metadata.HikariDataSourcePoolMetadata;
 import org.springframework.util.ClassUtils;
 
 /**
@@ -73,19 +75,25 @@ final class DurableConcurrency {
     /** Loaded only if Spring Boot's JDBC support is present. */
     private static final class Pools {
 
-        /** Returns the size of the primary pool, or of the smallest pool if none is primary. */
+        /** The connections that HA Task keeps for itself from a pool other than HikariCP. */
+        private static final int BORROWED = 3;
+
+        /** Returns the connections that the application can use in the primary pool, or in the smallest pool if none is primary. */
         static Optional<Integer> size(BeanFactory beans) {
             List<DataSourcePoolMetadataProvider> providers =
                     beans.getBeanProvider(DataSourcePoolMetadataProvider.class).stream()
                             .toList();
             DataSourcePoolMetadataProvider metadata = new CompositeDataSourcePoolMetadataProvider(providers);
             ObjectProvider<DataSource> dataSources = beans.getBeanProvider(DataSource.class);
+            boolean borrows = beans.getBeanProvider(TaskStore.class).getIfAvailable() instanceof ReservedAccess;
             DataSource primary = dataSources.getIfUnique();
             return (primary != null ? Stream.of(primary) : dataSources.stream())
                     .map(metadata::getDataSourcePoolMetadata)
                     .filter(Objects::nonNull)
-                    .map(DataSourcePoolMetadata::getMax)
-                    .filter(size -> size != null && size > 0)
+                    .filter(pool -> pool.getMax() != null && pool.getMax() > 0)
+                    .map(pool -> borrows && !(pool instanceof HikariDataSourcePoolMetadata)
+                            ? Math.max(1, pool.getMax() - BORROWED)
+                            : pool.getMax())
                     .min(Comparator.naturalOrder());
         }
     }

@@ -2,7 +2,7 @@ package org.hatask.durable.jdbc;
 
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -19,6 +19,7 @@ final class DatabaseClock {
 
     private final LongSupplier databaseMillis;
     private final LongSupplier nanoTime;
+    private final AtomicBoolean refreshing = new AtomicBoolean();
     private volatile @Nullable Reading last;
 
     private record Reading(long millis, long nanoTime) {}
@@ -32,23 +33,27 @@ final class DatabaseClock {
         this.nanoTime = nanoTime;
     }
 
+    /** Only one thread refreshes an old reading. The others use the old reading meanwhile, and need no connection. */
     Instant now() {
-        return counted().orElseGet(() -> {
-            long millis = databaseMillis.getAsLong();
-            // Of the time when the answer is here: the clock went on while it was on its way.
-            last = new Reading(millis, nanoTime.getAsLong());
-            return Instant.ofEpochMilli(millis);
-        });
-    }
-
-    private Optional<Instant> counted() {
         Reading known = last;
         if (known == null) {
-            return Optional.empty();
+            return read();
         }
         long passed = nanoTime.getAsLong() - known.nanoTime();
-        return passed < GOOD_FOR.toNanos()
-                ? Optional.of(Instant.ofEpochMilli(known.millis() + passed / 1_000_000))
-                : Optional.empty();
+        if (passed < GOOD_FOR.toNanos() || !refreshing.compareAndSet(false, true)) {
+            return Instant.ofEpochMilli(known.millis() + passed / 1_000_000);
+        }
+        try {
+            return read();
+        } finally {
+            refreshing.set(false);
+        }
+    }
+
+    private Instant read() {
+        long millis = databaseMillis.getAsLong();
+        // Counts from the arrival of the answer, so that this clock is never ahead of the database.
+        last = new Reading(millis, nanoTime.getAsLong());
+        return Instant.ofEpochMilli(millis);
     }
 }

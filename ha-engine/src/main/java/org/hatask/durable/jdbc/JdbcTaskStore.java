@@ -10,12 +10,15 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import javax.sql.DataSource;
 import org.hatask.TaskStoreException;
 import org.hatask.durable.ClaimRequest;
 import org.hatask.durable.PayloadLimit;
 import org.hatask.durable.ReservedAccess;
+import org.hatask.durable.StoreUnavailableException;
 import org.hatask.durable.TaskCounts;
 import org.hatask.durable.TaskQuery;
 import org.hatask.durable.TaskRecord;
@@ -52,6 +55,8 @@ public final class JdbcTaskStore implements TaskStore, ReservedAccess, Initializ
     private static final long BATCH_BYTES = 4 << 20;
 
     private final PayloadLimit limit;
+    private final Duration statementTimeout;
+    private final Semaphore keyedInserts = new Semaphore(REQUEST_CONNECTIONS - 1);
     private final Connections leases;
     private final JdbcTaskStore reserved;
     private final Connections connections;
@@ -85,6 +90,7 @@ public final class JdbcTaskStore implements TaskStore, ReservedAccess, Initializ
     private JdbcTaskStore(DataSource dataSource, JdbcStoreSettings settings, Pools pools, boolean forWorker) {
         limit = new PayloadLimit(settings.maxPayload());
         connections = forWorker ? pools.worker() : pools.requests();
+        statementTimeout = settings.statementTimeout();
         leases = pools.leases();
         reserved = forWorker ? this : new JdbcTaskStore(dataSource, settings, pools, true);
         transaction = new ApplicationTransaction(dataSource, connections, settings);
@@ -164,7 +170,36 @@ public final class JdbcTaskStore implements TaskStore, ReservedAccess, Initializ
         boolean mayShare = tasks.size() == 1
                 && tasks.get(0).key() == null
                 && connections.database().takesArrays();
-        return mayShare ? List.of(groupCommit.submit(tasks.get(0))) : insert(tasks);
+        if (mayShare) {
+            return List.of(groupCommit.submit(tasks.get(0)));
+        }
+        return tasks.stream().anyMatch(task -> task.key() != null) ? insertWithKeys(tasks) : insert(tasks);
+    }
+
+    /** An insert waits for any open transaction that has submitted the same key, so such inserts must leave one connection free. */
+    private List<TaskRecord> insertWithKeys(List<TaskRecord> tasks) {
+        try {
+            if (!keyedInserts.tryAcquire()
+                    && !keyedInserts.tryAcquire(statementTimeout.toNanos(), TimeUnit.NANOSECONDS)) {
+                throw new StoreUnavailableException(
+                        "Task " + tasks.get(0).task()
+                                + " was not submitted: earlier submissions with idempotency keys did not finish within "
+                                + statementTimeout.toSeconds()
+                                + "s. Check for a long transaction that has submitted the same keys.",
+                        null);
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new StoreUnavailableException(
+                    "Task " + tasks.get(0).task()
+                            + " was not submitted: the thread was interrupted while it waited for a connection.",
+                    e);
+        }
+        try {
+            return insert(tasks);
+        } finally {
+            keyedInserts.release();
+        }
     }
 
     private List<TaskRecord> insert(List<TaskRecord> tasks) {

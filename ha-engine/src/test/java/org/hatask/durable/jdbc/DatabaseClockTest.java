@@ -3,6 +3,7 @@ package org.hatask.durable.jdbc;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Instant;
+import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 
 class DatabaseClockTest {
@@ -35,6 +36,24 @@ class DatabaseClockTest {
         assertThat(asked).isEqualTo(1);
         pass(1);
         assertThat(clock.now()).isEqualTo(Instant.ofEpochMilli(1_001_000));
+        assertThat(asked).isEqualTo(2);
+    }
+
+    @Test
+    void otherCallersUseTheOldReadingDuringARefresh() {
+        AtomicReference<Runnable> duringQuery = new AtomicReference<>(() -> {});
+        DatabaseClock shared = new DatabaseClock(
+                () -> {
+                    duringQuery.getAndSet(() -> {}).run();
+                    return ask();
+                },
+                () -> nanos);
+        shared.now();
+        pass(1500);
+        duringQuery.set(() -> assertThat(shared.now()).isEqualTo(Instant.ofEpochMilli(database)));
+
+        shared.now();
+
         assertThat(asked).isEqualTo(2);
     }
 
