@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.zaxxer.hikari.HikariDataSource;
+import jakarta.persistence.EntityManagerFactory;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
@@ -31,11 +32,19 @@ import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.mock.web.MockHttpServletRequest;
+import org.springframework.orm.jpa.LocalContainerEntityManagerFactoryBean;
+import org.springframework.orm.jpa.SharedEntityManagerCreator;
+import org.springframework.orm.jpa.persistenceunit.PersistenceManagedTypes;
+import org.springframework.orm.jpa.support.OpenEntityManagerInViewInterceptor;
+import org.springframework.orm.jpa.vendor.HibernateJpaVendorAdapter;
 import org.springframework.stereotype.Component;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.annotation.EnableTransactionManagement;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.support.TransactionTemplate;
+import org.springframework.web.context.request.ServletWebRequest;
+import org.springframework.web.context.request.WebRequest;
 import reactor.core.publisher.Mono;
 
 /** Tasks call tasks on two nodes with default limits. The calls finish, or fail with a clear error long before their timeout. */
@@ -74,6 +83,15 @@ class NestedCallsTest {
         @Bean
         DataSourceTransactionManager transactionManager(DataSource database) {
             return new DataSourceTransactionManager(database);
+        }
+
+        @Bean
+        LocalContainerEntityManagerFactoryBean entityManagerFactory(DataSource database) {
+            LocalContainerEntityManagerFactoryBean factory = new LocalContainerEntityManagerFactoryBean();
+            factory.setDataSource(database);
+            factory.setJpaVendorAdapter(new HibernateJpaVendorAdapter());
+            factory.setManagedTypes(PersistenceManagedTypes.of());
+            return factory;
         }
 
         @Bean
@@ -355,6 +373,30 @@ class NestedCallsTest {
 
         assertThat(calls).anySatisfy(call -> assertThatThrownBy(call::get)
                 .hasMessageContaining("all connections of the pool are held"));
+    }
+
+    @Test
+    void requestsWithOpenInViewThatExhaustThePoolFailWithTheReason() throws Exception {
+        together = new CountDownLatch(20);
+        List<Future<Object>> calls = fromBothNodes(10, node -> {
+            EntityManagerFactory factory = nodes.node("n" + (node + 1)).bean(EntityManagerFactory.class);
+            OpenEntityManagerInViewInterceptor view = new OpenEntityManagerInViewInterceptor();
+            view.setEntityManagerFactory(factory);
+            WebRequest request = new ServletWebRequest(new MockHttpServletRequest());
+            view.preHandle(request);
+            try {
+                SharedEntityManagerCreator.createSharedEntityManager(factory)
+                        .createNativeQuery("SELECT 1")
+                        .getResultList();
+                Desk.meet();
+                desk(node).innerTransaction(KEYS[node]);
+                return null;
+            } finally {
+                view.afterCompletion(request, null);
+            }
+        });
+
+        assertThat(calls).anySatisfy(call -> assertThatThrownBy(call::get).hasMessageContaining("open-in-view"));
     }
 
     @Test

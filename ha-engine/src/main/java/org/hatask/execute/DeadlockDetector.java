@@ -2,6 +2,7 @@ package org.hatask.execute;
 
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadInfo;
+import java.lang.reflect.Method;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Arrays;
@@ -72,6 +73,9 @@ final class DeadlockDetector {
     /** The number of consecutive checks that found these holders again. */
     private int stalledChecks;
 
+    /** Positive for a few checks after a deadlock. The next callers in the queue of the pool usually cause the same deadlock. */
+    private int alertChecks;
+
     DeadlockDetector(boolean virtualThreads) {
         this.virtualThreads = virtualThreads;
     }
@@ -126,18 +130,20 @@ final class DeadlockDetector {
         Set<OpenCall> holders = holdersOfExhaustedPools();
         formerHolders = holders;
         stalledChecks = holders.isEmpty() || !holders.equals(before) ? 0 : stalledChecks + 1;
+        alertChecks = Math.max(0, alertChecks - 1);
         if (stalledChecks == 0) {
             return;
         }
         List<Thread> holding = holders.stream().map(call -> call.caller).toList();
         for (RunningAttempt attempt : running) {
             Thread thread = attempt.thread();
-            boolean awaited = stalledChecks >= UNPROVEN_CHECKS && !attempt.isDurable()
+            boolean awaited = (stalledChecks >= UNPROVEN_CHECKS || alertChecks > 0) && !attempt.isDurable()
                     || attempt.blockedCallers().stream().anyMatch(holding::contains);
             if (thread != null && awaited && isWaitingForConnection(thread)) {
+                alertChecks = UNPROVEN_CHECKS;
                 attempt.stopDeadlocked("it waits for a database connection, and all connections of the pool are held by"
-                        + " transactions that wait for tasks. Call tasks outside transactions, or make the pool larger"
-                        + " than the number of such callers.");
+                        + " callers that wait for tasks. Call tasks outside transactions and set spring.jpa.open-in-view=false,"
+                        + " or make the pool larger than the number of such callers.");
                 if (virtualThreads) {
                     // HikariCP can spin forever if a connection is returned while interrupted virtual threads still
                     // count as waiting.
@@ -174,9 +180,14 @@ final class DeadlockDetector {
     /** Returns the size of a HikariCP pool, Spring Boot's default; null for any other resource. */
     private static @Nullable Integer poolSize(Object resource) {
         try {
+            // With open-in-view, an entity manager keeps its connection outside transactions. Its key is the factory.
+            Method ofFactory = resource instanceof DataSource
+                    ? null
+                    : ClassUtils.getMethodIfAvailable(resource.getClass(), "getDataSource");
+            Object pool = ofFactory == null ? resource : ofFactory.invoke(resource);
             Class<?> hikari =
                     ClassUtils.forName(HIKARI_SOURCE, resource.getClass().getClassLoader());
-            return resource instanceof DataSource source && source.isWrapperFor(hikari)
+            return pool instanceof DataSource source && source.isWrapperFor(hikari)
                     ? (Integer) hikari.getMethod("getMaximumPoolSize").invoke(source.unwrap(hikari))
                     : null;
         } catch (ReflectiveOperationException | SQLException | RuntimeException e) {
