@@ -1,6 +1,7 @@
 package org.hatask.jdbc;
 
 import java.sql.Connection;
+import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.SQLFeatureNotSupportedException;
 import java.sql.Statement;
@@ -11,7 +12,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A connection that only HA Task uses. It is in auto-commit mode between transactions. No method changes the state of the server's
+ * A connection that only HA Task uses. It is in auto-commit mode between transactions. No method leaves a change in the server's
  * session, because a proxy such as PgBouncer hands that session to the application next. For one thread at a time.
  */
 public final class OwnConnection {
@@ -20,6 +21,9 @@ public final class OwnConnection {
 
     private static final int VALIDATION_SECONDS = 2;
 
+    /** Shorter than the default lease of a worker, so that its locks are gone when its tasks are taken over. */
+    private static final int IDLE_SECONDS = 10;
+
     private final Connection connection;
     private final Database database;
 
@@ -27,6 +31,7 @@ public final class OwnConnection {
     private final Deque<Undo> changes = new ArrayDeque<>();
 
     private boolean readCommitted;
+    private long waitTimeoutSeconds;
     private boolean supportsNetworkTimeout = true;
 
     private interface Undo {
@@ -54,6 +59,13 @@ public final class OwnConnection {
         if (!connection.getAutoCommit()) {
             connection.setAutoCommit(true);
             changes.push(() -> connection.setAutoCommit(false));
+        }
+        if (database == Database.MYSQL) {
+            try (Statement statement = connection.createStatement();
+                    ResultSet row = statement.executeQuery("SELECT @@wait_timeout")) {
+                row.next();
+                waitTimeoutSeconds = row.getLong(1);
+            }
         }
         int isolation = connection.getTransactionIsolation();
         readCommitted = isolation == Connection.TRANSACTION_READ_COMMITTED;
@@ -86,30 +98,51 @@ public final class OwnConnection {
         return readCommitted;
     }
 
-    /** Runs the callback in one transaction at READ COMMITTED, and rolls back if the callback or the commit fails. */
+    /**
+     * Runs the callback in one transaction at READ COMMITTED, and rolls back if the callback or the commit fails. If this process freezes
+     * during the transaction, the database closes the connection after {@value #IDLE_SECONDS} seconds and so releases its locks.
+     */
     public <T> T inTransaction(SqlCallback<T> callback) throws SQLException {
         connection.setAutoCommit(false);
         T result;
         try {
+            if (database == Database.MYSQL) {
+                // MySQL has no such timeout for one transaction, so it is restored afterwards.
+                execute("SET wait_timeout = " + IDLE_SECONDS);
+            }
             if (!readCommitted) {
-                try (Statement statement = connection.createStatement()) {
-                    statement.execute("SET TRANSACTION ISOLATION LEVEL READ COMMITTED");
-                }
+                execute("SET TRANSACTION ISOLATION LEVEL READ COMMITTED");
+            }
+            if (database == Database.POSTGRESQL) {
+                execute("SET LOCAL idle_in_transaction_session_timeout = '" + IDLE_SECONDS + "s'");
             }
             result = callback.run(this);
             connection.commit();
         } catch (SQLException | RuntimeException | Error e) {
             try {
                 connection.rollback();
-                connection.setAutoCommit(true);
+                finishTransaction();
             } catch (SQLException broken) {
                 e.addSuppressed(broken);
                 discard();
             }
             throw e;
         }
-        connection.setAutoCommit(true);
+        finishTransaction();
         return result;
+    }
+
+    private void finishTransaction() throws SQLException {
+        connection.setAutoCommit(true);
+        if (database == Database.MYSQL) {
+            execute("SET wait_timeout = " + waitTimeoutSeconds);
+        }
+    }
+
+    private void execute(String sql) throws SQLException {
+        try (Statement statement = connection.createStatement()) {
+            statement.execute(sql);
+        }
     }
 
     void setNetworkTimeout(Duration timeout) throws SQLException {

@@ -5,14 +5,18 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.mockito.Mockito.mock;
 
 import com.zaxxer.hikari.HikariDataSource;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
+import org.hatask.Proof;
 import org.hatask.TaskState;
 import org.hatask.durable.jdbc.JdbcTaskStore;
 import org.hatask.execute.TaskDefinition;
+import org.hatask.jdbc.ConnectionPool;
+import org.hatask.jdbc.ConnectionSource;
 import org.hatask.jdbc.DatabaseServer;
 import org.hatask.jdbc.LossyRelay;
 import org.junit.jupiter.api.Test;
@@ -48,6 +52,24 @@ abstract class DatabaseServerTaskStoreTest extends JdbcTaskStoreConformanceTest 
             frozen.close();
         }
         awaitFound(hasty, task);
+    }
+
+    @Test
+    @Proof
+    void aNodeThatFreezesInATransactionOfTheStoreLosesItsLocks() {
+        TaskRecord task = submit(task("mail").build(newest));
+        try (ConnectionPool frozen =
+                new ConnectionPool(new ConnectionSource(pool, "ledger"), 1, ConnectionPool.Kind.RESERVED)) {
+            assertThatExceptionOfType(SQLException.class)
+                    .isThrownBy(() -> frozen.execute(
+                            Duration.ofMinutes(1),
+                            connection -> connection.inTransaction(same -> {
+                                connection.jdbc().createStatement().execute("UPDATE ha_task SET version = version + 1");
+                                return newest.replace(List.of(task.cancel(newest.now())));
+                            })));
+        }
+
+        assertThat(find(task.id()).state()).isEqualTo(TaskState.CANCELLED);
     }
 
     /** To a hasty store a busy machine is a server that hangs. */
