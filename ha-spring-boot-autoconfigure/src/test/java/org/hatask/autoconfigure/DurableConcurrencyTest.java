@@ -2,6 +2,7 @@ package org.hatask.autoconfigure;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import javax.sql.DataSource;
 import org.hatask.Boot;
 import org.hatask.EachGeneration;
 import org.junit.jupiter.api.Test;
@@ -11,6 +12,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
 @EachGeneration
 @ExtendWith(OutputCaptureExtension.class)
@@ -35,6 +37,15 @@ class DurableConcurrencyTest {
         withPool.withPropertyValues("spring.datasource.hikari.maximum-pool-size=100")
                 .run(context -> assertThat(DurableConcurrency.choose(null, THREADS, 5, context))
                         .isEqualTo(THREADS));
+    }
+
+    @Test
+    void aPoolOfUnknownSizeIsAssumedToHaveTheDefaultSize(CapturedOutput output) {
+        withPool.withBean(DataSource.class, () -> new DriverManagerDataSource("jdbc:h2:mem:hidden"))
+                .run(context -> assertThat(DurableConcurrency.choose(null, THREADS, 5, context))
+                        .isEqualTo(4));
+
+        assertThat(output).contains("its size is unknown");
     }
 
     @ParameterizedTest
