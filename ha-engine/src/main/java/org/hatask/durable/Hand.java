@@ -41,6 +41,7 @@ final class Hand {
     }
 
     private final int concurrency;
+    private final Predicate<String> isScheduled;
     private final TaskExecutor executor;
     private final LongSupplier nanoTime;
     private final Shares places;
@@ -52,7 +53,8 @@ final class Hand {
     private boolean closed;
 
     /** @param concurrency how many of a task have a place while there are no others */
-    Hand(int concurrency, TaskExecutor executor, LongSupplier nanoTime) {
+    Hand(int concurrency, Predicate<String> isScheduled, TaskExecutor executor, LongSupplier nanoTime) {
+        this.isScheduled = isScheduled;
         this.concurrency = concurrency;
         this.executor = executor;
         this.nanoTime = nanoTime;
@@ -75,7 +77,8 @@ final class Hand {
         for (Map.Entry<TaskInHand, Stage> each : tasks.entrySet()) {
             String task = each.getKey().task().name();
             if (each.getValue() == Stage.WAITING && !full.contains(task)) {
-                if (threads(task) > 0 && places.take(task)) {
+                if (threads(task) > 0 && freeSlots(task) > 0) {
+                    places.add(task);
                     each.setValue(Stage.STARTING);
                     return each.getKey();
                 }
@@ -159,7 +162,7 @@ final class Hand {
         Map<String, Integer> free = new HashMap<>();
         if (!closed) {
             names.forEach(
-                    task -> free.put(task, Math.min(places.room(task), threads(task)) - count(task, Stage.WAITING)));
+                    task -> free.put(task, Math.min(freeSlots(task), threads(task)) - count(task, Stage.WAITING)));
         }
         return free;
     }
@@ -179,6 +182,16 @@ final class Hand {
         Map<String, Integer> since = freed;
         freed = new HashMap<>();
         return since;
+    }
+
+    /** One scheduled run may always start, even if long durable tasks hold all slots. */
+    private int freeSlots(String task) {
+        int free = places.room(task);
+        boolean extra = free <= 0
+                && isScheduled.test(task)
+                && in(Stage.STARTING, Stage.RUNNING).stream()
+                        .noneMatch(held -> held.task().isPlanned());
+        return extra ? 1 : free;
     }
 
     /** How many more of the task the executor would begin. */

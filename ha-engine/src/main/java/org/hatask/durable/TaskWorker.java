@@ -11,6 +11,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.UnaryOperator;
+import org.hatask.execute.TaskDefinition;
 import org.hatask.execute.TaskRegistry;
 import org.hatask.supervision.GuardedScheduler;
 import org.hatask.supervision.Supervised;
@@ -76,7 +77,11 @@ final class TaskWorker {
         taking = new Recurring(this::take, taker, watch);
         ticking = new Recurring(this::tick, ticks, watch);
         lease = new WorkerLease(store, watch, incarnation, settings.lease(), nanoTime, this::leaseChanged);
-        hand = new Hand(settings.concurrency(), parts.executor(), nanoTime);
+        hand = new Hand(
+                settings.concurrency(),
+                task -> registry.find(task).filter(TaskDefinition::isPlanned).isPresent(),
+                parts.executor(),
+                nanoTime);
         runner = new AttemptRunner(
                 store, lease, hand, parts, insteadOfRunning, settings.pollInterval(), nanoTime, ended, this::madeRoom);
         intake = new TaskIntake(store, lease, hand, runner, parts, registry, settings, nanoTime);

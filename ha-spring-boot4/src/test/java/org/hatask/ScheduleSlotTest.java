@@ -1,0 +1,66 @@
+package org.hatask;
+
+import static org.awaitility.Awaitility.await;
+
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.hatask.test.HaClusterTest;
+import org.hatask.test.HaTestCluster;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Import;
+import org.springframework.scheduling.annotation.EnableScheduling;
+import org.springframework.scheduling.annotation.Scheduled;
+import org.springframework.stereotype.Component;
+
+@HaClusterTest(nodes = 1, classes = ScheduleSlotTest.Application.class, properties = "ha.durable.concurrency=1")
+@Timeout(120)
+class ScheduleSlotTest {
+
+    private static final CountDownLatch FINISH = new CountDownLatch(1);
+    private static final AtomicInteger RUNNING = new AtomicInteger();
+    private static final AtomicInteger TICKS = new AtomicInteger();
+
+    @Configuration(proxyBeanMethods = false)
+    @EngineAlone
+    @EnableScheduling
+    @Import(Jobs.class)
+    static class Application {}
+
+    @Component("jobs")
+    static class Jobs {
+
+        @HaTask(delivery = Delivery.DURABLE)
+        public void export() throws InterruptedException {
+            RUNNING.incrementAndGet();
+            FINISH.await();
+        }
+
+        @HaTask(delivery = Delivery.DURABLE)
+        public void archive() throws InterruptedException {
+            export();
+        }
+
+        @Scheduled(cron = "* * * * * *")
+        @HaTask
+        public void tick() {
+            TICKS.incrementAndGet();
+        }
+    }
+
+    @Test
+    void aScheduleRunsWhileLongDurableTasksHoldAllSlots(HaTestCluster cluster) throws InterruptedException {
+        Jobs jobs = cluster.node("n1").bean(Jobs.class);
+        try {
+            jobs.export();
+            jobs.archive();
+            await().until(() -> RUNNING.get() == 2);
+            int before = TICKS.get();
+
+            await().until(() -> TICKS.get() >= before + 2);
+        } finally {
+            FINISH.countDown();
+        }
+    }
+}
