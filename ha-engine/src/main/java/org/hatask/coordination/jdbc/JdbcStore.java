@@ -386,7 +386,7 @@ public final class JdbcStore implements Store, Coordination {
             String text = "the data source " + settings.dataSourceName() + " has given no answer for "
                     + waiting.toMillis() + " ms: the database at "
                     + settings.address()
-                    + " hangs or accepts no connection. A master whose session cannot be renewed stops its tasks";
+                    + " hangs or accepts no connection, or a pooler such as PgBouncer has no free server connection. A master whose session cannot be renewed stops its tasks";
             if (problems.show(PROBLEM, text)) {
                 log.warn("[{}] {}", settings.cluster(), text);
             }
