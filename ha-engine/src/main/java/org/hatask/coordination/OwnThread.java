@@ -8,6 +8,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
+import org.hatask.supervision.EngineThreads;
 import org.hatask.supervision.FirstError;
 import org.hatask.supervision.GuardedScheduler;
 import org.jspecify.annotations.Nullable;
@@ -42,11 +43,7 @@ public final class OwnThread implements Loop, AutoCloseable {
     public OwnThread(String name) {
         error = new FirstError("thread " + name);
         stalled = "thread " + name + " has made no progress for " + STALL_CHECKS + "s";
-        ThreadFactory threads = task -> {
-            Thread created = new Thread(null, task, name, 0, false);
-            created.setDaemon(true);
-            return created;
-        };
+        ThreadFactory threads = task -> EngineThreads.create(name, task);
         executor = new GuardedScheduler(1, threads) {
             @Override
             protected void beforeExecute(Thread current, Runnable task) {

@@ -15,6 +15,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
+import org.hatask.supervision.EngineThreads;
 import org.hatask.supervision.GuardedScheduler;
 import org.hatask.supervision.Heap;
 import org.jspecify.annotations.Nullable;
@@ -92,8 +93,7 @@ final class ChangeWriter implements AutoCloseable {
 
     ChangeWriter(TaskStore store, String name) {
         this.store = store;
-        this.thread = new Thread(null, this::runUntilClosed, name, 0, false);
-        thread.setDaemon(true);
+        this.thread = EngineThreads.create(name, this::runUntilClosed);
         thread.start();
     }
 

@@ -5,6 +5,7 @@ import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.hatask.supervision.EngineThreads;
 import org.hatask.supervision.GuardedScheduler;
 import org.hatask.supervision.Heap;
 
@@ -49,10 +50,8 @@ public final class DaemonThreads implements ThreadFactory {
 
     @Override
     public Thread newThread(Runnable work) {
-        Thread thread = new Thread(null, work, prefix + count.incrementAndGet(), 0, false);
-        thread.setDaemon(true);
+        Thread thread = EngineThreads.create(prefix + count.incrementAndGet(), work);
         thread.setUncaughtExceptionHandler((dying, error) -> GuardedScheduler.logFailure(error));
-        thread.setContextClassLoader(DaemonThreads.class.getClassLoader());
         return thread;
     }
 }

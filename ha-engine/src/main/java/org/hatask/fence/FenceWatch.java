@@ -20,6 +20,7 @@ import org.hatask.fence.LockState.Writer;
 import org.hatask.jdbc.ConnectionPool;
 import org.hatask.jdbc.ConnectionSource;
 import org.hatask.jdbc.OwnConnection;
+import org.hatask.supervision.EngineThreads;
 import org.hatask.supervision.GuardedScheduler;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -63,11 +64,8 @@ final class FenceWatch {
     private final Map<String, Fence> fences = new HashMap<>();
 
     /** One thread ticks while the other inspects. */
-    private final ScheduledThreadPoolExecutor threads = new GuardedScheduler(2, work -> {
-        Thread thread = new Thread(null, work, "ha-fence-watch", 0, false);
-        thread.setDaemon(true);
-        return thread;
-    });
+    private final ScheduledThreadPoolExecutor threads =
+            new GuardedScheduler(2, work -> EngineThreads.create("ha-fence-watch", work));
 
     private boolean ticking;
     private boolean inspecting;

@@ -11,6 +11,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import javax.sql.DataSource;
+import org.hatask.supervision.EngineThreads;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -51,9 +52,7 @@ public final class ConnectionSource {
      */
     OwnConnection open() throws SQLException, InterruptedException {
         CompletableFuture<OwnConnection> opened = new CompletableFuture<>();
-        Thread thread = new Thread(null, () -> openInto(opened), "ha-jdbc-connect", 0, false);
-        thread.setDaemon(true);
-        thread.start();
+        EngineThreads.create("ha-jdbc-connect", () -> openInto(opened)).start();
         try {
             return opened.get(OPEN_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS);
         } catch (ExecutionException e) {

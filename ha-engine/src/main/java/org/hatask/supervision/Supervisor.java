@@ -56,15 +56,9 @@ public final class Supervisor implements SmartLifecycle {
 
     @Override
     public void start() {
-        Thread started = daemon(this::run, "ha-supervisor");
+        Thread started = EngineThreads.create("ha-supervisor", this::run);
         thread = started;
         started.start();
-    }
-
-    private static Thread daemon(Runnable work, String name) {
-        Thread created = new Thread(null, work, name, 0, false);
-        created.setDaemon(true);
-        return created;
     }
 
     private void run() {
@@ -98,7 +92,7 @@ public final class Supervisor implements SmartLifecycle {
         }
         try {
             if (!leaving) {
-                daemon(leave, "ha-supervisor-leave").start();
+                EngineThreads.create("ha-supervisor-leave", leave).start();
                 leaving = true;
                 log.error(
                         "The HA Task engine has failed: {}. This node leaves the cluster and its liveness is BROKEN. Restart the"
