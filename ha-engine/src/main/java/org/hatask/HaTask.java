@@ -32,6 +32,13 @@ public @interface HaTask {
      */
     String name() default "";
 
+    /**
+     * Names that the task had in earlier versions of the application. The task keeps the schedules, stored tasks, idempotency keys and
+     * pause of these names, and works with nodes that still use them. List every name under which something may still be stored. On a
+     * type, each name is a former prefix. May hold <code>${…}</code>.
+     */
+    String[] formerNames() default {};
+
     /** Which nodes may execute it. */
     Role role() default Role.ANY;
 

@@ -1,6 +1,7 @@
 package org.hatask;
 
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.Callable;
@@ -64,6 +65,17 @@ public interface TaskContext {
     /** Returns whether this attempt belongs to a stored task: a durable task or the run of a schedule. */
     default boolean isDurable() {
         return false;
+    }
+
+    /**
+     * Returns the planned time of this run of a schedule. All attempts of a run have the same planned time. A run that makes up for
+     * several missed times ({@link Misfire#RUN_ONCE}) has the first of them. A run that an operator started has the time that the
+     * operator gave, or else the time of the command.
+     *
+     * @return empty if this attempt is not the run of a schedule, as in a direct call of a {@code @Scheduled} method
+     */
+    default Optional<Instant> scheduledTime() {
+        return Optional.empty();
     }
 
     /** Time left for this attempt; zero when it is over. */

@@ -1,6 +1,7 @@
 package org.hatask.durable;
 
 import java.nio.charset.StandardCharsets;
+import java.time.Instant;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import org.hatask.HaException;
@@ -16,12 +17,19 @@ final class AttemptJournal implements Journal {
     private final ChangeWriter writer;
     private final TaskStore store;
     private final ArgumentCodec codec;
+    private final Optional<Instant> scheduledTime;
 
     AttemptJournal(TaskInHand held, ChangeWriter writer, TaskStore store, ArgumentCodec codec) {
         this.held = held;
         this.writer = writer;
         this.store = store;
         this.codec = codec;
+        this.scheduledTime = Optional.ofNullable(held.record().recurrence()).map(Recurrence::next);
+    }
+
+    @Override
+    public Optional<Instant> scheduledTime() {
+        return scheduledTime;
     }
 
     @Override

@@ -1,9 +1,15 @@
 package org.hatask.execute;
 
+import java.time.Instant;
 import java.util.Optional;
 
 /** Where an attempt of a durable task writes what it says of itself. Thread-safe. */
 public interface Journal {
+
+    /** As {@link org.hatask.TaskContext#scheduledTime}. */
+    default Optional<Instant> scheduledTime() {
+        return Optional.empty();
+    }
 
     /** As {@link org.hatask.TaskContext#progress}. */
     void progress(String text);

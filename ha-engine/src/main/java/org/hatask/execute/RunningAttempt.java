@@ -1,6 +1,7 @@
 package org.hatask.execute;
 
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -160,6 +161,11 @@ final class RunningAttempt implements TaskContext {
     @Override
     public boolean isDurable() {
         return journal != null;
+    }
+
+    @Override
+    public Optional<Instant> scheduledTime() {
+        return journal == null ? Optional.empty() : journal.scheduledTime();
     }
 
     boolean isForMaster() {

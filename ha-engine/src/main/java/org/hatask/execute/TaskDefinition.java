@@ -4,6 +4,7 @@ import java.lang.reflect.Method;
 import java.lang.reflect.Type;
 import java.time.Duration;
 import java.util.List;
+import java.util.stream.Stream;
 import org.hatask.Delivery;
 import org.hatask.Misfire;
 import org.hatask.OffRole;
@@ -15,6 +16,7 @@ import reactor.core.publisher.Mono;
  * A task as this node knows it.
  *
  * @param name name in the cluster
+ * @param formerNames names that it had in earlier versions of the application
  * @param beanName the bean whose method it is
  * @param method the method, as declared by the bean's class
  * @param role which nodes may execute it
@@ -37,6 +39,7 @@ import reactor.core.publisher.Mono;
  */
 public record TaskDefinition(
         String name,
+        List<String> formerNames,
         String beanName,
         Method method,
         Role role,
@@ -60,6 +63,14 @@ public record TaskDefinition(
     public TaskDefinition {
         parameterTypes = List.copyOf(parameterTypes);
         timings = List.copyOf(timings);
+        formerNames = List.copyOf(formerNames);
+    }
+
+    /** Returns the name, followed by the former names. */
+    public List<String> names() {
+        return formerNames.isEmpty()
+                ? List.of(name)
+                : Stream.concat(Stream.of(name), formerNames.stream()).toList();
     }
 
     /** Whether a call is recorded before it is executed. */

@@ -219,6 +219,7 @@ public final class TaskDefinitionFactory {
         Set<Scheduled> schedules = schedules(method);
         return new TaskDefinition(
                 name,
+                formerNames(where, method, found, override),
                 beanName,
                 method,
                 role,
@@ -355,6 +356,20 @@ public final class TaskDefinitionFactory {
             return beanName + "." + method.getName();
         }
         return found.onMethod() ? written : written + "." + method.getName();
+    }
+
+    private List<String> formerNames(String where, Method method, Found found, TaskOverride override) {
+        List<String> configured = override.formerNames();
+        List<String> written = configured != null
+                ? configured
+                : Stream.of(found.annotation().formerNames()).map(placeholders).toList();
+        if (written.stream().anyMatch(String::isBlank)) {
+            throw new InvalidTaskException(
+                    where + " has an empty former name.",
+                    "Write the whole name that the task had, such as formerNames = \"beanName.methodName\".");
+        }
+        String suffix = configured != null || found.onMethod() ? "" : "." + method.getName();
+        return written.stream().map(former -> former + suffix).toList();
     }
 
     private Duration time(

@@ -22,6 +22,7 @@ import org.jspecify.annotations.Nullable;
  * @param balance how one of several nodes is chosen
  * @param delivery what becomes of a call when its caller dies
  * @param misfire what becomes of planned times at which nobody could begin it
+ * @param formerNames names that it had in earlier versions of the application
  */
 public record TaskOverride(
         @Nullable Role role,
@@ -33,10 +34,11 @@ public record TaskOverride(
         @Nullable RetryOverride retry,
         @Nullable Balance balance,
         @Nullable Delivery delivery,
-        @Nullable Misfire misfire) {
+        @Nullable Misfire misfire,
+        @Nullable List<String> formerNames) {
 
     /** Says nothing. */
-    static final TaskOverride NONE = new TaskOverride(null, null, null, null, null, null, null, null, null, null);
+    static final TaskOverride NONE = new TaskOverride(null, null, null, null, null, null, null, null, null, null, null);
 
     /**
      * @param maxAttempts how often the method may be started

@@ -126,7 +126,7 @@ class TaskDefinitionFactoryTest {
                 new TaskOverride.RetryOverride(5, null, null, null, null, null, null),
                 null,
                 null,
-                null);
+                null, null);
         TaskDefinitionFactory factory = new TaskDefinitionFactory(
                 text -> text.replace("${desk.timeout}", "7s"),
                 Tasks.DEFAULTS,
@@ -502,7 +502,7 @@ class TaskDefinitionFactoryTest {
     @Test
     void configurationWinsOverTheAnnotationsBalance() {
         TaskOverride weighted =
-                new TaskOverride(null, null, null, null, null, null, null, Balance.WEIGHTED, null, null);
+                new TaskOverride(null, null, null, null, null, null, null, Balance.WEIGHTED, null, null, null);
         TaskDefinitionFactory factory = new TaskDefinitionFactory(
                 text -> text, Tasks.DEFAULTS, role -> role, Map.of("desk.without", weighted), Balance.RANDOM, Map.of());
 
@@ -696,7 +696,7 @@ class TaskDefinitionFactoryTest {
 
     @Test
     void configurationGivesTheTasksOfAGroupBackToTheClustersMaster() {
-        TaskOverride withoutGroup = new TaskOverride(null, "", null, null, null, null, null, null, null, null);
+        TaskOverride withoutGroup = new TaskOverride(null, "", null, null, null, null, null, null, null, null, null);
         TaskDefinitionFactory factory = new TaskDefinitionFactory(
                 text -> text,
                 Tasks.DEFAULTS,

@@ -84,6 +84,7 @@ final class TestTasks {
         try {
             return new TaskDefinition(
                     name,
+                    List.of(),
                     "bean",
                     String.class.getMethod("trim"),
                     Role.ANY,
