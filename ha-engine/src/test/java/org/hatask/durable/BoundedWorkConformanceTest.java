@@ -117,6 +117,9 @@ abstract class BoundedWorkConformanceTest {
         insert("ha_task", "live", 5, "PENDING", Map.of("task", "'stale'", "due_at", "" + (NOW - 1000)));
         insert("ha_task", "due", 20, "PENDING", Map.of("due_at", "" + (NOW - 1000)));
         insert("ha_task_history", "ended", BACKLOG, "SUCCEEDED", Map.of("ended_at", "n"));
+        // The rows of another cluster come first in every index.
+        insert("ha_task", "foreign", BACKLOG, "PENDING", Map.of("cluster", "'bank'", "expires_at", "0"));
+        insert("ha_task_history", "foreign", BACKLOG, "FAILED", Map.of("cluster", "'bank'", "ended_at", "0"));
         if (statistics == Statistics.CURRENT) {
             analyze();
         }
@@ -126,6 +129,7 @@ abstract class BoundedWorkConformanceTest {
         measure("takeover", 100, store -> assertThat(store.abandoned(200)).isEmpty());
         measure("claimed tasks", 100, store -> assertThat(store.heldBy("w.2")).hasSize(10));
         measure("expiry", 500, store -> assertThat(store.outdated(8)).hasSize(8));
+        measure("startup", 1000, store -> ((JdbcTaskStore) store).afterPropertiesSet());
         measure("tidy", 100, TaskStore::tidy);
         measure("prune", 500, store -> assertThat(store.prune(store.now(), 50)).isEqualTo(50));
         softly.assertAll();
@@ -208,6 +212,7 @@ abstract class BoundedWorkConformanceTest {
                 "arguments", "'[]'",
                 "attempts", "'[]'"));
         columns.putAll(Map.of("version", "1", "max_attempts", "1", "attempts_before", "0", "node_deaths", "0"));
+        columns.put("cluster", "'shop'");
         columns.putAll(special);
         jdbc.execute("INSERT INTO " + table + " (" + String.join(", ", columns.keySet()) + ") SELECT "
                 + String.join(", ", columns.values()) + " FROM " + numbers(count));

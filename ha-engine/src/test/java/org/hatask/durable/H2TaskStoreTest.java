@@ -29,7 +29,7 @@ class H2TaskStoreTest extends JdbcTaskStoreConformanceTest {
     void theTablesAreMadeByThemselvesWithAnyName() {
         jdbc.execute("CREATE SCHEMA IF NOT EXISTS ops");
         JdbcTaskStore store =
-                open(pool, new JdbcStoreSettings("ledger", "ops.job$1", 1000, Duration.ofSeconds(30), false));
+                open(pool, new JdbcStoreSettings("ledger", "ops.job$1", "shop", 1000, Duration.ofSeconds(30), false));
         store.afterPropertiesSet();
         store.afterPropertiesSet();
         TaskRecord task =

@@ -80,7 +80,7 @@ abstract class JdbcTaskStoreConformanceTest extends TaskStoreConformanceTest {
     }
 
     static JdbcStoreSettings settings(Duration timeout) {
-        return new JdbcStoreSettings("ledger", "ha_task", MAX_PAYLOAD, timeout, false);
+        return new JdbcStoreSettings("ledger", "ha_task", "shop", MAX_PAYLOAD, timeout, false);
     }
 
     static HikariDataSource newPool(DataSource of) {
@@ -130,6 +130,62 @@ abstract class JdbcTaskStoreConformanceTest extends TaskStoreConformanceTest {
     void closePool() {
         opened.forEach(JdbcTaskStore::close);
         pool.close();
+    }
+
+    // Other clusters in the same tables
+
+    private JdbcTaskStore storeOf(String cluster) {
+        return open(pool, new JdbcStoreSettings("ledger", "ha_task", cluster, 1000, Duration.ofSeconds(30), false));
+    }
+
+    @Test
+    void aClusterNeitherSeesNorChangesTheTasksOfAnother() {
+        newest.register("w.1", Duration.ZERO);
+        TaskRecord keyed = submit(task("mail").key("k").build(newest));
+        TaskRecord outdated = submit(task("mail").timeToLive(Duration.ZERO).build(newest));
+        TaskRecord ended = change(submit(task("mail").key("ended").build(newest)).cancel(newest.now()));
+        change(submit(task("mail").build(newest)).leasedTo(new Lease("gone.1", "n1")));
+        newest.pause("mail");
+        List<TaskRecord> before = newest.list(new TaskQuery(null, Set.of(), null, 10));
+
+        // The name differs only in case, which MySQL ignores by default.
+        JdbcTaskStore other = storeOf("Shop");
+        other.register("w.2", LEASE);
+        assertThat(other.find(List.of(keyed.id(), ended.id()))).isEmpty();
+        assertThat(other.find("mail", "k")).isEmpty();
+        assertThat(other.list(new TaskQuery("mail", Set.of(), null, 10))).isEmpty();
+        assertThat(other.counts().byTask()).isEmpty();
+        assertThat(other.waiting()).isEmpty();
+        assertThat(other.paused()).isEmpty();
+        assertThat(other.workers()).containsExactly("w.2");
+        assertThat(other.heldBy("gone.1")).isEmpty();
+        assertThat(other.abandoned(10)).isEmpty();
+        assertThat(other.outdated(10)).isEmpty();
+        assertThat(other.claim(request("w.2", ALL, 10))).isEmpty();
+
+        TaskRecord sameKey = task("mail").key("ended").build(other);
+        assertThat(other.submit(List.of(sameKey))).extracting(TaskRecord::id).containsExactly(sameKey.id());
+        List<TaskRecord> claimed = other.claim(request("w.2", ALL, 10));
+        assertThat(claimed).extracting(TaskRecord::id).containsExactly(sameKey.id());
+        other.replace(List.of(claimed.get(0).givenBack(other.now()).cancel(other.now())));
+        other.tidy();
+        Instant later = other.now().plusSeconds(60);
+        assertThat(other.prune(later, 10)).isOne();
+        other.expire(later);
+        other.resume("mail");
+
+        assertThat(newest.list(new TaskQuery(null, Set.of(), null, 10))).isEqualTo(before);
+        assertThat(newest.find("mail", "ended")).contains(ended);
+        assertThat(newest.outdated(10)).containsExactly(outdated);
+        assertThat(newest.paused()).containsExactly("mail");
+        assertThat(newest.workers()).containsExactly("w.1");
+    }
+
+    @Test
+    void aRenamedClusterLogsTheTasksUnderItsFormerName(CapturedOutput output) {
+        submit(task("mail").build(newest));
+        storeOf("shop-2").afterPropertiesSet();
+        assertThat(output).contains("also has tasks of the clusters [shop], of which [shop] have no running node");
     }
 
     // The application's transactions
@@ -807,7 +863,7 @@ abstract class JdbcTaskStoreConformanceTest extends TaskStoreConformanceTest {
             }
         };
         String table = "late" + System.nanoTime() % 1_000_000;
-        JdbcTaskStore store = open(late, new JdbcStoreSettings("ledger", table, 1000, Duration.ofSeconds(30), true));
+        JdbcTaskStore store = open(late, new JdbcStoreSettings("ledger", table, "shop", 1000, Duration.ofSeconds(30), true));
         store.afterPropertiesSet();
 
         reachable.set(true);

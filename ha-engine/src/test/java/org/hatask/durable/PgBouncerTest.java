@@ -59,7 +59,7 @@ class PgBouncerTest {
         assertThat(before).contains(Map.of("name", "transaction_isolation", "setting", "serializable"));
 
         try (JdbcTaskStore store =
-                        new JdbcTaskStore(pool, new JdbcStoreSettings("app", "ha_task", 1000, PATIENCE, true));
+                        new JdbcTaskStore(pool, new JdbcStoreSettings("app", "ha_task", "shop", 1000, PATIENCE, true));
                 JdbcStore coordination = JdbcStore.over(
                         pool,
                         new JdbcCoordinationSettings("c", "n1", "app", "db", "ha_coordination", PATIENCE, true))) {

@@ -87,7 +87,7 @@ class PostgreSqlTaskStoreTest extends DatabaseServerTaskStoreTest {
     void theTablesCanHaveOtherNamesInASchemaOfTheirOwn() {
         jdbc.execute("CREATE SCHEMA IF NOT EXISTS ops");
         JdbcTaskStore store =
-                open(pool, new JdbcStoreSettings("ledger", "ops.job", 1000, Duration.ofSeconds(30), true));
+                open(pool, new JdbcStoreSettings("ledger", "ops.job", "shop", 1000, Duration.ofSeconds(30), true));
         store.afterPropertiesSet();
         TaskRecord task = store.submit(List.of(task("mail").build(store))).get(0);
         assertThat(pending(store)).containsExactly(task);
@@ -157,7 +157,7 @@ class PostgreSqlTaskStoreTest extends DatabaseServerTaskStoreTest {
 
     @Test
     void aNodeThatStartsDoesNotWaitForAnOpenSubmission(CapturedOutput output) {
-        JdbcStoreSettings creating = new JdbcStoreSettings("ledger", "ha_task", 1000, Duration.ofSeconds(30), true);
+        JdbcStoreSettings creating = new JdbcStoreSettings("ledger", "ha_task", "shop", 1000, Duration.ofSeconds(30), true);
         transaction.executeWithoutResult(status -> {
             submit(task("mail").build(newest));
             assertThat(inOtherThread(() -> open(pool, creating).paused())).isEmpty();
@@ -168,7 +168,7 @@ class PostgreSqlTaskStoreTest extends DatabaseServerTaskStoreTest {
 
     @Test
     void aMissingIndexIsReportedWhileItsTableIsBusyAndCreatedLater(CapturedOutput output) {
-        JdbcStoreSettings creating = new JdbcStoreSettings("ledger", "ha_task", 1000, Duration.ofSeconds(30), true);
+        JdbcStoreSettings creating = new JdbcStoreSettings("ledger", "ha_task", "shop", 1000, Duration.ofSeconds(30), true);
         jdbc.execute("DROP INDEX ha_task_held");
         transaction.executeWithoutResult(status -> {
             submit(task("mail").build(newest));

@@ -22,8 +22,10 @@ record ClusterName(String value) {
             return new ClusterName(configured);
         }
         String application = environment.getProperty("spring.application.name");
-        String name =
-                (StringUtils.hasText(application) ? application : mainClass(beans)).replaceAll("[^A-Za-z0-9._-]", "-");
+        String source = StringUtils.hasText(application) ? application : mainClass(beans);
+        // Without the hash, all names of one length in a non-Latin script would become the same row of hyphens.
+        String name = source.replaceAll("[^A-Za-z0-9._-]", "-")
+                + (source.matches("\\p{ASCII}*") ? "" : "-" + Integer.toHexString(source.hashCode()));
         if (!StringUtils.hasText(application)) {
             log.info(
                     "Neither ha.cluster nor spring.application.name is set, so the nodes of this application find each other as"

@@ -26,6 +26,7 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Lazy;
+import org.springframework.core.env.Environment;
 
 /** Where durable tasks are kept. */
 @AutoConfiguration(
@@ -77,11 +78,11 @@ public class HaTaskStoreAutoConfiguration {
 
         @Bean
         @DependsOnDatabaseInitialization
-        TaskStore haTaskStore(HaProperties properties, ConfigurableListableBeanFactory beans) {
-            return make(properties, beans);
+        TaskStore haTaskStore(HaProperties properties, Environment environment, ConfigurableListableBeanFactory beans) {
+            return make(properties, environment, beans);
         }
 
-        static TaskStore make(HaProperties properties, ConfigurableListableBeanFactory beans) {
+        static TaskStore make(HaProperties properties, Environment environment, ConfigurableListableBeanFactory beans) {
             HaProperties.TaskStore settings = properties.taskStore();
             ApplicationDataSource source = ApplicationDataSource.find("ha.task-store", settings.dataSource(), beans);
             source.isUsedBy("haTaskStore");
@@ -90,6 +91,7 @@ public class HaTaskStoreAutoConfiguration {
                     new JdbcStoreSettings(
                             source.name(),
                             settings.table(),
+                            ClusterName.of(properties, environment, beans).value(),
                             settings.maxCharacters(),
                             settings.statementTimeout(),
                             properties.jdbc().createsTables()));
@@ -116,8 +118,8 @@ public class HaTaskStoreAutoConfiguration {
         @Bean
         @Lazy
         @DependsOnDatabaseInitialization
-        TaskStore haTaskStore(HaProperties properties, ConfigurableListableBeanFactory beans) {
-            return InDatabase.make(properties, beans);
+        TaskStore haTaskStore(HaProperties properties, Environment environment, ConfigurableListableBeanFactory beans) {
+            return InDatabase.make(properties, environment, beans);
         }
     }
 

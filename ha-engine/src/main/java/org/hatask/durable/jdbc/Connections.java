@@ -137,6 +137,10 @@ final class Connections implements AutoCloseable {
         }
     }
 
+    JdbcStoreSettings settings() {
+        return settings;
+    }
+
     Database database() {
         Sql known = sql;
         return (known != null ? known : once(Statements::sql)).database;

@@ -9,15 +9,24 @@ import org.hatask.jdbc.Schema;
  * @param dataSourceName what messages call the data source
  * @param table name of the table of tasks, with its schema before a dot where it needs one; the names of the other tables
  *     begin with it
+ * @param cluster name of the cluster; the store reads and changes only the rows of this cluster
  * @param maxPayload most characters of arguments, of a result and of a checkpoint
  * @param statementTimeout how long one statement may take
  * @param createTables whether to create missing tables; H2 always gets them
  */
 public record JdbcStoreSettings(
-        String dataSourceName, String table, int maxPayload, Duration statementTimeout, boolean createTables) {
+        String dataSourceName, String table, String cluster, int maxPayload, Duration statementTimeout, boolean createTables) {
 
     /** Name of the table, unless configured. */
     public static final String DEFAULT_TABLE = "ha_task";
+
+    /** Rejects a cluster name that cannot be written into a statement. */
+    public JdbcStoreSettings {
+        if (!cluster.matches("[A-Za-z0-9.:_-]{1,255}")) {
+            throw new IllegalArgumentException("The cluster name '" + cluster
+                    + "' cannot be stored with tasks. Set ha.cluster to at most 255 letters, digits, '.', ':', '_' or '-'.");
+        }
+    }
 
     /** Returns the schema of the task tables. */
     public Schema schema() {

@@ -119,6 +119,7 @@ public final class JdbcTaskStore implements TaskStore, ReservedAccess, Initializ
     public void afterPropertiesSet() {
         try {
             connections.checkTables();
+            operators.logOtherClusters(connections.settings());
         } catch (TaskTablesException e) {
             close();
             throw e;

@@ -21,12 +21,19 @@ import org.hatask.durable.TaskRecord;
 import org.hatask.durable.WaitingTasks;
 import org.hatask.jdbc.Database;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * Runs the queries and commands of operators. A query finds the task names by skipping through an index and then reads a limited
  * number of index entries for each name, so its cost follows the number of names and not the number of tasks.
  */
 final class Operators {
+
+    private static final Logger log = LoggerFactory.getLogger(Operators.class);
+
+    private static final int MAX_CLUSTERS_LOGGED = 20;
 
     private static final Comparator<Position> NEWEST = Comparator.comparing(Position::submittedAt)
             .thenComparing(Position::id)
@@ -210,5 +217,38 @@ final class Operators {
                     .toList();
         }
         return newest;
+    }
+
+    /** Logs the other clusters that have open tasks, because a renamed cluster leaves its tasks under the old name. */
+    void logOtherClusters(JdbcStoreSettings settings) {
+        List<String> others = new ArrayList<>();
+        Optional<String> next = clusterAfter("");
+        for (; next.isPresent() && others.size() < MAX_CLUSTERS_LOGGED; next = clusterAfter(next.get())) {
+            next.filter(name -> !name.equals(settings.cluster())).ifPresent(others::add);
+        }
+        if (others.isEmpty()) {
+            return;
+        }
+        List<String> running = connections.once(statements -> statements.query(
+                statements.sql().clustersWithWorkers(), Statements.Binder.NOTHING, row -> row.getString(1)));
+        log.atLevel(running.containsAll(others) ? Level.INFO : Level.WARN)
+                .log(
+                        "Table {} also has tasks of the clusters {}, of which {} have no running node. This node runs only"
+                                + " the tasks of cluster '{}'. If this application was renamed, set ha.cluster to its former name.",
+                        settings.table(),
+                        others,
+                        others.stream().filter(name -> !running.contains(name)).toList(),
+                        settings.cluster());
+    }
+
+    private Optional<String> clusterAfter(String previous) {
+        // '!' sorts before every character of a cluster name.
+        return connections
+                .once(statements -> statements.query(
+                        statements.sql().nextCluster(),
+                        parameters -> parameters.text(previous + '!'),
+                        row -> row.getString(1)))
+                .stream()
+                .findFirst();
     }
 }

@@ -70,7 +70,7 @@ final class SetAside {
             int marked = connections.transaction(statements -> {
                 int hit = 0;
                 for (String table : List.of(statements.sql().tasks, statements.sql().history)) {
-                    hit += statements.update(Sql.setStateOfAll(table), parameters -> parameters
+                    hit += statements.update(statements.sql().setStateOfAll(table), parameters -> parameters
                             .text(TaskRows.SET_ASIDE + state)
                             .text(task)
                             .text(state));

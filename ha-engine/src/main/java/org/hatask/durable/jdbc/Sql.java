@@ -15,7 +15,12 @@ import java.util.stream.Stream;
 import org.hatask.durable.TaskCounts;
 import org.hatask.jdbc.Database;
 
-/** The statements for one table name in one database. */
+/**
+ * The statements of one cluster for one table name in one database.
+ *
+ * <p>Every statement that finds rows is restricted to the cluster. Statements that change a row by its id are not: ids are unique
+ * across clusters, and the id comes from a restricted statement.
+ */
 final class Sql {
 
     /** Most values that a list in a statement has. */
@@ -28,6 +33,7 @@ final class Sql {
 
     /** Columns of a task that stay the same, and those that change, but for its lease, which ended tasks have not. */
     private static final List<String> COMMON = List.of(
+            "cluster",
             "id",
             "version",
             "task",
@@ -105,6 +111,12 @@ final class Sql {
     final String allPaused;
     private final String insertInto;
 
+    /** The name of the cluster as a literal. {@link JdbcStoreSettings} allows only characters that need no escaping. */
+    private final String cluster;
+
+    /** Selects the rows of the cluster. Every index starts with this column, except the primary keys of tasks. */
+    private final String ours;
+
     /** @throws TaskTablesException when the database cannot do what the store needs */
     static Sql of(Connection connection, JdbcStoreSettings settings) throws SQLException {
         DatabaseMetaData data = connection.getMetaData();
@@ -131,10 +143,12 @@ final class Sql {
                     "Use PostgreSQL from 12, MariaDB from 10.6, MySQL from 8.0 or H2 from 2.2 on, or another ha.task-store.type.",
                     null);
         }
-        return new Sql(found, settings.table());
+        return new Sql(found, settings.table(), settings.cluster());
     }
 
-    private Sql(Database database, String table) {
+    private Sql(Database database, String table, String clusterName) {
+        cluster = "'" + clusterName + "'";
+        ours = "cluster = " + cluster;
         this.database = database;
         tasks = table;
         history = table + "_history";
@@ -143,8 +157,8 @@ final class Sql {
         paused = table + "_paused";
 
         now = "SELECT " + database.now();
-        insertInto = "INSERT INTO " + tasks + " (" + each(Column.ALL, Column::name) + ") ";
-        insert = insertInto + "VALUES (" + list(Column.ALL.size()) + ")";
+        insertInto = "INSERT INTO " + tasks + " (cluster, " + each(Column.ALL, Column::name) + ") ";
+        insert = insertInto + "VALUES (" + cluster + ", " + list(Column.ALL.size()) + ")";
         update = "UPDATE " + tasks + " SET " + each(Column.CHANGING, column -> column.name() + " = ?")
                 + " WHERE id = ? AND version = ?";
         String changes = "unnest(CAST(? AS text[]), CAST(? AS int8[]), "
@@ -165,25 +179,25 @@ final class Sql {
                         .map(column -> (changing.contains(column) ? "c." : "ended.") + column)
                         .collect(Collectors.joining(", "))
                 + " FROM ended JOIN c ON c.task_id = ended.id RETURNING id";
-        insertKey = "INSERT INTO " + keys + " (task, idempotency_key, id) VALUES (?, ?, ?)"
-                + database.unlessItIsThere("task, idempotency_key", "id");
-        deleteKey = "DELETE FROM " + keys + " WHERE task = ? AND idempotency_key = ?";
-        ownerOf = "SELECT id FROM " + keys + " WHERE task = ? AND idempotency_key = ?";
+        insertKey = "INSERT INTO " + keys + " (cluster, task, idempotency_key, id) VALUES (" + cluster + ", ?, ?, ?)"
+                + database.unlessItIsThere("cluster, task, idempotency_key", "id");
+        deleteKey = "DELETE FROM " + keys + " WHERE " + ours + " AND task = ? AND idempotency_key = ?";
+        ownerOf = "SELECT id FROM " + keys + " WHERE " + ours + " AND task = ? AND idempotency_key = ?";
         moveBack = "DELETE FROM " + history + " WHERE id = ? AND version = ?";
         // Uses an ordered range instead of an equality.
         // PostgreSQL reads the whole table if it estimates that the value of an equality is common.
         heldBy = "SELECT " + SUMMARY + ", worker, node_id FROM " + indexed(tasks, "_held")
-                + " WHERE worker >= ? AND worker <= ? AND " + database.seldomFalse(HELD) + " ORDER BY worker"
+                + " WHERE " + ours + " AND worker >= ? AND worker <= ? AND " + database.seldomFalse(HELD) + orderBy("worker")
                 + limit(Integer.MAX_VALUE);
-        register = "INSERT INTO " + workers + " (worker, lease_end) VALUES (?, " + database.now() + " + ?)";
-        renew = "UPDATE " + workers + " SET lease_end = " + database.now() + " + ? WHERE worker = ?";
-        release = "DELETE FROM " + workers + " WHERE worker = ?";
-        allWorkers = "SELECT worker FROM " + workers;
-        pause = "INSERT INTO " + paused + " (task) VALUES (?)" + database.unlessItIsThere("task", "task");
-        resume = "DELETE FROM " + paused + " WHERE task = ?";
-        allPaused = "SELECT task FROM " + paused;
+        register = "INSERT INTO " + workers + " (cluster, worker, lease_end) VALUES (" + cluster + ", ?, " + database.now() + " + ?)";
+        renew = "UPDATE " + workers + " SET lease_end = " + database.now() + " + ? WHERE " + ours + " AND worker = ?";
+        release = "DELETE FROM " + workers + " WHERE " + ours + " AND worker = ?";
+        allWorkers = "SELECT worker FROM " + workers + " WHERE " + ours;
+        pause = "INSERT INTO " + paused + " (cluster, task) VALUES (" + cluster + ", ?)" + database.unlessItIsThere("cluster, task", "task");
+        resume = "DELETE FROM " + paused + " WHERE " + ours + " AND task = ?";
+        allPaused = "SELECT task FROM " + paused + " WHERE " + ours;
         expire =
-                "DELETE FROM " + workers + " WHERE lease_end <= " + database.now() + " AND " + database.now() + " <= ?";
+                "DELETE FROM " + workers + " WHERE " + ours + " AND lease_end <= " + database.now() + " AND " + database.now() + " <= ?";
     }
 
     /**
@@ -199,7 +213,7 @@ final class Sql {
 
     /** Many tasks, in PostgreSQL: an array for each of the columns with these names, and one value for each of the others. */
     String insertAll(Set<String> varying) {
-        return insertInto + "SELECT "
+        return insertInto + "SELECT " + cluster + ", "
                 + each(Column.ALL, column -> varying.contains(column.name()) ? "unnest(" + column.array() + ")" : "?");
     }
 
@@ -237,7 +251,11 @@ final class Sql {
 
     /** H2 follows an index only if the order names its leading columns. MySQL may sort if it does. */
     private String orderBy(String constantColumns, String columns) {
-        return " ORDER BY " + (database == Database.H2 ? constantColumns + ", " : "") + columns;
+        return " ORDER BY " + (database == Database.H2 ? "cluster, " + constantColumns + ", " : "") + columns;
+    }
+
+    private String orderBy(String columns) {
+        return " ORDER BY " + (database == Database.H2 ? "cluster, " : "") + columns;
     }
 
     private String hash(String signature) {
@@ -254,18 +272,18 @@ final class Sql {
 
     /** Selects id and payload size of tasks whose worker is not registered. */
     String abandoned(int atMost) {
-        String unregistered = HELD + " AND worker NOT IN (SELECT w.worker FROM " + workers + " w)";
+        String unregistered = HELD + " AND worker NOT IN (SELECT w.worker FROM " + workers + " w WHERE w." + ours + ")";
         return first(
-                "SELECT id, " + PAYLOAD_SIZE + " FROM " + indexed(tasks, "_held") + " WHERE worker >= '' AND "
-                        + database.seldomFalse(unregistered) + " ORDER BY worker",
+                "SELECT id, " + PAYLOAD_SIZE + " FROM " + indexed(tasks, "_held") + " WHERE " + ours + " AND worker >= '' AND "
+                        + database.seldomFalse(unregistered) + orderBy("worker"),
                 atMost);
     }
 
     /** Selects id and payload size of waiting tasks whose time to live is over. */
     String outdated(int atMost) {
         return first(
-                "SELECT id, " + PAYLOAD_SIZE + " FROM " + indexed(tasks, "_expires") + " WHERE outdated_at BETWEEN "
-                        + EARLIEST + " AND " + database.now() + " ORDER BY outdated_at",
+                "SELECT id, " + PAYLOAD_SIZE + " FROM " + indexed(tasks, "_expires") + " WHERE " + ours + " AND outdated_at BETWEEN "
+                        + EARLIEST + " AND " + database.now() + orderBy("outdated_at"),
                 atMost);
     }
 
@@ -284,7 +302,7 @@ final class Sql {
 
     private String queue(String columns, String task, String signature, String dueUntil, boolean newestFirst) {
         String index = newestFirst && database == Database.H2 ? "_newest" : "_ready";
-        return "SELECT " + columns + " FROM " + indexed(tasks, index) + " WHERE task = " + task
+        return "SELECT " + columns + " FROM " + indexed(tasks, index) + " WHERE " + ours + " AND task = " + task
                 + " AND signature_hash = " + hash(signature) + " AND ready_at BETWEEN " + EARLIEST + " AND " + dueUntil
                 + orderBy("task, signature_hash", newestFirst ? "ready_at DESC" : "ready_at");
     }
@@ -314,7 +332,7 @@ final class Sql {
         // An array makes sure that the inner query is run once: a join might run it again, and lock more.
         return "WITH wanted AS (SELECT * FROM unnest((SELECT CAST(? AS text[])), (SELECT CAST(? AS text[])),"
                 + " (SELECT CAST(? AS int8[]))) w (task, signature, left_millis) WHERE task NOT IN (SELECT p.task FROM "
-                + paused + " p) AND EXISTS (SELECT 1 FROM " + workers + " WHERE worker = ?)),"
+                + paused + " p WHERE p." + ours + ") AND EXISTS (SELECT 1 FROM " + workers + " WHERE " + ours + " AND worker = ?)),"
                 + " asked AS (SELECT CAST(? AS int8) AS n),"
                 + " oldest AS (SELECT * FROM wanted w, LATERAL (" + estimatedAtMost(oldest + limit(asked), estimate)
                 + ") r), filled AS (SELECT task, signature, left_millis FROM oldest GROUP BY 1, 2, 3"
@@ -344,17 +362,17 @@ final class Sql {
     String lockCandidates(int ids) {
         return "SELECT " + ALL_COLUMNS + " FROM " + tasks + database.keptTo("PRIMARY") + " WHERE id IN (" + list(ids)
                 + ") AND version = CASE id" + " WHEN ? THEN ? + 0".repeat(ids) + " END AND EXISTS (SELECT 1 FROM "
-                + workers + " w WHERE w.worker = ?) ORDER BY id LIMIT ? FOR UPDATE SKIP LOCKED";
+                + workers + " w WHERE w." + ours + " AND w.worker = ?) ORDER BY id LIMIT ? FOR UPDATE SKIP LOCKED";
     }
 
     /** Selects name, signature and hash of the next queue. Parameters: {@link #bindNameAfter}, or a name and the lowest hash. */
     String nextQueue(boolean sameTask) {
         // Only PostgreSQL leaves the other tasks out of the index. Elsewhere a queue may turn out to be empty.
         return first(
-                "SELECT task, signature, signature_hash FROM " + indexed(tasks, "_ready") + " WHERE "
+                "SELECT task, signature, signature_hash FROM " + indexed(tasks, "_ready") + " WHERE " + ours + " AND "
                         + (sameTask ? "task = ? AND signature_hash >= ?" : NAME_AFTER)
                         + (database == Database.POSTGRESQL ? " AND ready_at IS NOT NULL" : "")
-                        + (sameTask ? orderBy("task", "signature_hash") : " ORDER BY task, signature_hash"),
+                        + (sameTask ? orderBy("task", "signature_hash") : orderBy("task, signature_hash")),
                 1);
     }
 
@@ -379,14 +397,16 @@ final class Sql {
     /** Ids, twice. */
     String find(int ids, boolean payloads) {
         String columns = payloads ? COLUMNS : SUMMARY;
-        return "SELECT " + columns + ", worker, node_id FROM " + tasks + " WHERE id IN (" + list(ids)
-                + ") UNION ALL SELECT " + columns + ", NULL, NULL FROM " + history + " WHERE id IN (" + list(ids) + ")";
+        // CONCAT keeps the planner from reading all rows of the cluster through another index.
+        String where = " WHERE id IN (" + list(ids) + ") AND CONCAT(cluster, '') = " + cluster;
+        return "SELECT " + columns + ", worker, node_id FROM " + tasks + where + " UNION ALL SELECT " + columns
+                + ", NULL, NULL FROM " + history + where;
     }
 
     /** Names and keys. A lock, where it is held already, sees the newest row whatever the transaction's snapshot shows. */
     String ownersOf(int keyed) {
         return "SELECT task, idempotency_key, id FROM " + keys + database.keptTo("PRIMARY") + " WHERE "
-                + String.join(" OR ", Collections.nCopies(keyed, "task = ? AND idempotency_key = ?"))
+                + String.join(" OR ", Collections.nCopies(keyed, ours + " AND task = ? AND idempotency_key = ?"))
                 + (database == Database.MYSQL ? " FOR UPDATE" : "");
     }
 
@@ -406,15 +426,15 @@ final class Sql {
     String nextName() {
         Stream<String> next = Stream.of(false, true)
                 .map(inHistory -> first(
-                        "SELECT task FROM " + byState(inHistory) + " WHERE " + NAME_AFTER
-                                + " AND state_group IS NOT NULL ORDER BY task",
+                        "SELECT task FROM " + byState(inHistory) + " WHERE " + ours + " AND " + NAME_AFTER
+                                + " AND state_group IS NOT NULL" + orderBy("task"),
                         1));
         return "SELECT task FROM (" + unionAll(next) + ") n ORDER BY task LIMIT 1";
     }
 
     private String newestOf(StateRange range, String columns, String condition, int rows) {
         return first(
-                "SELECT " + columns + " FROM " + byState(range.inHistory()) + " WHERE task = ? AND state_group = '"
+                "SELECT " + columns + " FROM " + byState(range.inHistory()) + " WHERE " + ours + " AND task = ? AND state_group = '"
                         + range.group() + "'"
                         + (range.filter() == null ? "" : " AND " + database.seldomFalse(range.filter())) + condition
                         + orderBy("task, state_group", "submitted_at DESC, id DESC"),
@@ -444,6 +464,19 @@ final class Sql {
                 + ") p ORDER BY submitted_at DESC, id DESC LIMIT " + atMost;
     }
 
+    /** Selects the next cluster that has open tasks. Parameter: the previous name with an exclamation mark appended. */
+    String nextCluster() {
+        return first(
+                "SELECT cluster FROM " + byState(false)
+                        + " WHERE cluster >= ? AND state_group IS NOT NULL ORDER BY cluster",
+                1);
+    }
+
+    /** Selects the clusters that have a running node. */
+    String clustersWithWorkers() {
+        return "SELECT DISTINCT cluster FROM " + workers + " WHERE lease_end > " + database.now();
+    }
+
     // Housekeeping
 
     /** How many. */
@@ -459,8 +492,8 @@ final class Sql {
 
     private String lockLongestEnded(String columns, boolean moved, String condition) {
         String ordered = " FROM " + (moved ? indexed(history, "_history_ended") : indexed(tasks, "_ended"))
-                + " WHERE ended_at >= " + EARLIEST + condition + " AND " + database.seldomFalse(ENDED)
-                + " ORDER BY ended_at" + limit("?");
+                + " WHERE " + ours + " AND ended_at >= " + EARLIEST + condition + " AND " + database.seldomFalse(ENDED)
+                + orderBy("ended_at") + limit("?");
         // A statement that locks in H2 reads and sorts all matching rows, whatever its limit.
         String rows = database == Database.H2
                 ? " FROM " + (moved ? history : tasks) + " WHERE id IN (SELECT id" + ordered + ") AND " + ENDED
@@ -484,8 +517,8 @@ final class Sql {
     }
 
     /** New state, name, old state. */
-    static String setStateOfAll(String table) {
-        return "UPDATE " + table + " SET state = ? WHERE task = ? AND state_group = 'UNKNOWN' AND state = ?";
+    String setStateOfAll(String table) {
+        return "UPDATE " + table + " SET state = ? WHERE " + ours + " AND task = ? AND state_group = 'UNKNOWN' AND state = ?";
     }
 
     /** For one id, as MariaDB would search a small table from end to end for several, and cannot be told an index here. */
@@ -499,9 +532,9 @@ final class Sql {
                 "SELECT " + ALL_COLUMNS + ", ready_at, outdated_at, signature_hash, state_group FROM " + tasks
                         + " WHERE 1 = 0",
                 "SELECT " + COLUMNS + ", state_group FROM " + history + " WHERE 1 = 0",
-                "SELECT task, idempotency_key, id FROM " + keys + " WHERE 1 = 0",
-                "SELECT worker, lease_end FROM " + workers + " WHERE 1 = 0",
-                "SELECT task FROM " + paused + " WHERE 1 = 0");
+                "SELECT cluster, task, idempotency_key, id FROM " + keys + " WHERE 1 = 0",
+                "SELECT cluster, worker, lease_end FROM " + workers + " WHERE 1 = 0",
+                "SELECT cluster, task FROM " + paused + " WHERE 1 = 0");
     }
 
     private String plainName() {

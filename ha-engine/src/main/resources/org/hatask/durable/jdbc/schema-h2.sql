@@ -1,5 +1,7 @@
+-- Every row belongs to one cluster (ha.cluster), so several applications can share these tables.
 -- Tasks that go on, and those that have ended just now.
 CREATE TABLE IF NOT EXISTS ha_task (
+    cluster          VARCHAR NOT NULL,
     id               VARCHAR NOT NULL PRIMARY KEY,
     version          BIGINT  NOT NULL,
     task             VARCHAR NOT NULL,
@@ -35,16 +37,17 @@ CREATE TABLE IF NOT EXISTS ha_task (
         WHEN state IN ('PENDING', 'RETRY_WAIT', 'PARKED', 'SUCCEEDED', 'FAILED', 'CANCELLED') THEN state
         ELSE 'UNKNOWN' END)
 );
-CREATE INDEX IF NOT EXISTS ha_task_ready ON ha_task (task, signature_hash, ready_at);
+CREATE INDEX IF NOT EXISTS ha_task_ready ON ha_task (cluster, task, signature_hash, ready_at);
 -- H2 cannot read an index backwards.
-CREATE INDEX IF NOT EXISTS ha_task_newest ON ha_task (task, signature_hash, ready_at DESC);
-CREATE INDEX IF NOT EXISTS ha_task_expires ON ha_task (outdated_at);
-CREATE INDEX IF NOT EXISTS ha_task_held ON ha_task (worker);
-CREATE INDEX IF NOT EXISTS ha_task_ended ON ha_task (ended_at);
-CREATE INDEX IF NOT EXISTS ha_task_state ON ha_task (task, state_group, submitted_at DESC, id DESC);
+CREATE INDEX IF NOT EXISTS ha_task_newest ON ha_task (cluster, task, signature_hash, ready_at DESC);
+CREATE INDEX IF NOT EXISTS ha_task_expires ON ha_task (cluster, outdated_at);
+CREATE INDEX IF NOT EXISTS ha_task_held ON ha_task (cluster, worker);
+CREATE INDEX IF NOT EXISTS ha_task_ended ON ha_task (cluster, ended_at);
+CREATE INDEX IF NOT EXISTS ha_task_state ON ha_task (cluster, task, state_group, submitted_at DESC, id DESC);
 
 -- Tasks that have ended.
 CREATE TABLE IF NOT EXISTS ha_task_history (
+    cluster          VARCHAR NOT NULL,
     id               VARCHAR NOT NULL PRIMARY KEY,
     version          BIGINT  NOT NULL,
     task             VARCHAR NOT NULL,
@@ -71,26 +74,31 @@ CREATE TABLE IF NOT EXISTS ha_task_history (
     state_group      VARCHAR GENERATED ALWAYS AS (CASE
         WHEN state IN ('SUCCEEDED', 'FAILED', 'CANCELLED') THEN state ELSE 'UNKNOWN' END)
 );
-CREATE INDEX IF NOT EXISTS ha_task_history_ended ON ha_task_history (ended_at);
-CREATE INDEX IF NOT EXISTS ha_task_history_state ON ha_task_history (task, state_group, submitted_at DESC, id DESC);
+CREATE INDEX IF NOT EXISTS ha_task_history_ended ON ha_task_history (cluster, ended_at);
+CREATE INDEX IF NOT EXISTS ha_task_history_state ON ha_task_history (cluster, task, state_group, submitted_at DESC, id DESC);
 
 -- Idempotency keys of the tasks in both.
 CREATE TABLE IF NOT EXISTS ha_task_key (
+    cluster          VARCHAR NOT NULL,
     task             VARCHAR NOT NULL,
     idempotency_key  VARCHAR NOT NULL,
     id               VARCHAR NOT NULL,
-    PRIMARY KEY (task, idempotency_key)
+    PRIMARY KEY (cluster, task, idempotency_key)
 );
 
 -- Those that may hold tasks, and until when, in milliseconds since 1970.
 CREATE TABLE IF NOT EXISTS ha_task_worker (
-    worker           VARCHAR NOT NULL PRIMARY KEY,
-    lease_end        BIGINT  NOT NULL
+    cluster          VARCHAR NOT NULL,
+    worker           VARCHAR NOT NULL,
+    lease_end        BIGINT  NOT NULL,
+    PRIMARY KEY (cluster, worker)
 );
 
 -- Names of tasks that are not given out.
 CREATE TABLE IF NOT EXISTS ha_task_paused (
-    task             VARCHAR NOT NULL PRIMARY KEY
+    cluster          VARCHAR NOT NULL,
+    task             VARCHAR NOT NULL,
+    PRIMARY KEY (cluster, task)
 );
 
 -- The schema versions that these tables are compatible with. A node refuses to start if its version is not listed.

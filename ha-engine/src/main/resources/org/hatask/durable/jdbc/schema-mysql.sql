@@ -1,6 +1,8 @@
+-- Every row belongs to one cluster (ha.cluster), so several applications can share these tables.
 -- For MySQL from 8.0 on and MariaDB from 10.6 on.
 -- Tasks that go on, and those that have ended just now. Rows that are not due have no value in the index ha_task_ready.
 CREATE TABLE IF NOT EXISTS ha_task (
+    cluster          VARCHAR(255) CHARACTER SET ascii COLLATE ascii_bin NOT NULL,
     id               VARCHAR(100) NOT NULL PRIMARY KEY,
     version          BIGINT       NOT NULL,
     task             VARCHAR(255) NOT NULL,
@@ -35,15 +37,16 @@ CREATE TABLE IF NOT EXISTS ha_task (
         WHEN state = 'RETRY_WAIT' AND recurrence IS NOT NULL THEN 'SCHEDULE_RETRY_WAIT'
         WHEN state IN ('PENDING', 'RETRY_WAIT', 'PARKED', 'SUCCEEDED', 'FAILED', 'CANCELLED') THEN state
         ELSE 'UNKNOWN' END) STORED,
-    INDEX ha_task_ready (task, signature_hash, ready_at),
-    INDEX ha_task_expires (outdated_at),
-    INDEX ha_task_held (worker),
-    INDEX ha_task_ended (ended_at),
-    INDEX ha_task_state (task, state_group, submitted_at, id)
+    INDEX ha_task_ready (cluster, task, signature_hash, ready_at),
+    INDEX ha_task_expires (cluster, outdated_at),
+    INDEX ha_task_held (cluster, worker),
+    INDEX ha_task_ended (cluster, ended_at),
+    INDEX ha_task_state (cluster, task, state_group, submitted_at, id)
 ) ENGINE = InnoDB DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin;
 
 -- Tasks that have ended.
 CREATE TABLE IF NOT EXISTS ha_task_history (
+    cluster          VARCHAR(255) CHARACTER SET ascii COLLATE ascii_bin NOT NULL,
     id               VARCHAR(100) NOT NULL PRIMARY KEY,
     version          BIGINT       NOT NULL,
     task             VARCHAR(255) NOT NULL,
@@ -69,27 +72,32 @@ CREATE TABLE IF NOT EXISTS ha_task_history (
     recurrence       LONGTEXT,
     state_group      VARCHAR(100) GENERATED ALWAYS AS (CASE
         WHEN state IN ('SUCCEEDED', 'FAILED', 'CANCELLED') THEN state ELSE 'UNKNOWN' END) STORED,
-    INDEX ha_task_history_ended (ended_at),
-    INDEX ha_task_history_state (task, state_group, submitted_at, id)
+    INDEX ha_task_history_ended (cluster, ended_at),
+    INDEX ha_task_history_state (cluster, task, state_group, submitted_at, id)
 ) ENGINE = InnoDB DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin;
 
 -- Idempotency keys of the tasks in both: the bytes of their UTF-8, since texts that differ in spaces at the end are equal here.
 CREATE TABLE IF NOT EXISTS ha_task_key (
+    cluster          VARCHAR(255) CHARACTER SET ascii COLLATE ascii_bin NOT NULL,
     task             VARCHAR(255)   NOT NULL,
     idempotency_key  VARBINARY(800) NOT NULL,
     id               VARCHAR(100)   NOT NULL,
-    PRIMARY KEY (task, idempotency_key)
+    PRIMARY KEY (cluster, task, idempotency_key)
 ) ENGINE = InnoDB DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin;
 
 -- Those that may hold tasks, and until when, in milliseconds since 1970.
 CREATE TABLE IF NOT EXISTS ha_task_worker (
-    worker           VARCHAR(255) NOT NULL PRIMARY KEY,
-    lease_end        BIGINT       NOT NULL
+    cluster          VARCHAR(255) CHARACTER SET ascii COLLATE ascii_bin NOT NULL,
+    worker           VARCHAR(255) NOT NULL,
+    lease_end        BIGINT       NOT NULL,
+    PRIMARY KEY (cluster, worker)
 ) ENGINE = InnoDB DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin;
 
 -- Names of tasks that are not given out.
 CREATE TABLE IF NOT EXISTS ha_task_paused (
-    task             VARCHAR(255) NOT NULL PRIMARY KEY
+    cluster          VARCHAR(255) CHARACTER SET ascii COLLATE ascii_bin NOT NULL,
+    task             VARCHAR(255) NOT NULL,
+    PRIMARY KEY (cluster, task)
 ) ENGINE = InnoDB DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin;
 
 -- The schema versions that these tables are compatible with. A node refuses to start if its version is not listed.

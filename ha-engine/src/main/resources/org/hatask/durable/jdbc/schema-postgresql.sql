@@ -1,6 +1,8 @@
+-- Every row belongs to one cluster (ha.cluster), so several applications can share these tables.
 -- Tasks that go on, and those that have ended just now. The room that fillfactor leaves lets the start of a task be
 -- written beside its old row, without touching an index. The table changes fast and stays small: it wants to be vacuumed often.
 CREATE TABLE IF NOT EXISTS ha_task (
+    cluster          TEXT COLLATE "C" NOT NULL,
     id               TEXT COLLATE "C" NOT NULL PRIMARY KEY,
     version          BIGINT           NOT NULL,
     task             TEXT COLLATE "C" NOT NULL,
@@ -37,15 +39,16 @@ CREATE TABLE IF NOT EXISTS ha_task (
         ELSE 'UNKNOWN' END) STORED
 ) WITH (fillfactor = 70, autovacuum_vacuum_scale_factor = 0.02, autovacuum_vacuum_threshold = 1000,
         autovacuum_analyze_scale_factor = 0.05, autovacuum_vacuum_cost_delay = 0);
-CREATE INDEX IF NOT EXISTS ha_task_ready ON ha_task (task, signature_hash, ready_at) WHERE ready_at IS NOT NULL;
-CREATE INDEX IF NOT EXISTS ha_task_expires ON ha_task (outdated_at) WHERE outdated_at IS NOT NULL;
-CREATE INDEX IF NOT EXISTS ha_task_held ON ha_task (worker) WHERE worker IS NOT NULL;
-CREATE INDEX IF NOT EXISTS ha_task_ended ON ha_task (ended_at) WHERE ended_at IS NOT NULL;
+CREATE INDEX IF NOT EXISTS ha_task_ready ON ha_task (cluster, task, signature_hash, ready_at) WHERE ready_at IS NOT NULL;
+CREATE INDEX IF NOT EXISTS ha_task_expires ON ha_task (cluster, outdated_at) WHERE outdated_at IS NOT NULL;
+CREATE INDEX IF NOT EXISTS ha_task_held ON ha_task (cluster, worker) WHERE worker IS NOT NULL;
+CREATE INDEX IF NOT EXISTS ha_task_ended ON ha_task (cluster, ended_at) WHERE ended_at IS NOT NULL;
 -- The condition is always true. It keeps the planner from choosing this index for a claim when statistics are stale.
-CREATE INDEX IF NOT EXISTS ha_task_state ON ha_task (task, state_group, submitted_at, id) WHERE state_group IS NOT NULL;
+CREATE INDEX IF NOT EXISTS ha_task_state ON ha_task (cluster, task, state_group, submitted_at, id) WHERE state_group IS NOT NULL;
 
 -- Tasks that have ended.
 CREATE TABLE IF NOT EXISTS ha_task_history (
+    cluster          TEXT COLLATE "C" NOT NULL,
     id               TEXT COLLATE "C" NOT NULL PRIMARY KEY,
     version          BIGINT           NOT NULL,
     task             TEXT COLLATE "C" NOT NULL,
@@ -72,26 +75,33 @@ CREATE TABLE IF NOT EXISTS ha_task_history (
     state_group      TEXT COLLATE "C" GENERATED ALWAYS AS (CASE
         WHEN state IN ('SUCCEEDED', 'FAILED', 'CANCELLED') THEN state ELSE 'UNKNOWN' END) STORED
 );
-CREATE INDEX IF NOT EXISTS ha_task_history_ended ON ha_task_history (ended_at);
-CREATE INDEX IF NOT EXISTS ha_task_history_state ON ha_task_history (task, state_group, submitted_at, id);
+-- Both conditions are always true. They keep the planner from choosing an index only because it starts with the cluster.
+CREATE INDEX IF NOT EXISTS ha_task_history_ended ON ha_task_history (cluster, ended_at) WHERE ended_at IS NOT NULL;
+CREATE INDEX IF NOT EXISTS ha_task_history_state ON ha_task_history (cluster, task, state_group, submitted_at, id)
+    WHERE state_group IS NOT NULL;
 
 -- Idempotency keys of the tasks in both.
 CREATE TABLE IF NOT EXISTS ha_task_key (
+    cluster          TEXT COLLATE "C" NOT NULL,
     task             TEXT COLLATE "C" NOT NULL,
     idempotency_key  TEXT COLLATE "C" NOT NULL,
     id               TEXT COLLATE "C" NOT NULL,
-    PRIMARY KEY (task, idempotency_key)
+    PRIMARY KEY (cluster, task, idempotency_key)
 );
 
 -- Those that may hold tasks, and until when, in milliseconds since 1970.
 CREATE TABLE IF NOT EXISTS ha_task_worker (
-    worker           TEXT COLLATE "C" NOT NULL PRIMARY KEY,
-    lease_end        BIGINT           NOT NULL
+    cluster          TEXT COLLATE "C" NOT NULL,
+    worker           TEXT COLLATE "C" NOT NULL,
+    lease_end        BIGINT           NOT NULL,
+    PRIMARY KEY (cluster, worker)
 );
 
 -- Names of tasks that are not given out.
 CREATE TABLE IF NOT EXISTS ha_task_paused (
-    task             TEXT COLLATE "C" NOT NULL PRIMARY KEY
+    cluster          TEXT COLLATE "C" NOT NULL,
+    task             TEXT COLLATE "C" NOT NULL,
+    PRIMARY KEY (cluster, task)
 );
 
 -- The schema versions that these tables are compatible with. A node refuses to start if its version is not listed.

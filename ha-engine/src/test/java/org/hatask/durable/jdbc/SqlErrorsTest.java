@@ -14,7 +14,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class SqlErrorsTest {
 
     private final SqlErrors errors =
-            new SqlErrors(new JdbcStoreSettings("ledger", "ha_task", 1000, Duration.ofSeconds(10), false));
+            new SqlErrors(new JdbcStoreSettings("ledger", "ha_task", "shop", 1000, Duration.ofSeconds(10), false));
 
     @ParameterizedTest
     @CsvSource({
