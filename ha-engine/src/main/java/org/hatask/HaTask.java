@@ -49,18 +49,25 @@ public @interface HaTask {
      */
     String group() default "";
 
-    /** When an attempt is followed by another. The default is never: what was started is not started twice. */
+    /** Whether the method starts again after it has thrown an exception or timed out. The default is never. */
     Retry retry() default @Retry;
 
     /**
-     * Longest time of one attempt, a duration such as {@code 30s}; may hold <code>${…}</code>. Empty means
-     * {@code ha.dispatch.timeout}. An attempt that takes longer is interrupted.
+     * Whether a durable task or a scheduled run starts again when its node is lost or the engine interrupts it. The default is that
+     * it does. A direct call starts again only with {@link #retry()}, and never with {@link NodeLoss#FAIL}.
+     */
+    NodeLoss onNodeLoss() default NodeLoss.RERUN;
+
+    /**
+     * Longest time of one attempt, a duration such as {@code 30s}; may hold <code>${…}</code>. An attempt that takes longer is
+     * interrupted. Empty means {@code ha.dispatch.timeout} for a direct call, and no limit for a durable task or a scheduled run.
      */
     String timeout() default "";
 
     /**
-     * An attempt that takes longer counts as slow, which tells against its node: a duration such as {@code 2s}; may hold
-     * <code>${…}</code>. Empty means {@code ha.failure-detection.slow-after}.
+     * A direct call that takes longer counts as slow for the health of its node; a durable task or a scheduled run that takes longer
+     * appears in the status. A duration such as {@code 2s}; may hold <code>${…}</code>. For a direct call, empty means
+     * {@code ha.failure-detection.slow-after}, or half of the task's own {@link #timeout()} if that is a minute or more.
      */
     String slowAfter() default "";
 

@@ -48,7 +48,7 @@ public interface TaskContext {
     /** Id of the execution: the same for all attempts, on whatever node. */
     String taskId();
 
-    /** Number of this attempt, from 1. */
+    /** Returns the number of this attempt, from 1. Interrupted and lost attempts are numbered too, so it may exceed {@code maxAttempts}. */
     int attempt();
 
     /** Epoch of the master under which a task for the {@link Role#MASTER} runs; empty for other roles. */
@@ -78,7 +78,7 @@ public interface TaskContext {
         return Optional.empty();
     }
 
-    /** Time left for this attempt; zero when it is over. */
+    /** Returns the time left for this attempt: zero when it is over, and a year or more if the attempt has no timeout. */
     Duration remaining();
 
     /** Id of the node whose call this is; may be this node. */

@@ -156,7 +156,7 @@ class JavaSamplesTest {
     void everyTaskOfASampleIsOne() throws IOException {
         TaskDefinitionFactory definitions = new TaskDefinitionFactory(
                 text -> text,
-                new TaskDefaults(Duration.ofMinutes(10), Duration.ofSeconds(1), Duration.ofMinutes(10)),
+                new TaskDefaults(Duration.ofMinutes(10), Duration.ofSeconds(1)),
                 role -> role,
                 Map.of(),
                 Balance.ROUND_ROBIN,

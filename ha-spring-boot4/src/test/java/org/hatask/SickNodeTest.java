@@ -39,8 +39,8 @@ import org.springframework.context.event.EventListener;
             "ha.failure-detection.window=2s",
             "ha.failure-detection.minimum-calls=5",
             "ha.failure-detection.quarantine=1s",
-            "ha.tasks.[desk.batch].max-task-duration=1s",
-            "ha.tasks.[desk.report].max-task-duration=1s",
+            "ha.tasks.[desk.batch].timeout=1s",
+            "ha.tasks.[desk.report].timeout=1s",
             "management.endpoints.web.exposure.include=ha"
         })
 @Timeout(120)
@@ -240,7 +240,7 @@ class SickNodeTest {
                 .failsWithin(Duration.ofSeconds(30))
                 .withThrowableThat()
                 .withCauseInstanceOf(TaskTimeoutException.class)
-                .withMessageContaining("max-task-duration");
+                .withMessageContaining("no answer within");
 
         ended.countDown();
         Desk.STUCK.remove(stuckNode);

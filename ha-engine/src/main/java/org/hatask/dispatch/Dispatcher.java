@@ -130,11 +130,9 @@ public final class Dispatcher implements AutoCloseable {
             Step step = execution.next();
             if (step instanceof Step.Try tried) {
                 CompletableFuture<Outcome> pending = start(tried, arguments);
-                execution.sent(pending);
                 execution.judge(tried.node(), asSeen(tried.node(), tried.attempt(), await(tried.attempt(), pending)));
             } else if (step instanceof Step.Ask ask) {
                 CompletableFuture<Outcome> pending = transport.ask(ask.node(), ask.attempt(), ask.callId());
-                execution.sent(pending);
                 execution.judge(ask.node(), asSeen(ask.node(), ask.attempt(), await(ask.attempt(), pending)));
             } else if (step instanceof Step.Wait wait) {
                 await(task, wait);
@@ -306,7 +304,6 @@ public final class Dispatcher implements AutoCloseable {
 
         /** Returns whether the outcome is known already, as after a refusal by this node. */
         private boolean follow(Node node, Attempt attempt, CompletableFuture<Outcome> pending) {
-            execution.sent(pending);
             Outcome known = pending.isDone() && !pending.isCompletedExceptionally() ? pending.join() : null;
             if (known != null && !(known instanceof Outcome.Unread)) {
                 execution.judge(node, asSeen(node, attempt, known));

@@ -193,7 +193,7 @@ final class Execution {
 
     /** Begins the time of the next attempt. */
     private void openWindow(long begin) {
-        long timeout = begin + Math.min(task.timeout().toNanos(), Long.MAX_VALUE / 2);
+        long timeout = begin + task.timeout().toNanos();
         attemptDeadline = timeout - callDeadline < 0 ? timeout : callDeadline;
         unplacedSince = begin;
         onlyBusy = true;
@@ -470,14 +470,6 @@ final class Execution {
     private static Outcome.Unknown stillUnknown(Question asked, String whyNotAsked) {
         return new Outcome.Unknown(
                 asked.unknown().reason() + "; it could not be asked afterwards: " + whyNotAsked, false);
-    }
-
-    /** What the last {@link Step.Try} or {@link Step.Ask} waits for; is completed from outside when its node is given up. */
-    void sent(CompletableFuture<Outcome> outcome) {
-        Placed placed = current;
-        if (placed != null) {
-            placed.trial().sent(outcome);
-        }
     }
 
     /** Nobody waits for the call any more: an attempt that has no outcome yet tells nothing of its node. */

@@ -90,7 +90,8 @@ public final class HaTaskInterceptor implements MethodInterceptor {
     }
 
     private @Nullable Object dispatch(TaskDefinition task, MethodInvocation invocation, Engine ha) throws Throwable {
-        if (FiringProcessor.takeFiring(task)) {
+        boolean fired = FiringProcessor.takeFiring(task);
+        if (fired) {
             if (ha.durable().isScheduled(task) || !ha.mastership().isHeld()) {
                 return nothing(task);
             }
@@ -114,9 +115,10 @@ public final class HaTaskInterceptor implements MethodInterceptor {
         if (task.isDurable()) {
             return ha.durable().call(task, invocation.getArguments());
         }
+        TaskDefinition called = fired ? task.asRun() : task;
         return task.async()
-                ? ha.dispatcher().callAsync(task, invocation.getArguments())
-                : ha.dispatcher().call(task, invocation.getArguments());
+                ? ha.dispatcher().callAsync(called, invocation.getArguments())
+                : ha.dispatcher().call(called, invocation.getArguments());
     }
 
     /** Whether a scheduler of Spring's has called what {@code @Scheduled} knows nothing of, and that calls the task itself. */

@@ -172,8 +172,8 @@ final class AttemptRunner {
             end(held, instead);
             return;
         }
-        TaskDefinition task = held.task();
-        long timeout = Math.min(task.timeout().toNanos(), Long.MAX_VALUE / 2);
+        TaskDefinition task = held.task().asRun();
+        long timeout = task.timeout().toNanos();
         RecordedCall call = RecordedCall.of(record);
         long deadline = nanoTime.getAsLong() + timeout;
         Attempt attempt = new Attempt(
@@ -202,9 +202,10 @@ final class AttemptRunner {
             return;
         }
         CompletableFuture<Outcome> awaited = outcome.copy();
-        if (record.recurrence() == null) { // The next run of a schedule must not begin beside one that does not stop.
+        // The next run of a schedule must not start beside one that ignores its interrupt.
+        if (record.recurrence() == null && !task.timeout().equals(TaskDefinition.NO_LIMIT)) {
             awaited.completeOnTimeout(
-                    new Outcome.Unknown("it did not end within its timeout of " + task.timeout(), true),
+                    new Outcome.Unknown("it did not end within its timeout of " + task.timeoutText(), true),
                     timeout + DEAF_AFTER.toNanos(),
                     TimeUnit.NANOSECONDS);
         }

@@ -24,7 +24,6 @@ final class RunningAttempt implements TaskContext {
     /** Why an attempt was told to stop. */
     enum Stop {
         TIMED_OUT,
-        OVERDUE,
         MASTERSHIP_LOST,
         CALLER_GAVE_UP,
         CALLER_GONE,

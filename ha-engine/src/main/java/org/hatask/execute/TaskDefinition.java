@@ -7,9 +7,12 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.hatask.Delivery;
 import org.hatask.Misfire;
+import org.hatask.NodeLoss;
 import org.hatask.OffRole;
 import org.hatask.Role;
 import org.hatask.Timing;
+import org.springframework.format.annotation.DurationFormat;
+import org.springframework.format.datetime.standard.DurationFormatterUtils;
 import reactor.core.publisher.Mono;
 
 /**
@@ -22,9 +25,11 @@ import reactor.core.publisher.Mono;
  * @param role which nodes may execute it
  * @param group whose master executes it, for tasks of a master; empty for the cluster's
  * @param retry when it is tried again
- * @param timeout longest time of one attempt
+ * @param onNodeLoss whether it starts again when its node is lost or the engine interrupts it
+ * @param timeout longest time of one attempt; of a direct call, unless this is the definition {@link #asRun()}
  * @param slowAfter an attempt that takes longer counts as slow
- * @param maxDuration an attempt that runs longer is overdue, and its node suspect
+ * @param runLimits the limits of a durable task or a scheduled run
+ * @param isRun whether this is the definition {@link #asRun()}
  * @param offRole what a call on a node without the role does
  * @param delivery what becomes of a call when its caller dies
  * @param balance how one of several nodes is chosen
@@ -45,9 +50,11 @@ public record TaskDefinition(
         Role role,
         String group,
         RetrySettings retry,
+        NodeLoss onNodeLoss,
         Duration timeout,
         Duration slowAfter,
-        Duration maxDuration,
+        RunLimits runLimits,
+        boolean isRun,
         OffRole offRole,
         Delivery delivery,
         BalanceSettings balance,
@@ -60,6 +67,23 @@ public record TaskDefinition(
         Type resultType,
         String signature) {
 
+    /** Stands for no time limit: 146 years, which can be added to {@link System#nanoTime()} and still be compared. */
+    public static final Duration NO_LIMIT = Duration.ofNanos(Long.MAX_VALUE / 2);
+
+    /** A task with at least this timeout is called too rarely to judge a node by the rate of its slow calls. */
+    public static final Duration LONG_TIMEOUT = Duration.ofMinutes(1);
+
+    /**
+     * The limits that the task declares itself. The defaults of direct calls do not apply to durable tasks and scheduled runs.
+     *
+     * @param timeout longest time of one attempt, or {@link #NO_LIMIT}
+     * @param slowAfter an attempt that takes longer appears in the status; or {@link #NO_LIMIT}
+     */
+    public record RunLimits(Duration timeout, Duration slowAfter) {
+
+        public static final RunLimits NONE = new RunLimits(NO_LIMIT, NO_LIMIT);
+    }
+
     public TaskDefinition {
         parameterTypes = List.copyOf(parameterTypes);
         timings = List.copyOf(timings);
@@ -71,6 +95,39 @@ public record TaskDefinition(
         return formerNames.isEmpty()
                 ? List.of(name)
                 : Stream.concat(Stream.of(name), formerNames.stream()).toList();
+    }
+
+    /** Returns the definition for a durable task or a scheduled run: it has no default timeout, and never makes its node look slow. */
+    public TaskDefinition asRun() {
+        return new TaskDefinition(
+                name,
+                formerNames,
+                beanName,
+                method,
+                role,
+                group,
+                retry,
+                onNodeLoss,
+                runLimits.timeout(),
+                NO_LIMIT,
+                runLimits,
+                true,
+                offRole,
+                delivery,
+                balance,
+                scheduled,
+                timings,
+                initialDelay,
+                misfire,
+                async,
+                parameterTypes,
+                resultType,
+                signature);
+    }
+
+    /** Returns the timeout for messages, such as {@code 1m30s}. */
+    public String timeoutText() {
+        return DurationFormatterUtils.print(timeout, DurationFormat.Style.COMPOSITE);
     }
 
     /** Whether a call is recorded before it is executed. */

@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -32,8 +33,6 @@ import org.hatask.Timing;
 import org.hatask.execute.state.StateFormat;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.springframework.core.GenericTypeResolver;
 import org.springframework.core.MethodIntrospector;
 import org.springframework.core.ResolvableType;
@@ -53,8 +52,6 @@ import reactor.core.publisher.Mono;
  * can be intercepted and can travel. Thread-safe.
  */
 public final class TaskDefinitionFactory {
-
-    private static final Logger log = LoggerFactory.getLogger(TaskDefinitionFactory.class);
 
     /** What can be counted in nanoseconds, as the engine does. */
     private static final Duration LONGEST = Duration.ofNanos(Long.MAX_VALUE);
@@ -202,20 +199,8 @@ public final class TaskDefinitionFactory {
         List<Type> parameters = parameterTypes(where, beanClass, method);
         boolean async = CompletableFuture.class == method.getReturnType() || Mono.class == method.getReturnType();
         Type result = resultType(where, beanClass, method, async);
-        Duration timeout = time(where, name, "timeout", override.timeout(), annotation.timeout(), defaults.timeout());
-        Duration maxDuration =
-                time(where, name, "max-task-duration", override.maxTaskDuration(), "", defaults.maxDuration());
-        boolean own = override.timeout() != null || !annotation.timeout().isBlank();
-        if (own && override.maxTaskDuration() == null && timeout.compareTo(maxDuration) > 0) {
-            log.warn(
-                    "Task '{}' has a timeout of {}, but is interrupted when it runs for longer than"
-                            + " ha.failure-detection.max-task-duration, which is {}. If it may, set"
-                            + " ha.tasks.\"[{}]\".max-task-duration",
-                    name,
-                    timeout,
-                    maxDuration,
-                    name);
-        }
+        Duration ownTimeout = time(where, name, "timeout", override.timeout(), annotation.timeout());
+        Duration ownSlowAfter = time(where, name, "slow-after", override.slowAfter(), annotation.slowAfter());
         Set<Scheduled> schedules = schedules(method);
         return new TaskDefinition(
                 name,
@@ -225,9 +210,12 @@ public final class TaskDefinitionFactory {
                 role,
                 group,
                 retry,
-                timeout,
-                time(where, name, "slow-after", override.slowAfter(), annotation.slowAfter(), defaults.slowAfter()),
-                maxDuration,
+                or(override.onNodeLoss(), annotation.onNodeLoss()),
+                or(ownTimeout, defaults.timeout()),
+                or(ownSlowAfter, defaultSlowAfter(ownTimeout)),
+                new TaskDefinition.RunLimits(
+                        or(ownTimeout, TaskDefinition.NO_LIMIT), or(ownSlowAfter, TaskDefinition.NO_LIMIT)),
+                false,
                 offRole,
                 delivery,
                 group.isEmpty()
@@ -372,17 +360,23 @@ public final class TaskDefinitionFactory {
         return written.stream().map(former -> former + suffix).toList();
     }
 
-    private Duration time(
-            String where,
-            String name,
-            String attribute,
-            @Nullable Duration override,
-            String annotated,
-            Duration fallback) {
+    /** A long timeout alone declares a long task, whose calls must not make their node look slow. */
+    private Duration defaultSlowAfter(@Nullable Duration ownTimeout) {
+        return ownTimeout != null && ownTimeout.compareTo(TaskDefinition.LONG_TIMEOUT) >= 0
+                ? Collections.max(List.of(defaults.slowAfter(), ownTimeout.dividedBy(2)))
+                : defaults.slowAfter();
+    }
+
+    /** Returns the duration that the task declares, or null if it declares none. */
+    private @Nullable Duration time(
+            String where, String name, String attribute, @Nullable Duration override, String annotated) {
         Duration time = override;
         if (time == null) {
             String written = placeholders.apply(annotated);
-            time = written.isBlank() ? fallback : duration(where, attribute, written);
+            if (written.isBlank()) {
+                return null;
+            }
+            time = duration(where, attribute, written);
         }
         check(
                 where,
@@ -391,7 +385,7 @@ public final class TaskDefinitionFactory {
                 time.toString(),
                 !time.isNegative() && !time.isZero() && time.compareTo(LONGEST) <= 0,
                 "more than zero and less than 290 years");
-        return time;
+        return Collections.min(List.of(time, TaskDefinition.NO_LIMIT));
     }
 
     /** Empty where the cluster's master executes it: also where configuration takes the annotation's group away. */

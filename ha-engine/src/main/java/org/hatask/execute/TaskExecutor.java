@@ -550,7 +550,7 @@ public final class TaskExecutor implements AutoCloseable {
     private static Outcome notStarted(RunningAttempt entry) {
         RunningAttempt.Stop stop = entry.stopped();
         return switch (stop == null ? RunningAttempt.Stop.SHUTDOWN : stop) {
-            case TIMED_OUT, OVERDUE -> new Outcome.Refused(Refusal.TOO_LATE, "its time was over before it could start");
+            case TIMED_OUT -> new Outcome.Refused(Refusal.TOO_LATE, "its time was over before it could start");
             case MASTERSHIP_LOST ->
                 new Outcome.Refused(Refusal.NOT_MASTER, "the mastership ended before it could start");
             case CALLER_GONE ->
@@ -575,11 +575,6 @@ public final class TaskExecutor implements AutoCloseable {
                 new Outcome.Unknown(
                         "it was interrupted after its timeout of "
                                 + attempt.task().timeout(),
-                        true);
-            case OVERDUE ->
-                new Outcome.Unknown(
-                        "it was interrupted after the max-task-duration of "
-                                + attempt.task().maxDuration(),
                         true);
             case MASTERSHIP_LOST ->
                 Outcome.Failed.of(new StaleEpochException(
@@ -659,14 +654,20 @@ public final class TaskExecutor implements AutoCloseable {
         }
     }
 
-    /** The attempts whose method has been running for the max-task-duration of their task, or longer. */
-    public List<Overrun> overruns() {
+    /** Returns the attempts whose method still runs at least this long after its timeout. */
+    public List<Overrun> overruns(Duration atLeast) {
         List<Overrun> found = List.of();
+        long now = nanoTime.getAsLong();
         for (RunningAttempt entry : running) {
+            Attempt attempt = entry.details();
             Duration runningFor = entry.runningFor();
-            if (runningFor.compareTo(entry.details().task().maxDuration()) >= 0) {
+            // The deadline of a nested call may be earlier than the task's timeout, and a scheduled run may have none.
+            Duration excess = Duration.ofNanos(Math.min(
+                    now - attempt.deadlineNanos(),
+                    runningFor.minus(attempt.task().timeout()).toNanos()));
+            if (excess.compareTo(atLeast) >= 0) {
                 found = found.isEmpty() ? new ArrayList<>() : found;
-                found.add(new Overrun(entry.details(), runningFor));
+                found.add(new Overrun(attempt, runningFor, excess));
             }
         }
         return found;
@@ -675,17 +676,9 @@ public final class TaskExecutor implements AutoCloseable {
     /**
      * @param attempt what runs for too long
      * @param runningFor since its method was called
+     * @param excess since its timeout
      */
-    public record Overrun(Attempt attempt, Duration runningFor) {}
-
-    /** Interrupts an attempt that runs for too long, unless it was told to stop before. */
-    public void stop(Overrun overrun) {
-        for (RunningAttempt entry : running) {
-            if (entry.details() == overrun.attempt()) {
-                entry.stop(RunningAttempt.Stop.OVERDUE);
-            }
-        }
-    }
+    public record Overrun(Attempt attempt, Duration runningFor, Duration excess) {}
 
     /**
      * From now on refuses everything new, for a task that is stuck here; what only waits for a thread is refused, too.

@@ -5,6 +5,7 @@ import java.util.List;
 import org.hatask.Balance;
 import org.hatask.Delivery;
 import org.hatask.Misfire;
+import org.hatask.NodeLoss;
 import org.hatask.OffRole;
 import org.hatask.Role;
 import org.jspecify.annotations.Nullable;
@@ -16,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param group whose master executes it, for tasks of a master
  * @param timeout longest time of one attempt
  * @param slowAfter an attempt that takes longer counts as slow
- * @param maxTaskDuration an attempt that runs longer is overdue, and its node suspect
+ * @param onNodeLoss whether it starts again when its node is lost
  * @param offRole what a call on a node without the role does
  * @param retry when it is tried again
  * @param balance how one of several nodes is chosen
@@ -29,7 +30,7 @@ public record TaskOverride(
         @Nullable String group,
         @Nullable Duration timeout,
         @Nullable Duration slowAfter,
-        @Nullable Duration maxTaskDuration,
+        @Nullable NodeLoss onNodeLoss,
         @Nullable OffRole offRole,
         @Nullable RetryOverride retry,
         @Nullable Balance balance,

@@ -1,7 +1,6 @@
 package org.hatask.failure;
 
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import org.hatask.cluster.Node;
 import org.hatask.execute.Attempt;
 import org.hatask.execute.Outcome;
@@ -46,13 +45,6 @@ public interface Fitness {
 
     /** An attempt under way. Ends once, by {@link #ended} or {@link #abandoned}; whatever comes afterwards means nothing. */
     interface Trial {
-
-        /**
-         * It was sent; or, when the connection broke, its node is asked what became of it.
-         *
-         * @param outcome completes with what becomes of it; is completed from here when the node is given up
-         */
-        void sent(CompletableFuture<Outcome> outcome);
 
         /**
          * It became this.

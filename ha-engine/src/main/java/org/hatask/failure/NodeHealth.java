@@ -10,7 +10,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
@@ -21,6 +20,7 @@ import org.hatask.cluster.Node;
 import org.hatask.cluster.NodeState;
 import org.hatask.execute.Attempt;
 import org.hatask.execute.Outcome;
+import org.hatask.execute.TaskDefinition;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,11 +34,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class NodeHealth implements Fitness {
 
-    /** A timed-out attempt is taken for overdue when its timeout was this close to the max-task-duration. */
+    /** A timed-out attempt has had its full timeout if it lacks no more than this. */
     private static final Duration CLOSE = Duration.ofSeconds(1);
-
-    /** Longest time between a task's being overdue and its being given up. */
-    private static final Duration LONGEST_GRACE = Duration.ofSeconds(10);
 
     private static final int REMEMBERED_RESTARTS = 100;
 
@@ -68,11 +65,10 @@ public final class NodeHealth implements Fitness {
     private volatile boolean anyBarred;
     private volatile boolean panic;
     private volatile List<SickTask> sickTasks = List.of();
-    private volatile List<Overdue> overdueCalls = List.of();
 
     /**
      * @param registered where the nodes' circuit breakers are
-     * @param longestTask the longest max-task-duration of any task; what is overdue is remembered for twice as long
+     * @param longestTask the default timeout of a call; what is overdue is remembered for twice as long
      * @param view the cluster as it is now
      * @param reachable whether another node could be reached lately
      * @param words what the other nodes, and this one, have said of themselves last; one for each node that says anything
@@ -98,12 +94,6 @@ public final class NodeHealth implements Fitness {
         this.nanoTime = nanoTime;
         this.clock = clock;
         this.blame = new Blame(longestTask.multipliedBy(2), clock);
-    }
-
-    /** How long after its max-task-duration a task that still runs is given up. */
-    static Duration grace(Duration maxDuration) {
-        Duration tenth = maxDuration.dividedBy(10);
-        return tenth.compareTo(LONGEST_GRACE) < 0 ? tenth : LONGEST_GRACE;
     }
 
     // --- for the dispatch
@@ -198,8 +188,6 @@ public final class NodeHealth implements Fitness {
         private final Attempt attempt;
         private final int generation;
         private final long begunNanos;
-        private volatile @Nullable CompletableFuture<Outcome> outcome;
-        private volatile boolean givenUp;
         private boolean told;
 
         WatchedCall(NodeBreaker breaker, Attempt attempt, int generation, long begunNanos) {
@@ -221,14 +209,6 @@ public final class NodeHealth implements Fitness {
         }
 
         @Override
-        public void sent(CompletableFuture<Outcome> pending) {
-            outcome = pending;
-            if (givenUp) {
-                giveUp();
-            }
-        }
-
-        @Override
         public void ended(Outcome ended, long now) {
             if (!inFlight.remove(this)) {
                 return;
@@ -238,9 +218,9 @@ public final class NodeHealth implements Fitness {
             boolean moved = tell(evidence, took);
             if (ended instanceof Outcome.Unknown unknown
                     && unknown.timedOut()
-                    && took + CLOSE.toNanos() >= maxDuration()
-                    && maxDuration() > CLOSE.toNanos()) {
-                overdueAndGone(this, took);
+                    && took + CLOSE.toNanos() >= timeout()
+                    && timeout() >= TaskDefinition.LONG_TIMEOUT.toNanos()) {
+                longCallTimedOut(this, took);
                 moved = true;
             }
             if (moved) {
@@ -268,21 +248,15 @@ public final class NodeHealth implements Fitness {
             return breaker.record(generation, evidence == Evidence.BAD, took, slowAfter());
         }
 
-        boolean watch(long now) {
+        void watch(long now) {
             long runs = now - begunNanos;
-            return runs > slowAfter() && tell(Evidence.BAD, runs);
-        }
-
-        long runningNanos(long now) {
-            return now - begunNanos;
+            if (runs > slowAfter()) {
+                tell(Evidence.BAD, runs);
+            }
         }
 
         private long slowAfter() {
             return attempt.task().slowAfter().toNanos();
-        }
-
-        private long maxDuration() {
-            return attempt.task().maxDuration().toNanos();
         }
 
         private long timeout() {
@@ -297,33 +271,18 @@ public final class NodeHealth implements Fitness {
             return new Overdue(
                     attempt.task().name(), attempt.taskId(), breaker.node().id(), runningNanos / 1_000_000);
         }
-
-        /** The caller's side gives up: whoever waits goes on by the rules for an unknown outcome. */
-        void giveUp() {
-            givenUp = true;
-            CompletableFuture<Outcome> pending = outcome;
-            if (pending != null) {
-                pending.complete(new Outcome.Unknown(
-                        "it has not ended after its max-task-duration of "
-                                + attempt.task().maxDuration(),
-                        true));
-            }
-        }
     }
 
     // --- the passing of time
 
     /** Judges everything anew. Called by one timer, a few times a second. */
-    public void tick() {
-        List<WatchedCall> givenUp;
-        synchronized (this) {
-            long now = nanoTime.getAsLong();
-            followMembers();
-            givenUp = watchCalls(now);
-            breakers.values().forEach(NodeBreaker::tick);
-            judge();
-        }
-        givenUp.forEach(WatchedCall::giveUp);
+    public synchronized void tick() {
+        long now = nanoTime.getAsLong();
+        followMembers();
+        inFlight.forEach(call -> call.watch(now));
+        judgeOverdue(now);
+        breakers.values().forEach(NodeBreaker::tick);
+        judge();
     }
 
     private void followMembers() {
@@ -352,35 +311,10 @@ public final class NodeHealth implements Fitness {
         }
     }
 
-    /** What hangs is slow, what hangs for too long is overdue, and at last given up; the calls that are. */
-    private List<WatchedCall> watchCalls(long now) {
-        List<WatchedCall> late = new ArrayList<>();
-        List<Overdue> calls = new ArrayList<>();
-        for (WatchedCall call : inFlight) {
-            call.watch(now);
-            long runs = call.runningNanos(now);
-            if (runs >= call.maxDuration()) {
-                calls.add(call.overdue(runs));
-                if (runs
-                                >= call.maxDuration()
-                                        + grace(call.attempt.task().maxDuration())
-                                                .toNanos()
-                        && call.outcome != null) {
-                    late.add(call);
-                }
-            }
-        }
-        overdueCalls = List.copyOf(calls);
-        judgeOverdue(calls, now);
-        late.removeIf(call -> !inFlight.remove(call));
-        late.forEach(call -> lost(call, call.runningNanos(now)));
-        return late;
-    }
-
     /** Condemns nodes on which a task is overdue, and acquits them when it has ended. */
-    private void judgeOverdue(List<Overdue> calls, long now) {
+    private void judgeOverdue(long now) {
         Collection<SelfReport> said = words.get();
-        List<Overdue> all = new ArrayList<>(calls);
+        List<Overdue> all = new ArrayList<>();
         said.forEach(word -> all.addAll(word.overdue()));
         blame.update(all, now).forEach(listener::sickTask);
         sickTasks = blame.sickTasks();
@@ -391,9 +325,6 @@ public final class NodeHealth implements Fitness {
             String id = breaker.node().id();
             SelfReport word = words.get(breaker.node().incarnation());
             String why = word == null ? null : word.suspect();
-            for (Overdue entry : calls) {
-                why = why == null ? guilt(entry, id) : why;
-            }
             if (word != null) {
                 for (Overdue entry : word.overdue()) {
                     why = why == null ? guilt(entry, id) : why;
@@ -410,21 +341,17 @@ public final class NodeHealth implements Fitness {
 
     private @Nullable String guilt(Overdue entry, String nodeId) {
         return entry.nodeId().equals(nodeId) && blame.isBlamed(entry.task(), nodeId)
-                ? "task " + entry.task() + " (" + entry.taskId() + ") has not ended after its max-task-duration"
+                ? "task " + entry.task() + " (" + entry.taskId() + ") has not ended within its timeout"
                 : null;
     }
 
-    /** A timed-out attempt that had the time of the max-task-duration: nobody watches it any more. */
-    private synchronized void overdueAndGone(WatchedCall call, long tookNanos) {
-        List<Overdue> all = new ArrayList<>(overdueCalls);
+    /** Quarantines the node, unless the task is to blame. Long calls are too rare to fill the window of a circuit breaker. */
+    private synchronized void longCallTimedOut(WatchedCall call, long tookNanos) {
+        List<Overdue> all = new ArrayList<>();
         all.add(call.overdue(tookNanos));
         words.get().forEach(word -> all.addAll(word.overdue()));
         blame.update(all, nanoTime.getAsLong()).forEach(listener::sickTask);
         sickTasks = blame.sickTasks();
-        lost(call, tookNanos);
-    }
-
-    private void lost(WatchedCall call, long tookNanos) {
         String why = guilt(call.overdue(tookNanos), call.breaker.node().id());
         if (why != null) {
             call.breaker.quarantine(why);
@@ -508,11 +435,6 @@ public final class NodeHealth implements Fitness {
     /** Tasks that were overdue on several nodes lately. */
     public List<SickTask> sickTasks() {
         return sickTasks;
-    }
-
-    /** Calls of this node, to any node, that are overdue now. */
-    public List<Overdue> overdueCalls() {
-        return overdueCalls;
     }
 
     /** Whether a task that is overdue here is so by the fault of this node, and not the task's own or another node's. */

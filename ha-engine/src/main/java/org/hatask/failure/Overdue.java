@@ -1,7 +1,7 @@
 package org.hatask.failure;
 
 /**
- * A task that runs for longer than its max-task-duration.
+ * A task that has not ended within its timeout.
  *
  * @param task name of the task
  * @param taskId id of the execution

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * @param nodeId its id
  * @param incarnation its incarnation
  * @param suspect why it takes no work, or null
- * @param overdue overdue tasks it knows of: those that run on it, and those it has called elsewhere
+ * @param overdue the overdue tasks that run on it
  */
 public record SelfReport(
         String nodeId, String incarnation, @Nullable String suspect, List<Overdue> overdue) {

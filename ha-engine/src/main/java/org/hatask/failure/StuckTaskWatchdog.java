@@ -2,9 +2,7 @@ package org.hatask.failure;
 
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
 import java.util.function.BiPredicate;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -17,9 +15,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Watches the tasks that run on this node. One that runs for its max-task-duration is overdue: it is interrupted, and the
- * heartbeat says so. One that still runs after a time of grace is stuck, and this node suspect: it refuses new work and gives up its mastership,
- * until the task has ended. A node that nobody could stand in for goes on working, and says so.
+ * Watches the attempts that ignore the interrupt at their timeout. After 5 seconds such an attempt is overdue, and the heartbeat
+ * reports it. After 10 seconds the attempt is stuck and this node is suspect: the node refuses new work and gives up its mastership
+ * until the attempt has ended. A node that no other node can replace continues to work.
  *
  * <p>{@link #tick} is called by one timer, whose thread owns everything here; the rest reads a snapshot.
  */
@@ -27,13 +25,15 @@ public final class StuckTaskWatchdog {
 
     private static final Logger log = LoggerFactory.getLogger(StuckTaskWatchdog.class);
 
+    private static final Duration OVERDUE_AFTER = Duration.ofSeconds(5);
+    private static final Duration STUCK_AFTER = Duration.ofSeconds(10);
+
     private final TaskExecutor executor;
     private final Supplier<String> nodeId;
     private final BiPredicate<String, String> blamed;
     private final BooleanSupplier replaceable;
     private final Consumer<@Nullable String> standAside;
 
-    private final Set<Attempt> interrupted = new HashSet<>();
     private boolean aside;
     private volatile State state = State.WELL;
 
@@ -77,13 +77,12 @@ public final class StuckTaskWatchdog {
 
     /** Looks at what runs. Called by one timer, a few times a second. */
     public void tick() {
-        List<Overrun> overruns = executor.overruns();
+        List<Overrun> overruns = executor.overruns(OVERDUE_AFTER);
         State before = state;
         if (overruns.isEmpty() && before == State.WELL) {
             return;
         }
         String self = nodeId.get();
-        interruptOnce(overruns);
         List<Overdue> overdue = new ArrayList<>();
         String suspect = null;
         int stuck = 0;
@@ -94,14 +93,14 @@ public final class StuckTaskWatchdog {
                     attempt.taskId(),
                     self,
                     overrun.runningFor().toMillis()));
-            if (!isStuck(overrun)) {
+            if (overrun.excess().compareTo(STUCK_AFTER) < 0) {
                 continue;
             }
             stuck++;
             if (suspect == null && blamed.test(attempt.task().name(), self)) {
                 suspect = "task " + attempt.task().name() + " (" + attempt.taskId()
-                        + ") has not ended after its max-task-duration of "
-                        + attempt.task().maxDuration() + ", although it was interrupted";
+                        + ") has not ended after its timeout of "
+                        + attempt.task().timeoutText() + ", although it was interrupted";
             }
         }
         if (suspect != null && before.suspect() != null) {
@@ -110,24 +109,6 @@ public final class StuckTaskWatchdog {
         }
         state = overdue.isEmpty() ? State.WELL : new State(suspect, overdue, stuck);
         refuse(before.suspect(), suspect);
-    }
-
-    private void interruptOnce(List<Overrun> overruns) {
-        interrupted.removeIf(attempt -> overruns.stream().noneMatch(overrun -> overrun.attempt() == attempt));
-        for (Overrun overrun : overruns) {
-            if (interrupted.add(overrun.attempt())) {
-                log.warn(
-                        "Task {} is overdue on this node, after {}: it is told to stop",
-                        overrun.attempt(),
-                        overrun.attempt().task().maxDuration());
-                executor.stop(overrun);
-            }
-        }
-    }
-
-    private static boolean isStuck(Overrun overrun) {
-        Duration maxDuration = overrun.attempt().task().maxDuration();
-        return overrun.runningFor().compareTo(maxDuration.plus(NodeHealth.grace(maxDuration))) >= 0;
     }
 
     private void refuse(@Nullable String before, @Nullable String suspect) {

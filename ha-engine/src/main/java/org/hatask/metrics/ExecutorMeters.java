@@ -38,7 +38,7 @@ public final class ExecutorMeters implements MeterBinder {
         gauge(
                 registry,
                 "ha.tasks.overdue",
-                "Attempts that run here for longer than the max-task-duration of their task",
+                "Attempts that still run here 5s after their timeout",
                 () -> watchdog.state().overdue().size());
         gauge(
                 registry,

@@ -202,19 +202,6 @@ class DispatcherTest {
     private static final Outcome BROKE = new Outcome.Unknown("the connection broke", false, 77);
 
     @Test
-    void aNodeThatIsAskedCanBeGivenUpLikeOneThatWasCalled() {
-        answer.complete(BROKE);
-        CompletableFuture<Object> call = callLater();
-        assertThat(call).isNotDone();
-        assertThat(fitness.sent).containsExactly(answer, asked);
-
-        asked.complete(new Outcome.Unknown("it has not ended after its max-task-duration", true));
-
-        assertThat(call).isCompletedExceptionally();
-        assertThat(fitness.told).containsExactly("begin n2", "ended n2 Unknown");
-    }
-
-    @Test
     void aFutureThatIsCancelledWhileItsNodeIsAskedTellsNothingOfTheNode() {
         answer.complete(BROKE);
 

@@ -4,7 +4,6 @@ import java.time.Instant;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.hatask.NodeHealthChangedEvent.Status;
 import org.hatask.cluster.Node;
@@ -21,7 +20,6 @@ public final class FakeFitness implements Fitness {
     final Set<String> denying = new HashSet<>();
     final Set<String> barred = new HashSet<>();
     final List<String> told = new CopyOnWriteArrayList<>();
-    final List<CompletableFuture<Outcome>> sent = new CopyOnWriteArrayList<>();
 
     @Override
     public List<Node> notBarred(List<Node> nodes) {
@@ -57,11 +55,6 @@ public final class FakeFitness implements Fitness {
         }
         told.add("begin " + node.id());
         return new Trial() {
-            @Override
-            public void sent(CompletableFuture<Outcome> outcome) {
-                sent.add(outcome);
-            }
-
             @Override
             public void ended(Outcome outcome, long now) {
                 told.add("ended " + node.id() + " " + outcome.getClass().getSimpleName());

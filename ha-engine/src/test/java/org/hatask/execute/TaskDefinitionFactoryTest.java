@@ -20,17 +20,15 @@ import org.hatask.BalanceKey;
 import org.hatask.Delivery;
 import org.hatask.HaTask;
 import org.hatask.MasterKey;
+import org.hatask.NodeLoss;
 import org.hatask.OffRole;
 import org.hatask.Retry;
 import org.hatask.Role;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.springframework.beans.factory.InitializingBean;
-import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.core.convert.converter.Converter;
 import org.springframework.scheduling.annotation.Async;
 import org.springframework.scheduling.annotation.Scheduled;
@@ -39,7 +37,6 @@ import org.springframework.web.multipart.MultipartFile;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
-@ExtendWith(OutputCaptureExtension.class)
 class TaskDefinitionFactoryTest {
 
     record Money(String currency, long cents) {}
@@ -121,7 +118,7 @@ class TaskDefinitionFactoryTest {
                 null,
                 Duration.ofSeconds(1),
                 Duration.ofMillis(300),
-                Duration.ofMinutes(2),
+                NodeLoss.FAIL,
                 null,
                 new TaskOverride.RetryOverride(5, null, null, null, null, null, null),
                 null,
@@ -140,7 +137,7 @@ class TaskDefinitionFactoryTest {
         assertThat(book.role()).isEqualTo(Role.WORKER);
         assertThat(book.timeout()).isEqualTo(Duration.ofSeconds(1));
         assertThat(book.slowAfter()).isEqualTo(Duration.ofMillis(300));
-        assertThat(book.maxDuration()).isEqualTo(Duration.ofMinutes(2));
+        assertThat(book.onNodeLoss()).isEqualTo(NodeLoss.FAIL);
         assertThat(book.offRole()).isEqualTo(OffRole.REJECT);
         assertThat(book.retry().maxAttempts()).isEqualTo(5);
         assertThat(book.retry().delay()).isEqualTo(Duration.ofMillis(50));
@@ -181,16 +178,23 @@ class TaskDefinitionFactoryTest {
         public void other() {}
     }
 
-    /** The longest time that a task may run is a setting of its own, and the default shorter than this timeout. */
     @Test
-    void aTimeoutLongerThanATaskMayRunIsWarnedOf(CapturedOutput output) {
-        tasksOf(Night.class);
+    void aLongTimeoutAloneDeclaresALongTask() {
+        TaskDefinition report = tasksOf(Night.class).get("desk.report");
 
-        assertThat(output)
-                .contains("desk.report")
-                .contains("PT3H")
-                .contains("ha.tasks.\"[desk.report]\".max-task-duration");
-        assertThat(output).doesNotContain("desk.other");
+        assertThat(report.timeout()).hasHours(3);
+        assertThat(report.slowAfter()).hasMinutes(90);
+        assertThat(report.asRun().timeout()).hasHours(3);
+    }
+
+    @Test
+    void theDefaultLimitsApplyOnlyToDirectCalls() {
+        TaskDefinition other = tasksOf(Night.class).get("desk.other");
+
+        assertThat(other.timeout()).hasMinutes(10);
+        assertThat(other.slowAfter()).hasSeconds(1);
+        assertThat(other.asRun().timeout()).isEqualTo(TaskDefinition.NO_LIMIT);
+        assertThat(other.asRun().slowAfter()).isEqualTo(TaskDefinition.NO_LIMIT);
     }
 
     @Test

@@ -6,16 +6,13 @@ import static org.hatask.NodeHealthChangedEvent.Status.RAMPING;
 import static org.hatask.NodeHealthChangedEvent.Status.SICK;
 import static org.hatask.NodeHealthChangedEvent.Status.SUSPECT;
 import static org.hatask.NodeHealthChangedEvent.Status.UP;
-import static org.hatask.failure.Judge.AS_LONG;
 import static org.hatask.failure.Judge.BATCH;
-import static org.hatask.failure.Judge.BROKE;
 import static org.hatask.failure.Judge.SUCCEEDED;
 import static org.hatask.failure.Judge.TIMED_OUT;
 
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
-import org.hatask.execute.Outcome;
+import java.util.stream.Stream;
 import org.hatask.failure.Fitness.Trial;
 import org.junit.jupiter.api.Test;
 
@@ -30,26 +27,15 @@ class BatchJudgementTest {
     @Test
     void aServerIsFaultyWhenASingleTaskHasNotEndedAfterTenMinutes() {
         judge.call("n3", BATCH, Duration.ofMinutes(5), SUCCEEDED);
-        CompletableFuture<Outcome> pending = new CompletableFuture<>();
-        judge.begin("n2", BATCH).sent(pending);
+        Trial trial = judge.begin("n2", BATCH);
 
         judge.passSeconds(9 * 60 + 59);
         assertThat(judge.status("n2")).as("9:59").isEqualTo(UP);
-        judge.passSeconds(1);
-        assertThat(judge.status("n2")).as("10:00").isEqualTo(SUSPECT);
-        assertThat(judge.reason("n2")).contains("bean.batch").contains("max-task-duration");
-        assertThat(judge.fit()).containsExactly("n1", "n3");
-        assertThat(judge.health.overdueCalls()).hasSize(1);
 
-        // The node has ten seconds to say what became of it; then the caller goes on by the rules.
-        judge.passSeconds(9);
-        assertThat(pending).as("10:09").isNotDone();
-        judge.passSeconds(1);
-        assertThat(pending)
-                .as("10:10")
-                .isCompletedWithValueMatching(
-                        outcome -> outcome instanceof Outcome.Unknown unknown && unknown.timedOut());
-        assertThat(judge.status("n2")).isEqualTo(SICK);
+        trial.ended(TIMED_OUT, judge.passSeconds(1).nanos);
+        assertThat(judge.status("n2")).as("10:00").isEqualTo(SICK);
+        assertThat(judge.reason("n2")).contains("bean.batch").contains("timeout");
+        assertThat(judge.fit()).containsExactly("n1", "n3");
 
         judge.passSeconds(61);
         assertThat(judge.status("n2")).isEqualTo(PROBING);
@@ -58,12 +44,13 @@ class BatchJudgementTest {
     }
 
     @Test
-    void aSuspicionIsToldAlthoughTheTaskIsGivenUpWithinTheSameTick() {
-        judge.begin("n2", BATCH).sent(new CompletableFuture<>());
+    void longCallsWithinTheirTimeoutLeaveTheNodeHealthy() {
+        List<Trial> trials = Stream.generate(() -> judge.begin("n2", BATCH)).limit(20).toList();
 
-        judge.passSeconds(610);
+        judge.passSeconds(4 * 60);
+        trials.forEach(trial -> trial.ended(SUCCEEDED, judge.nanos));
 
-        assertThat(judge.changes).containsExactly("n2 UP -> SUSPECT", "n2 SUSPECT -> SICK");
+        assertThat(judge.changes).isEmpty();
     }
 
     @Test
@@ -108,41 +95,10 @@ class BatchJudgementTest {
     }
 
     @Test
-    void aTaskThatEndsAfterAllBringsItsServerBackThroughProbes() {
-        Trial trial = judge.begin("n2", BATCH);
-        judge.passSeconds(605);
-        assertThat(judge.status("n2")).isEqualTo(SUSPECT);
+    void oneShortTimeoutDoesNotMakeANodeSick() {
+        judge.call("n2", Judge.BRIEF, Duration.ofMillis(600), TIMED_OUT);
 
-        trial.ended(SUCCEEDED, judge.nanos);
-        judge.pass(Duration.ZERO);
-
-        assertThat(judge.status("n2")).isEqualTo(PROBING);
-        judge.calls(5, "n2", Duration.ZERO, SUCCEEDED);
-        assertThat(judge.status("n2")).isEqualTo(RAMPING);
-    }
-
-    @Test
-    void aNodeThatIsAskedAboutAStuckTaskIsGivenUpToo() {
-        Trial trial = judge.begin("n2", BATCH);
-        trial.sent(CompletableFuture.completedFuture(BROKE));
-        CompletableFuture<Outcome> asked = new CompletableFuture<>();
-        trial.sent(asked);
-        judge.passSeconds(600).passSeconds(10);
-        assertThat(asked)
-                .isCompletedWithValueMatching(
-                        outcome -> outcome instanceof Outcome.Unknown unknown && unknown.timedOut());
-
-        CompletableFuture<Outcome> askedAgain = new CompletableFuture<>();
-        trial.sent(askedAgain);
-
-        assertThat(askedAgain).isDone();
-    }
-
-    @Test
-    void aTimeoutOfTenMinutesIsTheSame() {
-        judge.call("n2", AS_LONG, Duration.ofMinutes(10), TIMED_OUT);
-
-        assertThat(judge.status("n2")).isEqualTo(SICK);
+        assertThat(judge.status("n2")).isEqualTo(UP);
     }
 
     @Test

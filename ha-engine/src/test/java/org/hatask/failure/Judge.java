@@ -42,20 +42,16 @@ final class Judge implements HealthListener {
         @HaTask
         public void quote() {}
 
-        @HaTask(slowAfter = "5m", timeout = "1h")
+        @HaTask(timeout = "10m")
         public void batch() {}
 
         @HaTask(timeout = "600ms")
         public void brief() {}
-
-        @HaTask(slowAfter = "5m", timeout = "10m")
-        public void asLong() {}
     }
 
     static final TaskDefinition QUOTE = Tasks.of(Desk.class, "quote");
     static final TaskDefinition BATCH = Tasks.of(Desk.class, "batch");
     static final TaskDefinition BRIEF = Tasks.of(Desk.class, "brief");
-    static final TaskDefinition AS_LONG = Tasks.of(Desk.class, "asLong");
 
     final Set<String> unreachable = new HashSet<>();
     final Map<String, SelfReport> words = new HashMap<>();

@@ -41,7 +41,7 @@ class StuckTaskWatchdogTest {
         final AtomicInteger entered = new AtomicInteger();
         final AtomicInteger interrupts = new AtomicInteger();
 
-        @HaTask(timeout = "1h")
+        @HaTask(timeout = "10m")
         public void stubborn() {
             entered.incrementAndGet();
             while (leave.getCount() > 0) {
@@ -53,7 +53,7 @@ class StuckTaskWatchdogTest {
             }
         }
 
-        @HaTask(timeout = "1h")
+        @HaTask(timeout = "10m")
         public void obedient() throws InterruptedException {
             entered.incrementAndGet();
             leave.await();
@@ -118,21 +118,21 @@ class StuckTaskWatchdogTest {
     }
 
     @Test
-    void aTaskIsOverdueAndInterruptedAfterTenMinutesAndItsNodeSuspectAfterTenMoreSeconds() {
+    void aTaskThatIgnoresItsTimeoutIsOverdueAfterFiveSecondsAndItsNodeSuspectAfterTen() {
         begin("stubborn");
 
-        passSeconds(599);
-        assertThat(watchdog.state()).as("9:59").isEqualTo(StuckTaskWatchdog.State.WELL);
+        passSeconds(604);
+        assertThat(watchdog.state()).as("10:04").isEqualTo(StuckTaskWatchdog.State.WELL);
 
         passSeconds(1);
         assertThat(watchdog.state().overdue())
-                .as("10:00")
-                .containsExactly(new Overdue("bean.stubborn", "stubborn-1", "n1", 600_000));
+                .as("10:05")
+                .containsExactly(new Overdue("bean.stubborn", "stubborn-1", "n1", 605_000));
         assertThat(watchdog.state().suspect()).isNull();
         await().until(() -> desk.interrupts.get() == 1);
         assertThat(submit("quick")).succeedsWithin(PATIENCE).isInstanceOf(Outcome.Succeeded.class);
 
-        passSeconds(9);
+        passSeconds(4);
         assertThat(watchdog.state().suspect()).as("10:09").isNull();
         passSeconds(1);
         assertThat(watchdog.state().suspect())
@@ -170,7 +170,7 @@ class StuckTaskWatchdogTest {
 
         assertThat(outcome).succeedsWithin(PATIENCE).isInstanceOfSatisfying(Outcome.Unknown.class, unknown -> {
             assertThat(unknown.timedOut()).isTrue();
-            assertThat(unknown.reason()).contains("max-task-duration");
+            assertThat(unknown.reason()).contains("timeout of 10m");
         });
         passSeconds(10);
         assertThat(watchdog.state()).isEqualTo(StuckTaskWatchdog.State.WELL);
@@ -196,11 +196,11 @@ class StuckTaskWatchdogTest {
         begin("stubborn");
         passSeconds(300);
         submit("stubborn");
-        passSeconds(299);
+        passSeconds(304);
 
-        assertThat(executor.overruns()).isEmpty();
+        assertThat(executor.overruns(Duration.ofSeconds(5))).isEmpty();
         passSeconds(1);
-        assertThat(executor.overruns()).hasSize(2);
+        assertThat(executor.overruns(Duration.ofSeconds(5))).hasSize(2);
     }
 
     @Test

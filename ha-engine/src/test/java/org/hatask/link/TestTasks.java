@@ -22,6 +22,7 @@ import java.util.function.Supplier;
 import org.hatask.Balance;
 import org.hatask.Delivery;
 import org.hatask.Misfire;
+import org.hatask.NodeLoss;
 import org.hatask.OffRole;
 import org.hatask.Role;
 import org.hatask.TaskResultException;
@@ -90,9 +91,11 @@ final class TestTasks {
                     Role.ANY,
                     "",
                     new RetrySettings(1, Duration.ZERO, 1, Duration.ZERO, 0, List.of(), List.of()),
+                    NodeLoss.RERUN,
                     Duration.ofMinutes(1),
                     Duration.ofSeconds(1),
-                    Duration.ofMinutes(10),
+                    TaskDefinition.RunLimits.NONE,
+                    false,
                     OffRole.FORWARD,
                     Delivery.DIRECT,
                     new BalanceSettings(Balance.ROUND_ROBIN, BalanceSettings.NO_KEY),

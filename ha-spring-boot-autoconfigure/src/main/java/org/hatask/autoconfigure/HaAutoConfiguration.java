@@ -145,8 +145,7 @@ public class HaAutoConfiguration {
     TaskDefinitionFactory haTaskDefinitionFactory(HaProperties properties, Environment environment) {
         TaskDefaults defaults = new TaskDefaults(
                 properties.dispatch().timeout(),
-                properties.failureDetection().slowAfter(),
-                properties.failureDetection().maxTaskDuration());
+                properties.failureDetection().slowAfter());
         return new TaskDefinitionFactory(
                 environment::resolveRequiredPlaceholders,
                 defaults,

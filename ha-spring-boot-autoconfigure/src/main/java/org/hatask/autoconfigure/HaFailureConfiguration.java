@@ -58,7 +58,7 @@ class HaFailureConfiguration {
                         settings,
                         System::nanoTime,
                         Clock.systemUTC()),
-                properties.failureDetection().maxTaskDuration(),
+                properties.dispatch().timeout(),
                 cluster::view,
                 node -> links.get().isReachable(node),
                 () -> words(

@@ -3,14 +3,11 @@ package org.hatask.autoconfigure;
 import jakarta.websocket.server.ServerContainer;
 import java.util.List;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.hatask.cluster.ClusterState;
 import org.hatask.cluster.MasterElection;
 import org.hatask.cluster.Node;
 import org.hatask.execute.ArgumentCodec;
 import org.hatask.execute.TaskExecutor;
-import org.hatask.failure.NodeHealth;
-import org.hatask.failure.Overdue;
 import org.hatask.failure.StuckTaskWatchdog;
 import org.hatask.link.ClusterKeys;
 import org.hatask.link.LinkServer;
@@ -67,12 +64,11 @@ public class HaLinkAutoConfiguration {
             TaskReceiver receiver,
             TaskExecutor executor,
             StuckTaskWatchdog stuckTasks,
-            NodeHealth health,
             MasterElection election,
             ObjectProvider<MemoryPort> memory,
             ObjectProvider<LinkTls> tls) {
         Supplier<Node> self = () -> state.view().self();
-        Supplier<NodeReport> report = () -> report(executor, stuckTasks.state(), health.overdueCalls())
+        Supplier<NodeReport> report = () -> report(executor, stuckTasks.state())
                 .withEpoch(election.mastership().heldEpoch());
         LinkSettings settings = settings(properties.link());
         MemoryPort port = memory.getIfAvailable();
@@ -81,15 +77,12 @@ public class HaLinkAutoConfiguration {
                 : new LinkTransport(cluster.value(), self, keys, codec, receiver, report, settings, tls.getObject());
     }
 
-    private static NodeReport report(TaskExecutor executor, StuckTaskWatchdog.State stuck, List<Overdue> overdueCalls) {
+    private static NodeReport report(TaskExecutor executor, StuckTaskWatchdog.State stuck) {
         List<NodeReport.RunningTask> running = executor.running().stream()
                 .map(task -> new NodeReport.RunningTask(
                         task.task(), task.taskId(), task.age().toMillis()))
                 .toList();
-        List<Overdue> overdue = Stream.concat(stuck.overdue().stream(), overdueCalls.stream())
-                .distinct()
-                .toList();
-        return NodeReport.ofThisProcess(executor.inFlight(), running, stuck.suspect(), overdue);
+        return NodeReport.ofThisProcess(executor.inFlight(), running, stuck.suspect(), stuck.overdue());
     }
 
     private static LinkSettings settings(HaProperties.Link link) {

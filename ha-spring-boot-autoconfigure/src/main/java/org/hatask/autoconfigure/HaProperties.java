@@ -424,7 +424,6 @@ public record HaProperties(
      * @param minimumCalls fewer answers within the window decide nothing
      * @param quarantine how long a sick node gets no work before it is probed; doubles with every failed return, up to 5m
      * @param maxEjected share of the living nodes that may be left out at the same time, in percent
-     * @param maxTaskDuration a task that runs longer is overdue and its node suspect, unless the task says otherwise
      */
     public record FailureDetection(
             @DefaultValue("1s") Duration slowAfter,
@@ -432,8 +431,7 @@ public record HaProperties(
             @DefaultValue("60s") Duration window,
             @DefaultValue("10") int minimumCalls,
             @DefaultValue("30s") Duration quarantine,
-            @DefaultValue("50%") String maxEjected,
-            @DefaultValue("10m") Duration maxTaskDuration) {
+            @DefaultValue("50%") String maxEjected) {
 
         private static final Duration LONGEST_QUARANTINE = Duration.ofMinutes(5);
         private static final Pattern PERCENT = Pattern.compile("(\\d{1,3})\\s*%?");
@@ -453,11 +451,6 @@ public record HaProperties(
                     "ha.failure-detection.max-ejected",
                     maxEjected,
                     "a percentage between 0% and 100%");
-            require(
-                    isPositive(maxTaskDuration),
-                    "ha.failure-detection.max-task-duration",
-                    maxTaskDuration,
-                    "more than zero");
         }
 
         private static int percent(String text) {

@@ -58,7 +58,7 @@ final class TaskSettings {
         throw new InvalidTaskException(
                 "The property " + property + " has no effect: it names no setting of a task.",
                 "Write ha.tasks.\"[name of the task]\".setting, with one of the settings role, timeout, slow-after,"
-                        + " max-task-duration, off-role, retry, balance, former-names, delivery and misfire.");
+                        + " on-node-loss, off-role, retry, balance, former-names, delivery and misfire.");
     }
 
     private static String uniform(String task) {

@@ -12,6 +12,7 @@ import org.hatask.HaCluster;
 import org.hatask.HaTask;
 import org.hatask.NoMasterException;
 import org.hatask.NoNodeAvailableException;
+import org.hatask.NodeLoss;
 import org.hatask.Role;
 import org.hatask.TestNodes;
 import org.hatask.actuate.HaHealth;
@@ -143,7 +144,7 @@ class HaAutoConfigurationTest {
                         "ha.tasks.[desk.any].retry.max-attempts=5",
                         "ha.tasks.[desk.any].timeout=3s",
                         "ha.tasks.[desk.any].slow-after=200ms",
-                        "ha.tasks.[desk.any].max-task-duration=2m",
+                        "ha.tasks.[desk.any].on-node-loss=fail",
                         "ha.tasks.[desk.any].role=worker")
                 .run(context -> {
                     TaskDefinition any = context.getBean(TaskRegistrar.class)
@@ -153,7 +154,7 @@ class HaAutoConfigurationTest {
                     assertThat(any.retry().maxAttempts()).isEqualTo(5);
                     assertThat(any.timeout()).isEqualTo(Duration.ofSeconds(3));
                     assertThat(any.slowAfter()).isEqualTo(Duration.ofMillis(200));
-                    assertThat(any.maxDuration()).isEqualTo(Duration.ofMinutes(2));
+                    assertThat(any.onNodeLoss()).isEqualTo(NodeLoss.FAIL);
                     assertThat(any.role()).isEqualTo(Role.WORKER);
                 });
     }
@@ -483,7 +484,6 @@ class HaAutoConfigurationTest {
         assertRefused("ha.failure-detection.bad-rate=101", "between 1 and 100");
         assertRefused("ha.failure-detection.window=1500ms", "whole seconds");
         assertRefused("ha.failure-detection.max-ejected=half", "a percentage between 0% and 100%");
-        assertRefused("ha.failure-detection.max-task-duration=-1s", "ha.failure-detection.max-task-duration");
         assertRefused("ha.zookeeper.embedded.ensemble=n1@h", "one or the other");
         assertRefused("ha.zookeeper.session-timeout=3s", "ha.zookeeper.session-timeout");
         assertRefused("ha.topology=pair", "Topology");

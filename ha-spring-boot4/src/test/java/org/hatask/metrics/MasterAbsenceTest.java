@@ -11,6 +11,7 @@ import java.util.concurrent.TimeUnit;
 import org.hatask.EngineAlone;
 import org.hatask.HaTask;
 import org.hatask.Operator;
+import org.hatask.Proof;
 import org.hatask.Role;
 import org.hatask.autoconfigure.HaEndpointAutoConfiguration;
 import org.hatask.autoconfigure.HaMetricsAutoConfiguration;
@@ -30,7 +31,7 @@ import org.springframework.context.annotation.Configuration;
 @HaClusterTest(
         nodes = 1,
         classes = MasterAbsenceTest.Application.class,
-        properties = {"ha.topology=master-slave", "ha.failure-detection.max-task-duration=1s"})
+        properties = {"ha.topology=master-slave", "ha.tasks.[desk.deaf].timeout=1s"})
 @Timeout(120)
 class MasterAbsenceTest {
 
@@ -117,6 +118,7 @@ class MasterAbsenceTest {
     }
 
     @Test
+    @Proof
     void aStuckTaskIsCountedWhileItIsStuck() {
         CompletableFuture<Void> stuck =
                 CompletableFuture.runAsync(() -> nodes.master().bean(Desk.class).deaf());

@@ -51,7 +51,7 @@ class AlertsIT extends ProcessTest {
                 "--ha.election.wait=3s",
                 "--ha.failure-detection.window=5s",
                 "--ha.failure-detection.minimum-calls=2",
-                "--ha.tasks.[trouble.ignoresInterrupts].max-task-duration=2s");
+                "--ha.tasks.[trouble.ignoresInterrupts].timeout=2s");
         awaitAgreement();
         n1 = cluster.node("n1");
         n2 = cluster.node("n2");
