@@ -27,6 +27,8 @@ public record Timing(
         if (Stream.of(cron, rate, delay).filter(given -> given != null).count() != 1) {
             throw new IllegalArgumentException("A schedule has either a cron expression, a rate or a delay.");
         }
+        // A stored expression is repeated in error messages, where a control character could forge a log line.
+        cron = cron == null ? null : cron.replaceAll("[\\p{C}\\p{Zl}\\p{Zp}]", " ");
         Duration pause = rate != null ? rate : delay;
         if (pause != null && pause.compareTo(SHORTEST) < 0) {
             throw new IllegalArgumentException("A schedule is due once a second at the most, not every " + pause + ".");

@@ -1,14 +1,29 @@
 package org.hatask.cluster;
 
 /**
- * Text that comes from outside, such as a name or a reason, made fit for a line of the log, a record and a page: nothing in it
- * begins a new line, moves the cursor or turns the direction of writing, and it is not longer than allowed.
+ * Cleans text from a store, a peer or an operator before it reaches a log or a page. Clean text has no line break, escape sequence or
+ * change of writing direction.
  */
 public final class OneLine {
 
     private OneLine() {}
 
-    /** The text, with a space for each character that is no text, and with an ellipsis where it is too long. */
+    /** Returns whether the text contains no character that {@link #of} would replace. */
+    public static boolean isClean(String text) {
+        for (int i = 0; i < text.length(); i++) {
+            if (!isText(text.charAt(i))) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /** Replaces each control character with a space. */
+    public static String of(String text) {
+        return isClean(text) ? text : of(text, text.length());
+    }
+
+    /** Replaces each control character with a space, and shortens a longer text with an ellipsis. */
     public static String of(String text, int longest) {
         boolean isLong = text.length() > longest;
         StringBuilder clean = new StringBuilder(Math.min(text.length(), longest));

@@ -1,7 +1,9 @@
 package org.hatask.cluster;
 
 import java.time.Instant;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -22,15 +24,31 @@ import org.jspecify.annotations.Nullable;
 public record Orders(
         @Nullable Appointment appointment, Map<String, Drain> drained, List<OperatorAction> actions, int version) {
 
-    /** How many commands are remembered. */
+    /** How many accepted commands are kept. */
     public static final int MAX_ACTIONS = 50;
+
+    /** How many refused commands are kept. They have their own limit, so that they cannot displace accepted commands. */
+    public static final int MAX_REFUSED = 20;
 
     /** Nothing has been ordered. */
     public static final Orders NONE = new Orders(null, Map.of(), List.of(), 0);
 
     public Orders {
         drained = Map.copyOf(drained);
-        actions = List.copyOf(actions.subList(Math.max(0, actions.size() - MAX_ACTIONS), actions.size()));
+        actions = newest(actions);
+    }
+
+    private static List<OperatorAction> newest(List<OperatorAction> all) {
+        Deque<OperatorAction> kept = new ArrayDeque<>();
+        int accepted = 0;
+        int refused = 0;
+        for (int i = all.size() - 1; i >= 0; i--) {
+            OperatorAction action = all.get(i);
+            if (action.result() == OperatorAction.Result.REFUSED ? ++refused <= MAX_REFUSED : ++accepted <= MAX_ACTIONS) {
+                kept.addFirst(action);
+            }
+        }
+        return List.copyOf(kept);
     }
 
     /**

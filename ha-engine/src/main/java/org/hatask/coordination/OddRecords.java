@@ -6,6 +6,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import org.hatask.cluster.OneLine;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -52,13 +53,13 @@ public final class OddRecords {
         }
         inPeriod++;
         if (inPeriod <= MAX_PER_PERIOD) {
-            log.warn("[{}] {} {}", cluster, path, problem);
+            log.warn("[{}] {} {}", cluster, OneLine.of(path), OneLine.of(problem));
         } else if (inPeriod == MAX_PER_PERIOD + 1) {
             log.warn(
                     "[{}] more and more records in ZooKeeper are not of this cluster: {} and others. No more of this for ten"
                             + " minutes; find out who writes there, and set ha.zookeeper.auth",
                     cluster,
-                    path);
+                    OneLine.of(path));
         }
     }
 

@@ -1,6 +1,6 @@
 package org.hatask.durable;
 
-import java.util.Objects;
+import org.hatask.cluster.OneLine;
 
 /**
  * Who has a task in hand.
@@ -11,7 +11,7 @@ import java.util.Objects;
 public record Lease(String worker, String nodeId) {
 
     public Lease {
-        Objects.requireNonNull(worker);
-        Objects.requireNonNull(nodeId);
+        worker = OneLine.of(worker);
+        nodeId = OneLine.of(nodeId);
     }
 }

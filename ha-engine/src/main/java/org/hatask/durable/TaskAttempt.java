@@ -1,7 +1,7 @@
 package org.hatask.durable;
 
 import java.time.Instant;
-import java.util.Objects;
+import org.hatask.cluster.OneLine;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,7 +39,8 @@ public record TaskAttempt(
     }
 
     public TaskAttempt {
-        Objects.requireNonNull(nodeId);
+        nodeId = OneLine.of(nodeId);
+        error = error == null ? null : OneLine.of(error);
         startedAt = Times.kept(startedAt);
         endedAt = endedAt == null ? null : Times.kept(endedAt);
     }

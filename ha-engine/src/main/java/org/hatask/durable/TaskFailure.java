@@ -1,6 +1,7 @@
 package org.hatask.durable;
 
 import java.util.Objects;
+import org.hatask.cluster.OneLine;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,6 +35,6 @@ public record TaskFailure(
 
     public TaskFailure {
         Objects.requireNonNull(kind);
-        message = message.length() > MAX_MESSAGE ? message.substring(0, MAX_MESSAGE - 1) + "…" : message;
+        message = OneLine.of(message, MAX_MESSAGE);
     }
 }

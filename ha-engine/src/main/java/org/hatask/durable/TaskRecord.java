@@ -9,6 +9,7 @@ import java.util.Objects;
 import java.util.function.Consumer;
 import org.hatask.DurableTask;
 import org.hatask.TaskState;
+import org.hatask.cluster.OneLine;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -79,11 +80,13 @@ public record TaskRecord(
         dueAt = Times.kept(dueAt);
         expiresAt = expiresAt == null ? null : Times.kept(expiresAt);
         endedAt = endedAt == null ? null : Times.kept(endedAt);
-        Objects.requireNonNull(id);
-        Objects.requireNonNull(task);
-        Objects.requireNonNull(signature);
         Objects.requireNonNull(arguments);
-        Objects.requireNonNull(submittedBy);
+        // These texts come from a store and reach the log. Identifiers must stay exact, so they are rejected instead of cleaned.
+        check(
+                OneLine.isClean(id) && OneLine.isClean(task) && OneLine.isClean(signature),
+                "its id, name or signature contains a control character");
+        submittedBy = OneLine.of(submittedBy);
+        progress = progress == null ? null : OneLine.of(progress);
         check(state.isHeld() == (lease != null), "its state does not go with its worker");
         check(state != TaskState.RUNNING || !attempts.isEmpty(), "it runs in no attempt");
         check(state.isFinal() == (endedAt != null), "its state does not go with the time of its end");

@@ -20,6 +20,7 @@ import org.hatask.cluster.ClusterListener;
 import org.hatask.cluster.ClusterView;
 import org.hatask.cluster.Node;
 import org.hatask.cluster.NodeState;
+import org.hatask.cluster.OneLine;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -201,7 +202,7 @@ final class TaskSupervisor implements ClusterListener {
         Set<String> gone = Set.copyOf(departed);
         for (String worker : store.workers()) {
             if (gone.contains(WorkerLease.incarnationOf(worker))) {
-                log.info("The node of worker {} has left the cluster: its durable tasks are taken from it", worker);
+                log.info("The node of worker {} has left the cluster: its durable tasks are taken from it", OneLine.of(worker));
                 store.release(worker);
             }
         }

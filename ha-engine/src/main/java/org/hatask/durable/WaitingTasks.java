@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.hatask.cluster.OneLine;
 
 /**
  * Tasks of one kind that wait for a node.
@@ -13,6 +14,12 @@ import java.util.stream.Stream;
  * @param count how many are PENDING or in RETRY_WAIT, due or not, paused or not; at least one. See {@link TaskCounts#CAP}
  */
 public record WaitingTasks(String task, String signature, long count) {
+
+    /** Cleans name and signature, which a store reads without reading the whole record. */
+    public WaitingTasks {
+        task = OneLine.of(task);
+        signature = OneLine.of(signature);
+    }
 
     /** Counts those among them that wait, for stores that have them in memory. */
     public static List<WaitingTasks> count(Stream<TaskRecord> tasks) {

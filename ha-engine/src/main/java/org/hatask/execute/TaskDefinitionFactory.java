@@ -30,6 +30,7 @@ import org.hatask.OffRole;
 import org.hatask.Retry;
 import org.hatask.Role;
 import org.hatask.Timing;
+import org.hatask.cluster.OneLine;
 import org.hatask.execute.state.StateFormat;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
@@ -190,6 +191,11 @@ public final class TaskDefinitionFactory {
         checkReactive(where, method);
         HaTask annotation = found.annotation();
         String name = name(beanName, method, found);
+        if (!OneLine.isClean(name)) {
+            throw new InvalidTaskException(
+                    where + " has a control character in its task name '" + OneLine.of(name) + "'.",
+                    "Set @HaTask(name) to a name without line breaks and invisible characters.");
+        }
         TaskOverride override = overrides.getOrDefault(name, TaskOverride.NONE);
         RetrySettings retry = retry(where, name, annotation.retry(), override.retry());
         Role role = roles.apply(override.role() != null ? override.role() : annotation.role());

@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import org.hatask.cluster.OneLine;
 import org.hatask.cluster.Partition;
 import org.hatask.execute.Refusal;
 import org.hatask.failure.Overdue;
@@ -416,7 +417,7 @@ final class FrameCodec {
         return bytes;
     }
 
-    /** A length of two bytes and as many bytes of well-formed UTF-8. */
+    /** Reads a length of two bytes and that many bytes of UTF-8. Replaces control characters, because the text may be logged. */
     static String string(ByteBuffer in, int max) throws MalformedFrameException {
         need(in, 2, "text");
         int length = Short.toUnsignedInt(in.getShort());
@@ -430,7 +431,7 @@ final class FrameCodec {
         if (text.indexOf('\uFFFD') >= 0 && !Arrays.equals(bytes, text.getBytes(StandardCharsets.UTF_8))) {
             throw new MalformedFrameException("text that is not UTF-8");
         }
-        return text;
+        return OneLine.of(text);
     }
 
     static void need(ByteBuffer in, int bytes, String what) throws MalformedFrameException {

@@ -1,6 +1,7 @@
 package org.hatask.link;
 
 import java.nio.ByteBuffer;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.hatask.link.Handshake.FailedException;
 import org.hatask.link.MessageAssembler.TooLargeException;
 import org.jspecify.annotations.Nullable;
@@ -16,6 +17,7 @@ abstract class LinkEndpoint {
     private static final Logger log = LoggerFactory.getLogger(LinkEndpoint.class);
 
     private final MessageAssembler assembler = new MessageAssembler();
+    private final AtomicBoolean textReceived = new AtomicBoolean();
     private @Nullable Wire wire;
     private boolean abandoned;
     private boolean ended;
@@ -81,9 +83,14 @@ abstract class LinkEndpoint {
         }
     }
 
-    /** A text message has come, or a part of one. */
+    /** Closes the connection, before or after the handshake, because a text message or a part of one has arrived. */
     final void text() {
         fail(CloseCode.CANNOT_ACCEPT, "it sent text");
+        Link established = link;
+        if (established != null && textReceived.compareAndSet(false, true)) {
+            log.warn("Closing the {}: the peer sent a text message, and the protocol allows only binary", established);
+            established.close(CloseCode.CANNOT_ACCEPT, established + " was closed: the peer sent a text message");
+        }
     }
 
     private void greet(ByteBuffer message) throws FailedException {

@@ -132,6 +132,27 @@ abstract class JdbcTaskStoreConformanceTest extends TaskStoreConformanceTest {
         pool.close();
     }
 
+    @Test
+    void noTextColumnForgesALogLine(CapturedOutput output) {
+        String forged = "x\r\nFORGED\u2028FORGED\u0085FORGED\u001b[2J";
+        List<String> ids = new ArrayList<>();
+        for (String column : List.of("id", "task", "signature", "state", "submitted_by", "progress", "cluster")) {
+            TaskRecord task = submit(task("mail").build(newest));
+            jdbc.update("UPDATE ha_task SET " + column + " = ? WHERE id = ?", column.equals("cluster") ? "x\nFORGED" : forged, task.id());
+            ids.add(column.equals("id") ? forged : task.id());
+        }
+        jdbc.update("INSERT INTO ha_task_paused (cluster, task) VALUES ('shop', ?)", forged);
+        newest.register(forged, LEASE);
+
+        open(pool, settings()).afterPropertiesSet();
+        List<Object> read = new ArrayList<>(List.of(newest.waiting(), newest.counts(), newest.paused(), newest.workers()));
+        newest.find(ids).forEach(task -> read.add(task.view()));
+
+        assertThat(output).contains("contains a control character", "x  FORGED FORGED FORGED [2J");
+        assertThat(output.getAll() + read).doesNotContain("\nFORGED", "\u2028", "\u0085", "\u001b[2J");
+        assertThat(newest.counts().unreadable()).isEqualTo(4);
+    }
+
     // Other clusters in the same tables
 
     private JdbcTaskStore storeOf(String cluster) {
@@ -449,7 +470,7 @@ abstract class JdbcTaskStoreConformanceTest extends TaskStoreConformanceTest {
         TaskRecord running = change(change(submit(task("mail").build(newest)).leasedTo(new Lease("w.1", "n1")))
                 .started(newest.now(), 0));
         assertThat(newest.replace(List.of(running.reported("half\0way", null)))).containsExactly(true);
-        assertThat(find(running.id()).progress()).isEqualTo("half\uFFFDway");
+        assertThat(find(running.id()).progress()).isEqualTo("half way");
         assertThat(newest.find(List.of("\0"))).isEmpty();
     }
 

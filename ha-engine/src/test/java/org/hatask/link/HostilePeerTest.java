@@ -158,6 +158,34 @@ class HostilePeerTest {
         assertThat(client.closeCode()).isEqualTo(1003);
     }
 
+    @Test
+    void textAfterTheHandshakeClosesTheLink() throws Exception {
+        authenticate();
+        await().until(() -> !server.transport.links().isEmpty());
+
+        client.session.getBasicRemote().sendText("hello");
+
+        assertThat(client.closeCode()).isEqualTo(1003);
+        await().until(() -> server.transport.links().isEmpty());
+    }
+
+    @Test
+    void aPeerCannotForgeLogLinesWithTheNameOfATask(CapturedOutput output) throws Exception {
+        String forged = "x\r\nFORGED\u2028FORGED\u001b[2J";
+        CipherState sender = authenticate();
+        Frame.Call call = new Frame.Call(1, forged, forged, forged, 1, 0, 0, 10_000, Map.of(), new byte[0]);
+
+        assertThat(FrameCodec.decodeAll(ByteBuffer.wrap(FrameCodec.encode(call))))
+                .singleElement()
+                .isInstanceOfSatisfying(Frame.Call.class, read -> assertThat(
+                                List.of(read.task(), read.signature(), read.taskId()))
+                        .containsOnly("x  FORGED FORGED [2J"));
+        client.send(sealed(sender, FrameCodec.encode(call)));
+
+        assertThat(client.next()).isNotNull();
+        assertThat(output).doesNotContain("\nFORGED", "\u2028", "\u001b[2J");
+    }
+
     /** A member's record in ZooKeeper leads to somebody who passes everything on. */
     @Test
     void aRelayBetweenTwoNodesIsRefused(CapturedOutput output) {

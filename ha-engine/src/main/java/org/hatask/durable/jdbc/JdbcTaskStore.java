@@ -15,6 +15,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import javax.sql.DataSource;
 import org.hatask.TaskStoreException;
+import org.hatask.cluster.OneLine;
 import org.hatask.durable.ClaimRequest;
 import org.hatask.durable.PayloadLimit;
 import org.hatask.durable.ReservedAccess;
@@ -359,7 +360,7 @@ public final class JdbcTaskStore implements TaskStore, ReservedAccess, Initializ
 
     private List<String> names(Function<Sql, String> statement) {
         return connections.once(statements -> statements.query(
-                statement.apply(statements.sql()), Statements.Binder.NOTHING, row -> row.getString(1)));
+                statement.apply(statements.sql()), Statements.Binder.NOTHING, row -> OneLine.of(row.getString(1))));
     }
 
     // Operators

@@ -14,6 +14,7 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.hatask.TaskState;
+import org.hatask.cluster.OneLine;
 import org.hatask.durable.TaskCounts;
 import org.hatask.durable.TaskQuery;
 import org.hatask.durable.TaskQuery.Position;
@@ -73,7 +74,7 @@ final class Operators {
             for (Count count : counts) {
                 Optional<TaskState> state = TaskRows.state(count.state());
                 if (state.isPresent()) {
-                    byTask.computeIfAbsent(task, any -> new EnumMap<>(TaskState.class))
+                    byTask.computeIfAbsent(OneLine.of(task), any -> new EnumMap<>(TaskState.class))
                             .merge(state.get(), count.tasks(), (one, other) -> Math.min(one + other, TaskCounts.CAP));
                 } else {
                     unreadable += count.tasks();
@@ -224,7 +225,7 @@ final class Operators {
         List<String> others = new ArrayList<>();
         Optional<String> next = clusterAfter("");
         for (; next.isPresent() && others.size() < MAX_CLUSTERS_LOGGED; next = clusterAfter(next.get())) {
-            next.filter(name -> !name.equals(settings.cluster())).ifPresent(others::add);
+            next.filter(name -> !name.equals(settings.cluster())).map(OneLine::of).ifPresent(others::add);
         }
         if (others.isEmpty()) {
             return;

@@ -2,6 +2,8 @@ package org.hatask.durable.jdbc;
 
 import java.util.List;
 import org.hatask.TaskStoreException;
+import org.hatask.cluster.OneLine;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -29,7 +31,7 @@ final class SetAside {
                 marked += mark(row);
             } catch (TaskStoreException e) {
                 log.warn(
-                        "The record of task {} {} cannot be read, and could not be set aside", row.task(), row.id(), e);
+                        "The record of task {} {} cannot be read, and could not be set aside: {}", shown(row.task()), shown(row.id()), shown(e.getMessage()));
             }
         }
         return marked;
@@ -52,11 +54,11 @@ final class SetAside {
             log.error(
                     "The record of task {} {} in the table {} cannot be read: {}. It was set aside, with the state '{}'; mend it"
                             + " and set its state again, or delete it",
-                    row.task(),
-                    row.id(),
+                    shown(row.task()),
+                    shown(row.id()),
                     settings.table(),
-                    row.why(),
-                    state);
+                    shown(row.why()),
+                    shown(state));
         }
         return marked;
     }
@@ -83,11 +85,16 @@ final class SetAside {
                                 + " before it; mend them and set their state again, or delete them",
                         marked,
                         settings.table(),
-                        state,
+                        shown(state),
                         TaskRows.SET_ASIDE);
             }
         } catch (TaskStoreException e) {
-            log.warn("Records in the unknown state '{}' could not be set aside", state, e);
+            log.warn("Records in the unknown state '{}' could not be set aside: {}", shown(state), shown(e.getMessage()));
         }
+    }
+
+    /** Cleans text from a rejected row, which a database may also repeat in an error message. */
+    private static String shown(@Nullable String text) {
+        return OneLine.of(String.valueOf(text), 500);
     }
 }

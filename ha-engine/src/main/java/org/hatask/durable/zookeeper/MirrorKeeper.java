@@ -26,6 +26,7 @@ import org.apache.zookeeper.Watcher;
 import org.apache.zookeeper.Watcher.Event.EventType;
 import org.apache.zookeeper.Watcher.Event.KeeperState;
 import org.apache.zookeeper.data.Stat;
+import org.hatask.cluster.OneLine;
 import org.hatask.durable.ClaimRequest;
 import org.hatask.supervision.GuardedScheduler;
 import org.hatask.supervision.Heap;
@@ -615,7 +616,7 @@ final class MirrorKeeper implements AutoCloseable {
 
     private void setAside(String id, long writtenBy, String why) {
         if (mirror.setAside(id, writtenBy)) {
-            log.warn("leaving {} in ZooKeeper aside: {}. Mend that, or delete it", layout.task(id), why);
+            log.warn("leaving {} in ZooKeeper aside: {}. Mend that, or delete it", OneLine.of(layout.task(id)), why);
         }
     }
 
