@@ -23,6 +23,13 @@
     <dependency>
       <groupId>org.hatask</groupId>
       <artifactId>ha-spring-boot-autoconfigure</artifactId>
+      <exclusions>
+        <!-- The engine names the version for Spring Boot 3.5. The starter below brings the right one. -->
+        <exclusion>
+          <groupId>org.springframework.cloud</groupId>
+          <artifactId>spring-cloud-loadbalancer</artifactId>
+        </exclusion>
+      </exclusions>
     </dependency>
 
     <!-- What an application expects of these, and no more: whoever uses them itself declares them, and gets all. -->

@@ -1,6 +1,6 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- An application as its developer would write it: Spring Boot's own parent, Spring Cloud's BOM with the older Curator and
-     ZooKeeper that this manages, and the starter. It inherits nothing from this project. -->
+<!-- An application with the documented setup: Spring Boot's parent, our BOM before Spring Cloud's BOM, and the starter.
+     It inherits nothing from this project. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance" xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 https://maven.apache.org/xsd/maven-4.0.0.xsd">
   <modelVersion>4.0.0</modelVersion>
 
@@ -31,6 +31,13 @@
 
   <dependencyManagement>
     <dependencies>
+      <dependency>
+        <groupId>org.hatask</groupId>
+        <artifactId>ha-bom</artifactId>
+        <version>0.1.0-SNAPSHOT</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
       <dependency>
         <groupId>org.springframework.cloud</groupId>
         <artifactId>spring-cloud-dependencies</artifactId>
@@ -90,6 +97,31 @@
       </testResource>
     </testResources>
     <plugins>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-enforcer-plugin</artifactId>
+        <executions>
+          <execution>
+            <goals>
+              <goal>enforce</goal>
+            </goals>
+            <configuration>
+              <rules>
+                <dependencyConvergence/>
+                <!-- The documented setup must give the versions with security fixes. -->
+                <bannedDependencies>
+                  <excludes>
+                    <exclude>org.apache.zookeeper:*:(,3.9.6)</exclude>
+                    <exclude>org.apache.curator:*:(,5.9.0)</exclude>
+                    <exclude>io.netty:netty-handler:(,4.1.141.Final)</exclude>
+                    <exclude>com.fasterxml.jackson.core:jackson-databind:(,2.21.10)</exclude>
+                  </excludes>
+                </bannedDependencies>
+              </rules>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
       <plugin>
         <groupId>org.springframework.boot</groupId>
         <artifactId>spring-boot-maven-plugin</artifactId>

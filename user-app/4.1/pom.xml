@@ -18,11 +18,21 @@
   <properties>
     <java.version>17</java.version>
     <argLine>"-Djava.io.tmpdir=${project.build.directory}"</argLine>
+    <netty.version>4.2.22.Final</netty.version>
+    <jackson-2-bom.version>2.21.10</jackson-2-bom.version>
+    <jackson-bom.version>3.1.10</jackson-bom.version>
     <maven.deploy.skip>true</maven.deploy.skip>
   </properties>
 
   <dependencyManagement>
     <dependencies>
+      <dependency>
+        <groupId>org.hatask</groupId>
+        <artifactId>ha-bom</artifactId>
+        <version>0.1.0-SNAPSHOT</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
       <dependency>
         <groupId>org.springframework.cloud</groupId>
         <artifactId>spring-cloud-dependencies</artifactId>
@@ -69,6 +79,31 @@
   <build>
     <sourceDirectory>../src/main/java</sourceDirectory>
     <plugins>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-enforcer-plugin</artifactId>
+        <executions>
+          <execution>
+            <goals>
+              <goal>enforce</goal>
+            </goals>
+            <configuration>
+              <rules>
+                <dependencyConvergence/>
+                <!-- The documented setup must give the versions with security fixes. -->
+                <bannedDependencies>
+                  <excludes>
+                    <exclude>org.apache.zookeeper:*:(,3.9.6)</exclude>
+                    <exclude>org.apache.curator:*:(,5.9.0)</exclude>
+                    <exclude>io.netty:netty-handler:(,4.2.22.Final)</exclude>
+                    <exclude>com.fasterxml.jackson.core:jackson-databind:(,2.21.10)</exclude>
+                  </excludes>
+                </bannedDependencies>
+              </rules>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
       <plugin>
         <groupId>org.springframework.boot</groupId>
         <artifactId>spring-boot-maven-plugin</artifactId>

@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- The application on today's Spring Boot, as start.spring.io makes it, and the starter. All other versions come from these two. -->
+<!-- The application on today's Spring Boot, as start.spring.io makes it, and the starter. It imports no BOM. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance" xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 https://maven.apache.org/xsd/maven-4.0.0.xsd">
   <modelVersion>4.0.0</modelVersion>
 
@@ -20,6 +20,9 @@
     <argLine>"-Djava.io.tmpdir=${project.build.directory}" -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:MetaspaceSize=256m</argLine>
     <spring-boot.aot.jvmArguments>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:MetaspaceSize=256m</spring-boot.aot.jvmArguments>
     <shedlock.version>7.6.0</shedlock.version>
+    <netty.version>4.2.22.Final</netty.version>
+    <jackson-2-bom.version>2.21.10</jackson-2-bom.version>
+    <jackson-bom.version>3.1.10</jackson-bom.version>
     <maven.deploy.skip>true</maven.deploy.skip>
     <excludedGroups>proof</excludedGroups>
   </properties>
@@ -86,6 +89,31 @@
       </testResource>
     </testResources>
     <plugins>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-enforcer-plugin</artifactId>
+        <executions>
+          <execution>
+            <goals>
+              <goal>enforce</goal>
+            </goals>
+            <configuration>
+              <rules>
+                <dependencyConvergence/>
+                <!-- The documented setup must give the versions with security fixes. -->
+                <bannedDependencies>
+                  <excludes>
+                    <exclude>org.apache.zookeeper:*:(,3.9.6)</exclude>
+                    <exclude>org.apache.curator:*:(,5.9.0)</exclude>
+                    <exclude>io.netty:netty-handler:(,4.2.22.Final)</exclude>
+                    <exclude>com.fasterxml.jackson.core:jackson-databind:(,2.21.10)</exclude>
+                  </excludes>
+                </bannedDependencies>
+              </rules>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
       <plugin>
         <groupId>org.springframework.boot</groupId>
         <artifactId>spring-boot-maven-plugin</artifactId>

@@ -47,7 +47,7 @@ final class HaVersions implements ApplicationListener<ApplicationEnvironmentPrep
         check(
                 SpringBootVersion.getVersion(),
                 brings -> ClassUtils.isPresent(brings, classes),
-                verify ? cloudCommons(classes) : null);
+                verify ? versionOf("org.springframework.cloud.client.ServiceInstance") : null);
     }
 
     /** Before all others that want something of the environment. */
@@ -56,9 +56,9 @@ final class HaVersions implements ApplicationListener<ApplicationEnvironmentPrep
         return Ordered.HIGHEST_PRECEDENCE;
     }
 
-    /** From the jar's manifest; null where that was lost, such as in a jar made of many. */
-    private static @Nullable String cloudCommons(ClassLoader classes) {
-        String known = "org.springframework.cloud.client.ServiceInstance";
+    /** Returns the version in the manifest of the jar with this class; null without the class, or in a merged jar. */
+    static @Nullable String versionOf(String known) {
+        ClassLoader classes = HaVersions.class.getClassLoader();
         return ClassUtils.isPresent(known, classes)
                 ? ClassUtils.resolveClassName(known, classes).getPackage().getImplementationVersion()
                 : null;

@@ -15,18 +15,16 @@ import org.hatask.HaCluster;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.springframework.boot.SpringBootVersion;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
 
-/** The starter with the versions that an application gets: on 3.5 from Spring Cloud's BOM, on 4.2 from the starter alone. */
+/** The starter with the versions that an application gets: on 3.5 from our BOM and Spring Cloud's, on 4.2 from the starter alone. */
 @Timeout(120)
 class ShopTest {
 
     @Test
     void aClusterOfTheApplicationWorks(@TempDir Path directory) throws IOException {
-        assertThat(version("org.apache.curator", "curator-framework"))
-                .isEqualTo(SpringBootVersion.getVersion().startsWith("3.") ? "5.8.0" : "5.9.0");
+        assertThat(version("org.apache.curator", "curator-framework")).isEqualTo("5.9.0");
         int port = FreePorts.one();
         try (ConfigurableApplicationContext a = node("a", port, directory);
                 ConfigurableApplicationContext b = node("b", port, directory)) {
