@@ -40,6 +40,7 @@ final class ClientSupervision implements ZookeeperFactory, ConnectionStateListen
     private static final Logger log = LoggerFactory.getLogger(ClientSupervision.class);
 
     private final BiFunction<String, Integer, HostProvider> hosts;
+    private final @Nullable ServerLogin login;
 
     private volatile @Nullable Handle handle;
     /** Whether the handle has lost a connection and Curator has not reported a new one since. */
@@ -49,8 +50,12 @@ final class ClientSupervision implements ZookeeperFactory, ConnectionStateListen
     private @Nullable Handle checked;
     private int overdueChecks;
 
-    /** @param hosts chooses the servers for a connect string and a session timeout in milliseconds */
-    ClientSupervision(BiFunction<String, Integer, HostProvider> hosts) {
+    /**
+     * @param hosts chooses the servers for a connect string and a session timeout in milliseconds
+     * @param login for embedded servers, or null
+     */
+    ClientSupervision(BiFunction<String, Integer, HostProvider> hosts, @Nullable ServerLogin login) {
+        this.login = login;
         this.hosts = hosts;
     }
 
@@ -58,7 +63,9 @@ final class ClientSupervision implements ZookeeperFactory, ConnectionStateListen
     public ZooKeeper newZooKeeper(String connectString, int sessionTimeout, Watcher curator, boolean canBeReadOnly)
             throws IOException {
         Handle created = new Handle(curator, hosts.apply(connectString, sessionTimeout));
-        ZooKeeper zooKeeper = new ZooKeeper(connectString, sessionTimeout, created, canBeReadOnly, created);
+        ZooKeeper zooKeeper = login == null
+                ? new ZooKeeper(connectString, sessionTimeout, created, canBeReadOnly, created)
+                : new ZooKeeper(connectString, sessionTimeout, created, 0, login.nodePassword(), canBeReadOnly, created);
         created.zooKeeper = zooKeeper;
         handle = created;
         return zooKeeper;

@@ -9,7 +9,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
-import java.util.Properties;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.hatask.coordination.OwnThread;
@@ -44,6 +43,7 @@ public final class DevelopmentServer implements AutoCloseable, Supervised {
     private final Path dataDir;
     private final Path lockFile;
     private final Duration tick;
+    private final ServerLogin login;
     private final OwnThread thread = new OwnThread("ha-zookeeper-server");
 
     // Belongs to the thread; isHosting() reads.
@@ -59,8 +59,9 @@ public final class DevelopmentServer implements AutoCloseable, Supervised {
      * @param port where it listens, not 0: the other nodes must find it
      * @param dataDir where it keeps its data
      * @param tick see {@link #tickTime}
+     * @param login required from clients
      */
-    public DevelopmentServer(int port, Path dataDir, Duration tick) {
+    public DevelopmentServer(int port, Path dataDir, Duration tick, ServerLogin login) {
         if (port < 1 || port > 65535) {
             throw new IllegalArgumentException("the port of the embedded ZooKeeper server is " + port
                     + ": it must be between 1 and 65535, since the other nodes of this machine must find it");
@@ -69,6 +70,7 @@ public final class DevelopmentServer implements AutoCloseable, Supervised {
         this.dataDir = dataDir;
         this.lockFile = dataDir.resolve("lock").toAbsolutePath().normalize();
         this.tick = tick;
+        this.login = login;
     }
 
     /** The data directory when none is configured. */
@@ -149,15 +151,14 @@ public final class DevelopmentServer implements AutoCloseable, Supervised {
 
     private void host() throws Exception {
         if (!isPortFree()) {
-            report("is not hosted here, since its port is taken by another program; using what answers there");
+            report("is not hosted here, because another program has its port. This node connects to that program. If it refuses"
+                    + " access, it belongs to another user or data directory: set ha.zookeeper.embedded.port to a free port");
             return;
         }
-        Properties configuration = EmbeddedZooKeeper.configuration(dataDir.resolve("data"), tick);
-        configuration.setProperty(
-                "standaloneEnabled", "true"); // A static of the server: an ensemble's peer may have unset it.
-        configuration.setProperty("clientPort", Integer.toString(port));
-        configuration.setProperty("clientPortAddress", "127.0.0.1");
-        server = EmbeddedZooKeeper.start(dataDir, configuration);
+        server = EmbeddedZooKeeper.start(
+                EmbeddedZooKeeper.configuration(dataDir.resolve("data"), tick),
+                new InetSocketAddress("127.0.0.1", port),
+                new ClientPort(login));
         report("is hosted by this process, for development only; data in " + dataDir);
     }
 

@@ -1,14 +1,23 @@
 package org.hatask.zookeeper;
 
 import java.io.IOException;
-import java.nio.file.DirectoryStream;
+import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.Properties;
-import org.apache.zookeeper.server.embedded.ExitHandler;
-import org.apache.zookeeper.server.embedded.ZooKeeperServerEmbedded;
+import java.util.concurrent.CompletableFuture;
+import javax.security.sasl.SaslException;
+import org.apache.zookeeper.server.DatadirCleanupManager;
+import org.apache.zookeeper.server.ServerCnxnFactory;
+import org.apache.zookeeper.server.ZooKeeperServer;
+import org.apache.zookeeper.server.persistence.FileTxnSnapLog;
+import org.apache.zookeeper.server.quorum.QuorumPeer;
+import org.apache.zookeeper.server.quorum.QuorumPeerConfig;
+import org.apache.zookeeper.server.quorum.QuorumPeerMain;
+import org.apache.zookeeper.util.ServiceUtils;
+import org.hatask.supervision.EngineThreads;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -25,12 +34,10 @@ final class EmbeddedZooKeeper implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(EmbeddedZooKeeper.class);
 
-    private final Path baseDir;
-    private final ZooKeeperServerEmbedded server;
+    private final Runnable stop;
 
-    private EmbeddedZooKeeper(Path baseDir, ZooKeeperServerEmbedded server) {
-        this.baseDir = baseDir;
-        this.server = server;
+    private EmbeddedZooKeeper(Runnable stop) {
+        this.stop = stop;
     }
 
     /**
@@ -53,11 +60,9 @@ final class EmbeddedZooKeeper implements AutoCloseable {
         properties.setProperty("syncLimit", Long.toString(ticks(SYNC_LIMIT, tick)));
         properties.setProperty("minSessionTimeout", Long.toString(2 * tick.toMillis()));
         properties.setProperty("maxSessionTimeout", Long.toString(MAX_SESSION.toMillis()));
-        properties.setProperty("maxClientCnxns", "0");
         // Static in ZooKeeper, so every server of a process has to say it; an ensemble overwrites it.
         properties.setProperty("standaloneEnabled", "true");
         properties.setProperty("admin.enableServer", "false");
-        properties.setProperty("4lw.commands.whitelist", "");
         properties.setProperty("autopurge.snapRetainCount", "3");
         properties.setProperty("autopurge.purgeInterval", "1");
         return properties;
@@ -67,17 +72,78 @@ final class EmbeddedZooKeeper implements AutoCloseable {
         return Math.max(2, limit.dividedBy(tick));
     }
 
-    /** Starts a server; waits until it listens, not until it has a quorum. */
-    static EmbeddedZooKeeper start(Path baseDir, Properties configuration) throws Exception {
+    /**
+     * Starts a server and waits until it listens, not until it has a quorum. ZooKeeper's own {@code ZooKeeperServerEmbedded} is not used,
+     * because it can take a connection factory only from a system property, which would apply to every server in the process.
+     *
+     * @param configuration without a client port
+     * @param clients serves the client port; not yet configured
+     */
+    static EmbeddedZooKeeper start(Properties configuration, InetSocketAddress address, ServerCnxnFactory clients)
+            throws Exception {
         createPrivate(Path.of(configuration.getProperty("dataDir")));
-        deleteConfigurations(baseDir);
-        ZooKeeperServerEmbedded server = ZooKeeperServerEmbedded.builder()
-                .baseDir(baseDir)
-                .configuration(configuration)
-                .exitHandler(ExitHandler.LOG_ONLY)
-                .build();
-        server.start(INIT_LIMIT.toMillis());
-        return new EmbeddedZooKeeper(baseDir, server);
+        QuorumPeerConfig config = new QuorumPeerConfig();
+        config.parseProperties(configuration);
+        ServiceUtils.setSystemExitProcedure(ServiceUtils.LOG_ONLY);
+        DatadirCleanupManager purge = new DatadirCleanupManager(
+                config.getDataDir(), config.getDataLogDir(), config.getSnapRetainCount(), config.getPurgeInterval());
+        try {
+            // No limit per address: on loopback, a stranger has the same address as the node.
+            clients.configure(address, 0);
+            Runnable stop = config.isDistributed() ? startPeer(config, clients) : startStandalone(config, clients);
+            purge.start();
+            return new EmbeddedZooKeeper(() -> {
+                purge.shutdown();
+                stop.run();
+            });
+        } catch (Exception e) {
+            clients.shutdown();
+            throw e;
+        }
+    }
+
+    private static Runnable startStandalone(QuorumPeerConfig config, ServerCnxnFactory clients) throws Exception {
+        FileTxnSnapLog files = new FileTxnSnapLog(config.getDataLogDir(), config.getDataDir());
+        ZooKeeperServer server = new ZooKeeperServer(
+                files, config.getTickTime(), config.getMinSessionTimeout(), config.getMaxSessionTimeout(), -1, null, "");
+        clients.startup(server);
+        return () -> {
+            clients.shutdown();
+            try {
+                files.close();
+            } catch (IOException e) {
+                log.warn("Could not close the files of the embedded ZooKeeper server in {}", config.getDataDir(), e);
+            }
+        };
+    }
+
+    private static Runnable startPeer(QuorumPeerConfig config, ServerCnxnFactory clients) throws Exception {
+        CompletableFuture<Boolean> started = new CompletableFuture<>();
+        QuorumPeerMain main = new QuorumPeerMain() {
+            @Override
+            protected QuorumPeer getQuorumPeer() throws SaslException {
+                return new QuorumPeer() {
+                    @Override
+                    public synchronized void start() {
+                        setCnxnFactory(clients);
+                        super.start();
+                        started.complete(true);
+                    }
+                };
+            }
+        };
+        Runnable run = () -> {
+            try {
+                main.runFromConfig(config); // Returns when the peer has stopped.
+            } catch (Throwable e) {
+                started.completeExceptionally(e);
+            } finally {
+                main.close();
+            }
+        };
+        EngineThreads.create("ha-zookeeper-peer", run).start();
+        started.get();
+        return main::close;
     }
 
     /** What ZooKeeper writes there, everybody could read whom the directory lets in: no ACL of the data counts on the disk. */
@@ -90,17 +156,7 @@ final class EmbeddedZooKeeper implements AutoCloseable {
         }
     }
 
-    /** The server writes new ones at every start and never deletes any; a process that was killed has left its own. */
-    private static void deleteConfigurations(Path baseDir) throws IOException {
-        try (DirectoryStream<Path> written =
-                Files.newDirectoryStream(baseDir, "zookeeper.configuration*.properties*")) {
-            for (Path file : written) {
-                Files.deleteIfExists(file);
-            }
-        }
-    }
-
-    /** The bottom of it: the wrapping exceptions name temporary files, which differ from try to try. */
+    /** Returns the root cause. */
     static String reason(Throwable e) {
         Throwable root = e;
         while (root.getCause() != null && root.getCause() != root) {
@@ -111,11 +167,6 @@ final class EmbeddedZooKeeper implements AutoCloseable {
 
     @Override
     public void close() {
-        server.close();
-        try {
-            deleteConfigurations(baseDir);
-        } catch (IOException e) {
-            log.debug("what the server wrote below {} could not be deleted", baseDir, e);
-        }
+        stop.run();
     }
 }

@@ -1,6 +1,7 @@
 package org.hatask.zookeeper;
 
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -30,7 +31,7 @@ public final class EnsemblePeer implements AutoCloseable, Supervised {
     private final Optional<EnsembleSettings.Peer> own;
     private final Path dataDir;
     private final Duration tick;
-    private final QuorumLogin login;
+    private final ServerLogin login;
     private final OwnThread thread = new OwnThread("ha-zookeeper-server");
 
     // Belongs to the thread.
@@ -44,9 +45,9 @@ public final class EnsemblePeer implements AutoCloseable, Supervised {
      * @param nodeId the own node, which need not be listed
      * @param dataDir of this peer alone
      * @param tick see {@link DevelopmentServer#tickTime}; the same on all nodes
-     * @param login how the peers know each other
+     * @param login required from peers and clients
      */
-    public EnsemblePeer(EnsembleSettings ensemble, String nodeId, Path dataDir, Duration tick, QuorumLogin login) {
+    public EnsemblePeer(EnsembleSettings ensemble, String nodeId, Path dataDir, Duration tick, ServerLogin login) {
         this.ensemble = ensemble;
         this.own = ensemble.peerOf(nodeId);
         this.dataDir = dataDir;
@@ -94,18 +95,24 @@ public final class EnsemblePeer implements AutoCloseable, Supervised {
         if (closed) {
             return;
         }
+        String clientAddress = ensemble.clientAddress(peer);
         try {
-            server = EmbeddedZooKeeper.start(dataDir, configuration());
+            InetSocketAddress named = HostLookup.addresses(clientAddress).iterator().next();
+            server = EmbeddedZooKeeper.start(
+                    configuration(),
+                    new InetSocketAddress(named.getHostString(), named.getPort()),
+                    new ClientPort(login));
             log.info(
-                    "peer {} of the embedded ZooKeeper ensemble {} is up; data in {}",
+                    "peer {} of the embedded ZooKeeper ensemble {} is up; clients at {}, data in {}",
                     peer.number(),
-                    ensemble.connectString(),
+                    ensemble.servers(),
+                    clientAddress,
                     dataDir);
         } catch (Exception e) {
             String problem = EmbeddedZooKeeper.reason(e);
             if (!problem.equals(reported)) {
                 reported = problem;
-                log.warn("peer {} at {} cannot start, trying again: {}", peer.number(), peer.clientAddress(), problem);
+                log.warn("peer {} at {} cannot start, trying again: {}", peer.number(), clientAddress, problem);
             }
             thread.schedule(RETRY, () -> tryToStart(peer));
         }

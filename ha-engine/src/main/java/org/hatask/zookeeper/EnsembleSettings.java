@@ -15,11 +15,13 @@ import org.jspecify.annotations.Nullable;
  * number is its place in it.
  *
  * @param peers in order
+ * @param remoteClients whether the client ports listen at the listed hosts. Otherwise they listen on loopback
  */
-public record EnsembleSettings(List<Peer> peers) {
+public record EnsembleSettings(List<Peer> peers, boolean remoteClients) {
 
     private static final Pattern PEER =
             Pattern.compile("([^@\\s]+)@(\\[[0-9a-fA-F:.]+]|[^:@\\s\\[\\]]+)(?::(\\d+):(\\d+):(\\d+))?");
+    private static final Pattern LOOPBACK = Pattern.compile("localhost|127(\\.\\d+){3}|\\[::1]");
     private static final int CLIENT_PORT = 2181;
     private static final int PEER_PORT = 2888;
     private static final int ELECTION_PORT = 3888;
@@ -34,13 +36,8 @@ public record EnsembleSettings(List<Peer> peers) {
      */
     public record Peer(int number, String nodeId, String host, int clientPort, int peerPort, int electionPort) {
 
-        /** Where it serves clients, {@code host:port}. */
-        public String clientAddress() {
-            return host + ":" + clientPort;
-        }
-
         String line() {
-            return host + ":" + peerPort + ":" + electionPort + ":participant;" + host + ":" + clientPort;
+            return host + ":" + peerPort + ":" + electionPort + ":participant";
         }
     }
 
@@ -52,7 +49,7 @@ public record EnsembleSettings(List<Peer> peers) {
      * @param texts each {@code nodeId@host} or {@code nodeId@host:clientPort:peerPort:electionPort}
      * @throws IllegalArgumentException saying what is wrong with which of them
      */
-    public static EnsembleSettings parse(List<String> texts) {
+    public static EnsembleSettings parse(List<String> texts, boolean remoteClients) {
         if (texts.isEmpty()) {
             throw new IllegalArgumentException("ha.zookeeper.embedded.ensemble is empty");
         }
@@ -76,7 +73,7 @@ public record EnsembleSettings(List<Peer> peers) {
                     "ha.zookeeper.embedded.ensemble has two peers, of which the death of either would"
                             + " leave the cluster without a master: list a third one, on any machine, or only one");
         }
-        return new EnsembleSettings(peers);
+        return new EnsembleSettings(peers, remoteClients);
     }
 
     private static Peer parse(String text, int number) {
@@ -114,8 +111,36 @@ public record EnsembleSettings(List<Peer> peers) {
         return peers.stream().filter(peer -> peer.nodeId().equals(nodeId)).findFirst();
     }
 
-    /** All peers, for clients. */
-    public String connectString() {
-        return peers.stream().map(Peer::clientAddress).collect(Collectors.joining(","));
+    /** Returns {@code host:port} of the peer's client port. */
+    public String clientAddress(Peer peer) {
+        return (listensAtHost(peer) ? peer.host() : "127.0.0.1") + ":" + peer.clientPort();
+    }
+
+    private boolean listensAtHost(Peer peer) {
+        return remoteClients || LOOPBACK.matcher(peer.host()).matches();
+    }
+
+    /**
+     * Returns the client ports that the node can reach.
+     *
+     * @throws IllegalArgumentException if the node can reach none
+     */
+    public String connectString(String nodeId) {
+        String reachable = peers.stream()
+                .filter(peer -> listensAtHost(peer) || peer.nodeId().equals(nodeId))
+                .map(this::clientAddress)
+                .collect(Collectors.joining(","));
+        if (reachable.isEmpty()) {
+            throw new IllegalArgumentException("Node '" + nodeId + "' is not listed in ha.zookeeper.embedded.ensemble, and the"
+                    + " listed nodes accept ZooKeeper clients on loopback only. Set ha.node.id to one of "
+                    + peers.stream().map(Peer::nodeId).toList()
+                    + ", or set ha.zookeeper.embedded.remote-clients=true on all nodes");
+        }
+        return reachable;
+    }
+
+    /** Returns all peers as they are listed, with their client ports. */
+    public String servers() {
+        return peers.stream().map(peer -> peer.host() + ":" + peer.clientPort()).collect(Collectors.joining(","));
     }
 }

@@ -20,6 +20,7 @@ final class OpenNodes implements Store.Listener {
 
     private static final Logger log = LoggerFactory.getLogger(OpenNodes.class);
     private static final String PROBLEM = "acl";
+    private static final List<String> OPEN_BY_DEFAULT = List.of("/", "/zookeeper", "/zookeeper/quota");
 
     private final ZooKeeperStore store;
 
@@ -36,6 +37,10 @@ final class OpenNodes implements Store.Listener {
     }
 
     private void check(Session session) {
+        if (store.settings().ownServer() != null) {
+            // An embedded quorum belongs to this cluster. Its client port already refuses strangers; this is a second barrier.
+            OPEN_BY_DEFAULT.forEach(session::restrict);
+        }
         Paths paths = store.paths();
         List<String> all = new ArrayList<>(paths.persistent());
         all.remove(Paths.SHARED);

@@ -228,6 +228,11 @@ final class Session implements StoreSession {
         return request.answer;
     }
 
+    /** Gives an existing node the ACL of new nodes. A failure is ignored: the next connection tries again. */
+    void restrict(String path) {
+        zooKeeper.setACL(path, acl.apply(path), -1, (rc, requested, context, stat) -> {}, null);
+    }
+
     /** Who may do what with the node; completes with null when that cannot be read. */
     @SuppressWarnings("NullAway") // It does not see the nullable type argument inside the lambda.
     CompletableFuture<@Nullable List<ACL>> acl(String path) {

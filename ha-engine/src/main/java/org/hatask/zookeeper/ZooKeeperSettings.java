@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param connectionTimeout for one attempt to connect
  * @param auth {@code user:password} of digest authentication, or null for open access
  * @param ownServer that one of the servers which lives in this process, {@code host:port}; null when none does
+ * @param login for embedded servers; null for external ones
  */
 public record ZooKeeperSettings(
         String cluster,
@@ -21,7 +22,8 @@ public record ZooKeeperSettings(
         Duration tickTime,
         Duration connectionTimeout,
         @Nullable String auth,
-        @Nullable String ownServer) {
+        @Nullable String ownServer,
+        @Nullable ServerLogin login) {
 
     /** How many ticks a session must last for the lease to be renewable in time. */
     static final int MIN_TICKS = 3;
@@ -59,7 +61,7 @@ public record ZooKeeperSettings(
             Duration tickTime,
             Duration connectionTimeout,
             @Nullable String auth) {
-        this(cluster, connectString, sessionTimeout, tickTime, connectionTimeout, auth, null);
+        this(cluster, connectString, sessionTimeout, tickTime, connectionTimeout, auth, null, null);
     }
 
     private static void requirePositive(String property, Duration value) {

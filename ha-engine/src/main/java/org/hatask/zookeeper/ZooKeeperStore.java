@@ -127,7 +127,7 @@ public final class ZooKeeperStore implements Store, Coordination, Supervised {
         HostLookup lookup = new HostLookup(settings.cluster(), problems);
         ClientSupervision supervision = new ClientSupervision((servers, sessionTimeout) -> own == null
                 ? lookup.servers(servers)
-                : OwnServerFirst.of(own, lookup.servers(servers), sessionTimeout));
+                : OwnServerFirst.of(own, lookup.servers(servers), sessionTimeout), settings.login());
         builder.zookeeperFactory(supervision);
         String auth = settings.auth();
         if (auth != null) {

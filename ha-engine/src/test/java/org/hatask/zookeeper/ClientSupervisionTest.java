@@ -93,7 +93,7 @@ class ClientSupervisionTest {
                         throw new Unloggable();
                     }
                     return InetAddress.getAllByName(name);
-                }));
+                }), null);
         try (CuratorFramework client = CuratorFrameworkFactory.builder()
                 .connectString(server.getConnectString())
                 .retryPolicy(new RetryOneTime(1))

@@ -3,6 +3,7 @@ package org.hatask.zookeeper;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -15,6 +16,7 @@ import java.util.concurrent.locks.LockSupport;
 import org.apache.zookeeper.KeeperException.Code;
 import org.apache.zookeeper.Op;
 import org.apache.zookeeper.ZooKeeper;
+import org.apache.zookeeper.server.NIOServerCnxnFactory;
 import org.hatask.Proof;
 import org.hatask.TestZooKeeper;
 import org.hatask.coordination.Paths;
@@ -63,7 +65,7 @@ class CutOffServerTest {
         }
         // The first two elect the one with the larger number; the third finds it in office.
         for (int i = 0; i < SERVERS; i++) {
-            open(EmbeddedZooKeeper.start(directory.resolve("s" + i), configuration(i, ports)));
+            open(EmbeddedZooKeeper.start(configuration(i, ports), new InetSocketAddress("127.0.0.1", clientPorts.get(i)), new NIOServerCnxnFactory()));
             if (i >= LEADER) {
                 awaitServing(i);
             }
@@ -83,7 +85,7 @@ class CutOffServerTest {
             int quorumPort = throughProxy ? waysToLeader.get(self).port() : ports.get(3 * i + 1);
             properties.setProperty(
                     "server." + (i + 1),
-                    "127.0.0.1:" + quorumPort + ":" + electionPort(self, i, ports) + ";127.0.0.1:" + ports.get(3 * i));
+                    "127.0.0.1:" + quorumPort + ":" + electionPort(self, i, ports));
         }
         return properties;
     }

@@ -7,8 +7,6 @@ import static org.awaitility.Awaitility.await;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
-import java.net.Socket;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -17,7 +15,6 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 import org.apache.zookeeper.KeeperException.Code;
 import org.apache.zookeeper.Op;
 import org.apache.zookeeper.ZooDefs;
@@ -32,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 class EmbeddedServersTest {
 
     private static final Duration LONG = Duration.ofSeconds(30);
-    private static final QuorumLogin LOGIN = new QuorumLogin(List.of(new byte[32]));
+    private static final ServerLogin LOGIN = new ServerLogin(List.of(new byte[32]), null);
 
     private final List<AutoCloseable> opened = new ArrayList<>();
 
@@ -50,8 +47,8 @@ class EmbeddedServersTest {
     @Test
     void theDevelopmentServerIsHostedByOneAndTakenOverByAnotherWithItsDataAndSessions() throws Exception {
         int port = TestZooKeeper.freePorts(1).get(0);
-        DevelopmentServer first = open(new DevelopmentServer(port, directory, TestNode.TICK));
-        DevelopmentServer second = open(new DevelopmentServer(port, directory, TestNode.TICK));
+        DevelopmentServer first = open(new DevelopmentServer(port, directory, TestNode.TICK, LOGIN));
+        DevelopmentServer second = open(new DevelopmentServer(port, directory, TestNode.TICK, LOGIN));
         first.start();
         await().atMost(LONG).until(first::isHosting);
         second.start();
@@ -59,9 +56,7 @@ class EmbeddedServersTest {
         TestNode n1 = open(new TestNode(
                         TestNode.node("n1", 1, true),
                         second.connectString(),
-                        null,
-                        Duration.ofSeconds(20),
-                        TestNode.OLDEST))
+                        null, null, LOGIN, Duration.ofSeconds(20)))
                 .start();
         await().atMost(LONG).until(n1::isMaster);
         assertThat(second.isHosting()).isFalse();
@@ -81,7 +76,7 @@ class EmbeddedServersTest {
         DevelopmentServer server;
         try (ServerSocket other =
                 new ServerSocket(TestZooKeeper.freePorts(1).get(0), 1, InetAddress.getByName("127.0.0.1"))) {
-            server = open(new DevelopmentServer(other.getLocalPort(), directory, TestNode.TICK));
+            server = open(new DevelopmentServer(other.getLocalPort(), directory, TestNode.TICK, LOGIN));
             server.start();
             await().during(Duration.ofSeconds(1)).atMost(LONG).until(() -> !server.isHosting());
         }
@@ -89,41 +84,20 @@ class EmbeddedServersTest {
     }
 
     @Test
-    void aServerThatWasStoppedLeavesNothingButItsData() throws Exception {
-        try (DevelopmentServer server =
-                new DevelopmentServer(TestZooKeeper.freePorts(1).get(0), directory, TestNode.TICK)) {
-            server.start();
-            await().atMost(LONG).until(server::isHosting);
-            assertThat(configurationsBelow("")).isNotEmpty();
-        }
-
-        assertThat(configurationsBelow("")).isEmpty();
-    }
-
-    /** Others who have an account on the machine, or reach the port. */
-    @Test
-    void strangersLearnNothingFromTheServersFilesOrFromTheServerItself() throws Exception {
+    void otherUsersOfTheMachineCannotReadTheServersFiles() throws Exception {
         Path home = directory.resolve("home");
         int port = TestZooKeeper.freePorts(1).get(0);
-        DevelopmentServer server = open(new DevelopmentServer(port, home, TestNode.TICK));
+        DevelopmentServer server = open(new DevelopmentServer(port, home, TestNode.TICK, LOGIN));
         server.start();
         await().atMost(LONG).until(server::isHosting);
 
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(home.resolve("data"))))
                 .isEqualTo("rwx------");
-        // Not srvr, which ZooKeeper needs itself: it tells the version and numbers.
-        for (String question : List.of("conf", "cons", "dump", "envi", "mntr", "stat", "wchc")) {
-            try (Socket socket = new Socket(InetAddress.getByName("127.0.0.1"), port)) {
-                socket.getOutputStream().write(question.getBytes(StandardCharsets.US_ASCII));
-                assertThat(new String(socket.getInputStream().readAllBytes(), StandardCharsets.US_ASCII))
-                        .contains("not in the whitelist");
-            }
-        }
     }
 
     @Test
     void portZeroIsRefused() {
-        assertThatThrownBy(() -> new DevelopmentServer(0, directory, TestNode.TICK))
+        assertThatThrownBy(() -> new DevelopmentServer(0, directory, TestNode.TICK, LOGIN))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("between 1 and 65535");
     }
@@ -134,9 +108,9 @@ class EmbeddedServersTest {
         EnsemblePeer p1 = startPeer(ensemble, "n1");
         EnsemblePeer p2 = startPeer(ensemble, "n2");
         EnsemblePeer p3 = startPeer(ensemble, "n3");
-        TestNode n1 = open(new TestNode("n1", 1, ensemble.connectString(), TestNode.OLDEST))
+        TestNode n1 = open(new TestNode(TestNode.node("n1", 1, true), ensemble.connectString("n1"), null, null, LOGIN, TestNode.SESSION))
                 .start();
-        TestNode n2 = open(new TestNode("n2", 2, ensemble.connectString(), TestNode.OLDEST))
+        TestNode n2 = open(new TestNode(TestNode.node("n2", 2, true), ensemble.connectString("n2"), null, null, LOGIN, TestNode.SESSION))
                 .start();
         long epoch = awaitEpoch(n1, n2);
         byte[] data = {1};
@@ -147,7 +121,6 @@ class EmbeddedServersTest {
         p1.close();
         long closed = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begin);
         assertThat(closed).isLessThan(LONG.toMillis());
-        assertThat(configurationsBelow("n1")).isEmpty();
         await().atMost(LONG).until(() -> n1.write(Op.check("/kept", -1)) == Code.OK);
         assertThat(awaitEpoch(n1, n2)).isGreaterThanOrEqualTo(epoch);
         System.out.println("peer stopped in " + closed + " ms; master again after "
@@ -165,7 +138,7 @@ class EmbeddedServersTest {
     @Test
     void aNodeThatIsNotListedHostsNothing() {
         EnsemblePeer peer = open(new EnsemblePeer(
-                EnsembleSettings.parse(List.of("n1@127.0.0.1")), "n9", directory.resolve("n9"), TestNode.TICK, LOGIN));
+                EnsembleSettings.parse(List.of("n1@127.0.0.1"), false), "n9", directory.resolve("n9"), TestNode.TICK, LOGIN));
         peer.start();
         assertThat(directory.resolve("n9")).doesNotExist();
     }
@@ -176,7 +149,7 @@ class EmbeddedServersTest {
         Files.createDirectories(myid.getParent());
         Files.writeString(myid, "7\n");
         EnsemblePeer peer = open(new EnsemblePeer(
-                EnsembleSettings.parse(List.of("n1@127.0.0.1")), "n1", directory, TestNode.TICK, LOGIN));
+                EnsembleSettings.parse(List.of("n1@127.0.0.1"), false), "n1", directory, TestNode.TICK, LOGIN));
         assertThatThrownBy(peer::start)
                 .isInstanceOf(IllegalStateException.class)
                 .hasMessageContaining("is that of peer 7")
@@ -194,7 +167,7 @@ class EmbeddedServersTest {
             texts.add("n" + (i + 1) + "@127.0.0.1:" + ports.get(3 * i) + ":" + ports.get(3 * i + 1) + ":"
                     + ports.get(3 * i + 2));
         }
-        return EnsembleSettings.parse(texts);
+        return EnsembleSettings.parse(texts, false);
     }
 
     private EnsemblePeer startPeer(EnsembleSettings ensemble, String nodeId) {
@@ -206,13 +179,5 @@ class EmbeddedServersTest {
     private <T extends AutoCloseable> T open(T each) {
         opened.add(each);
         return each;
-    }
-
-    /** What ZooKeeper writes beside its data and never deletes. */
-    private List<Path> configurationsBelow(String place) throws IOException {
-        try (Stream<Path> files = Files.list(directory.resolve(place))) {
-            return files.filter(file -> file.getFileName().toString().startsWith("zookeeper.configuration"))
-                    .toList();
-        }
     }
 }

@@ -8,6 +8,7 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -23,6 +24,7 @@ import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.KeeperException;
 import org.apache.zookeeper.ZooDefs;
 import org.apache.zookeeper.ZooKeeper;
+import org.apache.zookeeper.server.NIOServerCnxnFactory;
 import org.apache.zookeeper.server.quorum.auth.SaslQuorumAuthServer;
 import org.hatask.TestZooKeeper;
 import org.jspecify.annotations.Nullable;
@@ -39,6 +41,7 @@ class QuorumStrangersTest {
 
     private static final Duration LONG = Duration.ofSeconds(60);
     private static final String SECRET = "/only-for-the-cluster";
+    private static final String AUTH = "cluster:secret";
     private static final byte[] KEY = random();
     private static final byte[] NEXT_KEY = random();
 
@@ -52,7 +55,7 @@ class QuorumStrangersTest {
     QuorumStrangersTest() throws IOException {
         ports = TestZooKeeper.freePorts(12);
         // Two of three are a quorum.
-        ensemble = EnsembleSettings.parse(List.of(peer("n1", 0), peer("n2", 3), peer("n3", 9)));
+        ensemble = EnsembleSettings.parse(List.of(peer("n1", 0), peer("n2", 3), peer("n3", 9)), false);
     }
 
     private static byte[] random() {
@@ -68,9 +71,9 @@ class QuorumStrangersTest {
     /** One of them is in the middle of a change of keys. */
     @BeforeEach
     void startQuorum() throws Exception {
-        start("n1", new QuorumLogin(List.of(KEY, NEXT_KEY)));
-        start("n2", new QuorumLogin(List.of(NEXT_KEY, KEY)));
-        ZooKeeper client = client(ensemble.connectString());
+        start("n1", new ServerLogin(List.of(KEY, NEXT_KEY), AUTH));
+        start("n2", new ServerLogin(List.of(NEXT_KEY, KEY), AUTH));
+        ZooKeeper client = client(ensemble.connectString("n1"));
         await().atMost(LONG).until(() -> {
             try {
                 client.create(SECRET, new byte[] {1}, ZooDefs.Ids.CREATOR_ALL_ACL, CreateMode.PERSISTENT);
@@ -83,7 +86,7 @@ class QuorumStrangersTest {
         });
     }
 
-    private void start(String nodeId, QuorumLogin login) {
+    private void start(String nodeId, ServerLogin login) {
         EnsemblePeer peer = new EnsemblePeer(ensemble, nodeId, directory.resolve(nodeId), TestNode.TICK, login);
         opened.add(peer);
         peer.start();
@@ -104,20 +107,20 @@ class QuorumStrangersTest {
 
     @Test
     void anObserverWithAnotherKeyIsGivenNothing() throws Exception {
-        isGivenNothing(new QuorumLogin(List.of(random())));
+        isGivenNothing(new ServerLogin(List.of(random()), AUTH));
     }
 
     /** So the attack is one. */
     @Test
     void anObserverWithTheKeyIsGivenAll() throws Exception {
-        ZooKeeper observer = observe(new QuorumLogin(List.of(KEY)));
+        ZooKeeper observer = observe(new ServerLogin(List.of(KEY), AUTH));
 
         await().atMost(LONG).until(() -> hasTheData(observer));
         assertThat(Configuration.getConfiguration().getAppConfigurationEntry("Client"))
                 .isNull();
     }
 
-    private void isGivenNothing(@Nullable QuorumLogin login) throws Exception {
+    private void isGivenNothing(@Nullable ServerLogin login) throws Exception {
         CountDownLatch refusals = new CountDownLatch(8); // Four attempts at both servers.
         AppenderBase<ILoggingEvent> counter = new AppenderBase<>() {
             @Override
@@ -139,7 +142,7 @@ class QuorumStrangersTest {
         assertThat(hasTheData(observer)).isFalse();
     }
 
-    private ZooKeeper observe(@Nullable QuorumLogin login) throws Exception {
+    private ZooKeeper observe(@Nullable ServerLogin login) throws Exception {
         Path home = directory.resolve("observer");
         Files.createDirectories(home.resolve("data"));
         Files.writeString(home.resolve("data").resolve("myid"), "9");
@@ -150,17 +153,17 @@ class QuorumStrangersTest {
             configuration.setProperty("server." + peer.number(), peer.line());
         }
         configuration.setProperty(
-                "server.9", "127.0.0.1:" + ports.get(6) + ":" + ports.get(7) + ":observer;127.0.0.1:" + ports.get(8));
+                "server.9", "127.0.0.1:" + ports.get(6) + ":" + ports.get(7) + ":observer");
         if (login != null) {
             login.addTo(configuration);
         }
-        opened.add(EmbeddedZooKeeper.start(home, configuration));
+        opened.add(EmbeddedZooKeeper.start(configuration, new InetSocketAddress("127.0.0.1", ports.get(8)), new NIOServerCnxnFactory()));
         return client("127.0.0.1:" + ports.get(8));
     }
 
     private ZooKeeper client(String servers) throws Exception {
         ZooKeeper client = new ZooKeeper(servers, 30_000, event -> {});
-        client.addAuthInfo("digest", "cluster:secret".getBytes(StandardCharsets.US_ASCII));
+        client.addAuthInfo("digest", AUTH.getBytes(StandardCharsets.US_ASCII));
         opened.add(client);
         return client;
     }

@@ -42,6 +42,16 @@ final class TestNode extends ElectionNode {
                 operated);
     }
 
+    /** A node that logs in to embedded servers. */
+    TestNode(Node node, String connectString, String own, String auth, ServerLogin login, Duration session) {
+        this(
+                node,
+                new ZooKeeperStore(new ZooKeeperSettings(
+                        "test", connectString, session, TICK, Duration.ofSeconds(1), auth, own, login)),
+                OLDEST,
+                false);
+    }
+
     private TestNode(Node node, ZooKeeperStore store, Strategy strategy, boolean operated) {
         super(node, store, strategy, operated);
         this.store = store;

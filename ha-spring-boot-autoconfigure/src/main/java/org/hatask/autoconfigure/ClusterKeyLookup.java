@@ -26,7 +26,7 @@ final class ClusterKeyLookup {
                 .toList());
     }
 
-    private static byte[] ofThisMachine(MeetingPlace place) {
+    static byte[] ofThisMachine(MeetingPlace place) {
         Path directory = place.directory();
         try {
             return SecretCheck.bytes(new LocalKeyFile(directory).readOrCreate());

@@ -2,13 +2,14 @@ package org.hatask.autoconfigure;
 
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import org.hatask.link.ClusterKeys;
 import org.hatask.supervision.Supervised;
 import org.hatask.zookeeper.DevelopmentServer;
 import org.hatask.zookeeper.EnsemblePeer;
 import org.hatask.zookeeper.EnsembleSettings;
-import org.hatask.zookeeper.QuorumLogin;
+import org.hatask.zookeeper.ServerLogin;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -20,12 +21,13 @@ import org.springframework.util.StringUtils;
  *
  * @param connectString where it is
  * @param own that server of it which lives in this process, {@code host:port}; null when none does
+ * @param login for embedded servers; null for an external ensemble
  * @param tickTime its tick
  * @param hosted checks the server in this process
  * @param stop ends what is hosted here
  */
 record CoordinationServer(
-        String connectString, @Nullable String own, Duration tickTime, Supervised hosted, Runnable stop)
+        String connectString, @Nullable String own, @Nullable ServerLogin login, Duration tickTime, Supervised hosted, Runnable stop)
         implements AutoCloseable, Supervised {
 
     private static final Logger log = LoggerFactory.getLogger(CoordinationServer.class);
@@ -38,7 +40,7 @@ record CoordinationServer(
         List<String> ensemble = zookeeper.embedded().ensemble();
         return ensemble.isEmpty()
                 ? "127.0.0.1:" + zookeeper.embedded().port()
-                : EnsembleSettings.parse(ensemble).connectString();
+                : EnsembleSettings.parse(ensemble, zookeeper.embedded().remoteClients()).servers();
     }
 
     static MeetingPlace place(HaProperties properties) {
@@ -51,10 +53,14 @@ record CoordinationServer(
                 && StringUtils.hasText(host)
                 && !host.equals("::1")
                 && !NodeIdentity.isLoopback(host);
-        // No password is what a missing file or variable leaves behind.
-        boolean isOpen = zookeeper.auth() == null || zookeeper.auth().matches("[^:]*:\\s*");
         return new MeetingPlace(
-                servers, NodeIdentity.isLoopback(servers) && !expectsOthers, isOpen, directory(zookeeper));
+                servers, NodeIdentity.isLoopback(servers) && !expectsOthers, auth(zookeeper) == null, directory(zookeeper));
+    }
+
+    /** Returns {@code ha.zookeeper.auth}, or null if its password is empty, as after a missing file or variable. */
+    private static @Nullable String auth(HaProperties.Zookeeper zookeeper) {
+        String auth = zookeeper.auth();
+        return auth == null || auth.matches("[^:]*:\\s*") ? null : auth;
     }
 
     /** Beside the data of the development server, so that only who works with the same data has the same key. */
@@ -69,34 +75,40 @@ record CoordinationServer(
     }
 
     static CoordinationServer external(HaProperties.Zookeeper zookeeper, String connectString) {
-        return new CoordinationServer(connectString, null, zookeeper.tickTime(), () -> null, () -> {});
+        return new CoordinationServer(connectString, null, null, zookeeper.tickTime(), () -> null, () -> {});
     }
 
     static CoordinationServer ensemble(
             HaProperties.Zookeeper zookeeper, String nodeId, Path dataDir, ClusterKeys keys) {
-        EnsembleSettings ensemble = EnsembleSettings.parse(zookeeper.embedded().ensemble());
+        EnsembleSettings ensemble = EnsembleSettings.parse(zookeeper.embedded().ensemble(), zookeeper.embedded().remoteClients());
+        String connectString = ensemble.connectString(nodeId);
+        ServerLogin login = new ServerLogin(keys.all(), auth(zookeeper));
         Duration tick = DevelopmentServer.tickTime(zookeeper.tickTime(), zookeeper.sessionTimeout());
-        EnsemblePeer peer = new EnsemblePeer(ensemble, nodeId, dataDir, tick, new QuorumLogin(keys.all()));
+        EnsemblePeer peer = new EnsemblePeer(ensemble, nodeId, dataDir, tick, login);
         peer.start();
         String own = ensemble.peerOf(nodeId)
-                .map(EnsembleSettings.Peer::clientAddress)
+                .map(ensemble::clientAddress)
                 .orElse(null);
-        return new CoordinationServer(ensemble.connectString(), own, tick, peer, peer::close);
+        return new CoordinationServer(connectString, own, login, tick, peer, peer::close);
     }
 
-    static CoordinationServer development(HaProperties.Zookeeper zookeeper) {
-        int port = zookeeper.embedded().port();
-        Path dataDir = zookeeper.embedded().dataDir() != null
-                ? zookeeper.embedded().dataDir()
-                : DevelopmentServer.defaultDataDir(port);
+    static CoordinationServer development(HaProperties.Zookeeper zookeeper, MeetingPlace place, ClusterKeys keys) {
+        // Applications with different keys share this server, so the key file beside its data is accepted, too.
+        List<byte[]> accepted = new ArrayList<>(keys.all());
+        try {
+            accepted.add(ClusterKeyLookup.ofThisMachine(place));
+        } catch (MissingSecretException e) {
+            log.debug("No key file in {}: only ha.security.key admits nodes to the development server", place.directory(), e);
+        }
+        ServerLogin login = new ServerLogin(accepted, auth(zookeeper));
         Duration tick = DevelopmentServer.tickTime(zookeeper.tickTime(), zookeeper.sessionTimeout());
-        DevelopmentServer server = new DevelopmentServer(port, dataDir, tick);
+        DevelopmentServer server = new DevelopmentServer(zookeeper.embedded().port(), place.directory(), tick, login);
         log.warn(
                 "No ZooKeeper is configured: the nodes of this machine share a development server at {}. Set"
                         + " ha.zookeeper.connect-string or ha.zookeeper.embedded.ensemble to survive the loss of a machine",
                 server.connectString());
         server.start();
-        return new CoordinationServer(server.connectString(), null, tick, server, server::close);
+        return new CoordinationServer(server.connectString(), null, login, tick, server, server::close);
     }
 
     @Override

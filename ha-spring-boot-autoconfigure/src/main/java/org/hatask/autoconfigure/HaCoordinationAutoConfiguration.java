@@ -94,14 +94,14 @@ public class HaCoordinationAutoConfiguration {
         /** Nothing is started or asked before the key is known, by which the nodes know each other. */
         @Bean(destroyMethod = "close")
         CoordinationServer haCoordinationServer(
-                HaProperties properties, ClusterName cluster, NodeIdentity identity, ClusterKeys keys) {
+                HaProperties properties, ClusterName cluster, NodeIdentity identity, MeetingPlace place, ClusterKeys keys) {
             HaProperties.Zookeeper zookeeper = properties.zookeeper();
             String external = zookeeper.connectString();
             if (StringUtils.hasText(external)) {
                 return CoordinationServer.external(zookeeper, external);
             }
             if (zookeeper.embedded().ensemble().isEmpty()) {
-                return CoordinationServer.development(zookeeper);
+                return CoordinationServer.development(zookeeper, place, keys);
             }
             Path configured = zookeeper.embedded().dataDir();
             Path dataDir = configured != null
@@ -113,7 +113,7 @@ public class HaCoordinationAutoConfiguration {
         @Bean
         ZooKeeperStore haCoordinationStore(
                 HaProperties properties, ClusterName cluster, CoordinationServer server, MeetingPlace place) {
-            if (place.isOpen()) {
+            if (place.isOpen() && server.login() == null) {
                 log.info(
                         "[{}] no ha.zookeeper.auth is set: whoever reaches ZooKeeper at {} can say who is member and"
                                 + " master, and delete durable tasks",
@@ -127,7 +127,8 @@ public class HaCoordinationAutoConfiguration {
                     server.tickTime(),
                     properties.zookeeper().connectionTimeout(),
                     properties.zookeeper().auth(),
-                    server.own()));
+                    server.own(),
+                    server.login()));
         }
     }
 

@@ -348,18 +348,21 @@ public record HaProperties(
     /**
      * @param ensemble peers of an embedded quorum, as nodeId@host[:clientPort:peerPort:electionPort]; the ports
      *     default to 2181, 2888 and 3888. Each named node hosts one peer
+     * @param remoteClients whether the peers of the embedded quorum accept clients from other machines, which nodes
+     *     that host no peer need. Otherwise their client ports listen on loopback
      * @param dataDir where the embedded server keeps its data, over restarts too
      * @param port port of the embedded development server on the loopback address
      */
     public record Embedded(
             @DefaultValue List<String> ensemble,
+            @DefaultValue("false") boolean remoteClients,
             @Nullable Path dataDir,
             @DefaultValue("21810") int port) {
 
         public Embedded {
             ensemble = List.copyOf(ensemble);
             if (!ensemble.isEmpty()) {
-                EnsembleSettings.parse(ensemble);
+                EnsembleSettings.parse(ensemble, remoteClients);
             }
             require(port > 0 && port < 65536, "ha.zookeeper.embedded.port", port, "a port between 1 and 65535");
         }

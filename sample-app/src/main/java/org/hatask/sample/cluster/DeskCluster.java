@@ -142,7 +142,8 @@ final class DeskCluster implements AutoCloseable {
 
     /** Whether the node hosts the leader of the quorum; for nodes that host it themselves. */
     boolean leadsQuorum(NodeProcess node) {
-        return ZooKeeperProcess.mode(ports.zooKeeperClient(nodes.indexOf(node))).equals("leader");
+        // Only the leader listens on its peer port.
+        return Ports.isTaken(ports.zooKeeperPeer(nodes.indexOf(node)));
     }
 
     List<Target> targets() {

@@ -63,13 +63,19 @@ record Ports(int base) {
     }
 
     private void requireFree(int port) {
+        if (isTaken(port)) {
+            throw new ClusterFailure("Port " + port + " is taken. All ports are counted from BASE_PORT=" + base
+                    + "; choose another, for example: BASE_PORT=" + (base + 1000) + " sample-app/cluster up");
+        }
+    }
+
+    static boolean isTaken(int port) {
         try (ServerSocket socket = new ServerSocket()) {
             socket.setReuseAddress(true);
             socket.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
+            return false;
         } catch (IOException e) {
-            throw new ClusterFailure("Port " + port + " is taken (" + e.getMessage()
-                    + "). All ports are counted from BASE_PORT=" + base + "; choose another, for example: BASE_PORT="
-                    + (base + 1000) + " sample-app/cluster up");
+            return true;
         }
     }
 }
