@@ -61,6 +61,11 @@ public final class Paths {
         return root + "/gone";
     }
 
+    /** Returns the parent of the records of {@link CrashWitnesses}. */
+    public String refused() {
+        return root + "/refused";
+    }
+
     public String history() {
         return root + "/history";
     }
@@ -94,6 +99,7 @@ public final class Paths {
                 election(),
                 assigned(),
                 gone(),
+                refused(),
                 epoch(),
                 history(),
                 lease(),

@@ -78,6 +78,7 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
             WaitingParents parents,
             Schedules schedules,
             WaitingWatch waiting,
+            Consumer<String> takeOver,
             List<ScheduledExecutorService> schedulers) {}
 
     /**
@@ -137,6 +138,10 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
             }
             worker.wake();
         });
+        Consumer<String> takeOver = incarnation -> {
+            supervisor.processDied(incarnation);
+            supervising.soon();
+        };
         new Recurring(results::look, scheduler, watch).every(LOOK);
         supervising.every(SUPERVISE);
         new Housekeeper(store, worker.lease(), settings.retention(), System::nanoTime).start(housekeeping, watch);
@@ -149,7 +154,7 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
         WaitingParents parents = new WaitingParents(store, parts, worker::hasSlot, System::nanoTime);
         new Recurring(parents::check, scheduler, watch).every(SUPERVISE);
         running = new Running(
-                watch, worker, results, parents, schedules, waiting, List.of(scheduler, takeover, housekeeping));
+                watch, worker, results, parents, schedules, waiting, takeOver, List.of(scheduler, takeover, housekeeping));
         worker.start();
     }
 
@@ -221,6 +226,14 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
         Running current = running;
         if (current != null && !tasks.stream().map(TaskRecord::task).allMatch(current.waiting()::isPaused)) {
             current.worker().wake();
+        }
+    }
+
+    /** Reassigns the tasks of a process that has died, although it may still be a member. Returns at once. */
+    public void processDied(String incarnation) {
+        Running current = running;
+        if (current != null) {
+            current.takeOver().accept(incarnation);
         }
     }
 

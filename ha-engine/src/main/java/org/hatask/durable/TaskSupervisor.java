@@ -52,6 +52,9 @@ final class TaskSupervisor implements ClusterListener {
     private final Runnable changed;
     private final Set<String> departed = ConcurrentHashMap.newKeySet();
 
+    /** Incarnations whose process has died. Unlike the departed, they may still be members. */
+    private final Set<String> dead = ConcurrentHashMap.newKeySet();
+
     /** What the store's clock said last, and when. */
     private @Nullable Instant lastTime;
 
@@ -87,16 +90,24 @@ final class TaskSupervisor implements ClusterListener {
         after.members().forEach(node -> departed.remove(node.incarnation()));
     }
 
+    /** Lets the next round take the tasks of this incarnation. Does not block. */
+    void processDied(String incarnation) {
+        dead.add(incarnation);
+    }
+
     /** Looks after the tasks of nodes that are gone. */
     synchronized void supervise() {
         if (!lease.isHeld()) {
             return;
         }
         Stages stages = new Stages();
-        stages.run(this::releaseDeparted);
+        boolean anyDied = !dead.isEmpty();
+        stages.run(() -> release(dead, "has died"));
+        stages.run(() -> release(departed, "has left the cluster"));
         stages.run(this::expire);
         stages.run(() -> {
-            if (takeAbandoned()) {
+            // After a death, another node may have been first to release tasks that only this node can run.
+            if (takeAbandoned() || anyDied) {
                 changed.run();
             }
         });
@@ -195,19 +206,19 @@ final class TaskSupervisor implements ClusterListener {
         return nanos - steadyAgain >= 0;
     }
 
-    private void releaseDeparted() {
-        if (departed.isEmpty()) {
+    private void release(Set<String> incarnations, String event) {
+        if (incarnations.isEmpty()) {
             return;
         }
-        Set<String> gone = Set.copyOf(departed);
+        Set<String> gone = Set.copyOf(incarnations);
         for (String worker : store.workers()) {
             if (gone.contains(WorkerLease.incarnationOf(worker))) {
-                log.info("The node of worker {} has left the cluster: its durable tasks are taken from it", OneLine.of(worker));
+                log.info("The node of worker {} {}; its durable tasks are reassigned", OneLine.of(worker), event);
                 store.release(worker);
             }
         }
-        // Whoever is gone cannot register anew, and one that returns is known by its membership.
-        departed.removeAll(gone);
+        // A node that is alive after all registers as a new worker, which must keep its tasks.
+        incarnations.removeAll(gone);
     }
 
     /** Whether tasks can be taken by others now. */

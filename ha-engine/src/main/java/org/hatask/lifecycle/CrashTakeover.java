@@ -5,6 +5,7 @@ import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -15,19 +16,21 @@ import org.hatask.cluster.ClusterView;
 import org.hatask.cluster.Master;
 import org.hatask.cluster.MasterElection;
 import org.hatask.cluster.Node;
+import org.hatask.coordination.CrashWitnesses;
 import org.hatask.link.LinkTransport;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Never lets a master out of sight. Every node keeps a link to the master of the cluster, and that one to the masters of groups. A link
- * closes when its process dies; where a fresh connection is refused then, the process is gone, and its mastership goes to another
- * without waiting for the end of the session. Who is paused, overloaded or cut off refuses nothing, and is not deposed before its
- * session ends. Nor is one that this node has never reached: the address that it announces may be wrong, and whoever is refused there
- * knows nothing of its process.
+ * Detects that the process of another node has died, without waiting for the end of its session. Every node keeps a link to the master
+ * of the cluster and to a few other members, and the master keeps links to the masters of groups. A link closes when its process dies. If a
+ * new connection is then refused, a master is deposed, and any member is reported to {@link CrashWitnesses}.
  *
- * <p>Told of changes on the threads that bring them; the monitor guards the state and keeps the order of what is attended.
+ * <p>A paused, overloaded or cut-off process refuses nothing. A refusal at an address that this node has never reached is ignored,
+ * because the address may be wrong.
+ *
+ * <p>Called on the threads that deliver the changes. The monitor guards the state and the order of the attended nodes.
  */
 public final class CrashTakeover implements LinkTransport.Attendant {
 
@@ -36,9 +39,13 @@ public final class CrashTakeover implements LinkTransport.Attendant {
     /** All of a cluster of three; in a large one the links stay few. */
     private static final int SUCCESSORS = 2;
 
+    /** How many members each node watches. Two witnesses remain if one of the three dies together with the watched node. */
+    private static final int NEIGHBOURS = 3;
+
     private final ClusterState cluster;
     private final MasterElection election;
     private final Consumer<Node> groups;
+    private final BiConsumer<Node, Boolean> neighbours;
     private final Links links;
     private final Predicate<Node> linked;
 
@@ -61,19 +68,21 @@ public final class CrashTakeover implements LinkTransport.Attendant {
      * @param groups told on the master of the cluster that the process of a master of groups is gone
      */
     public CrashTakeover(
-            ClusterState cluster, MasterElection election, Consumer<Node> groups, LinkTransport transport) {
-        this(cluster, election, groups, transport::attend, node -> transport.links().stream()
+            ClusterState cluster, MasterElection election, Consumer<Node> groups, CrashWitnesses witnesses, LinkTransport transport) {
+        this(cluster, election, groups, witnesses::report, transport::attend, node -> transport.links().stream()
                 .anyMatch(link -> link.dialled() && link.incarnation().equals(node.incarnation())));
     }
 
     /**
+     * @param neighbours called with a watched member and whether it refused a connection
      * @param linked whether this node has opened a link to that one, which still stands
      */
     public CrashTakeover(
-            ClusterState cluster, MasterElection election, Consumer<Node> groups, Links links, Predicate<Node> linked) {
+            ClusterState cluster, MasterElection election, Consumer<Node> groups, BiConsumer<Node, Boolean> neighbours, Links links, Predicate<Node> linked) {
         this.cluster = cluster;
         this.election = election;
         this.groups = groups;
+        this.neighbours = neighbours;
         this.links = links;
         this.linked = linked;
         cluster.addObserver(this::look);
@@ -82,7 +91,7 @@ public final class CrashTakeover implements LinkTransport.Attendant {
     private synchronized void look() {
         ClusterView view = cluster.view();
         List<Node> targets =
-                Stream.concat(masters(view).stream(), successors(view)).toList();
+                Stream.of(masters(view).stream(), successors(view), neighbours(view)).flatMap(nodes -> nodes).distinct().toList();
         Set<String> incarnations = targets.stream().map(Node::incarnation).collect(Collectors.toSet());
         reached.retainAll(incarnations);
         complained.retainAll(incarnations);
@@ -97,6 +106,16 @@ public final class CrashTakeover implements LinkTransport.Attendant {
                 .sorted(Comparator.comparing(Node::startedAt))
                 .limit(SUCCESSORS)
                 .filter(node -> !node.isSameProcessAs(view.self()));
+    }
+
+    /** Returns the members after this node in the ring of incarnations. Their order is random, so neighbours rarely share a machine. */
+    private static Stream<Node> neighbours(ClusterView view) {
+        String self = view.self().incarnation();
+        return view.members().stream()
+                .filter(node -> node.listens() && !node.isSameProcessAs(view.self()))
+                .sorted(Comparator.comparing((Node node) -> node.incarnation().compareTo(self) < 0)
+                        .thenComparing(Node::incarnation))
+                .limit(NEIGHBOURS);
     }
 
     private List<Node> masters(ClusterView view) {
@@ -123,6 +142,9 @@ public final class CrashTakeover implements LinkTransport.Attendant {
     public void gone(Node target) {
         boolean known;
         synchronized (this) {
+            if (reached.contains(target.incarnation()) && neighbours(cluster.view()).anyMatch(target::isSameProcessAs)) {
+                neighbours.accept(target, true);
+            }
             if (masters(cluster.view()).stream().noneMatch(target::isSameProcessAs)) {
                 reached.remove(target.incarnation()); // Should it be elected after this, it lives.
                 return;
@@ -155,6 +177,7 @@ public final class CrashTakeover implements LinkTransport.Attendant {
     public void reached(Node target) {
         synchronized (this) {
             reached.add(target.incarnation());
+            neighbours.accept(target, false);
         }
         Master current = cluster.view().master();
         if (current != null && current.is(target)) {

@@ -418,7 +418,7 @@ public final class LinkTransport implements TaskTransport {
         }
 
         private void complain(String reason) {
-            if (!ended.get() && complaints.isNew(Handshake.Peer.of(target), reason, System.nanoTime())) {
+            if (!ended.get() && !peer.isLeaving() && complaints.isNew(Handshake.Peer.of(target), reason, System.nanoTime())) {
                 log.warn("No link to {}: {}", target, reason);
             }
         }

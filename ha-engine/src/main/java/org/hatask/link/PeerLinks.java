@@ -132,7 +132,8 @@ final class PeerLinks {
     synchronized boolean wantsDial(boolean atOnce, long now) {
         boolean pausing = !atOnce && unreachable != null && now - unreachableUntil < 0;
         Link open = firstOpen();
-        if (closed || leaving || dialling || pausing || open != null && open.isDialled()) {
+        // A draining process is dialled when its last link has closed, because it may have been killed.
+        if (closed || dialling || pausing || open != null && (leaving || open.isDialled())) {
             return false;
         }
         dialling = true;
@@ -199,6 +200,10 @@ final class PeerLinks {
     /** Null when nobody waits for any. */
     synchronized @Nullable CompletableFuture<byte[]> awaitedStatistics() {
         return awaitedStatistics == null || awaitedStatistics.isDone() ? null : awaitedStatistics;
+    }
+
+    synchronized boolean isLeaving() {
+        return leaving;
     }
 
     synchronized void leaving() {

@@ -122,6 +122,7 @@ final class SimulatedNode implements MastershipListener {
                         groups.isGone(gone);
                     }
                 },
+                (neighbour, refused) -> {},
                 (targets, attendant) -> links.attend(this, targets, attendant),
                 target -> links.isLinked(this, target));
     }

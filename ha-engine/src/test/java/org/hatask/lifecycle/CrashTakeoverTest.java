@@ -32,11 +32,17 @@ class CrashTakeoverTest {
             getClass().getClassLoader(),
             new Class<?>[] {MasterElection.class},
             (proxy, method, arguments) -> told.add(method.getName()));
+    private final List<Node> witnessed = new ArrayList<>();
     private List<Node> attended = List.of();
     private final CrashTakeover takeover = new CrashTakeover(
             cluster,
             election,
             node -> told.add("groups"),
+            (node, refused) -> {
+                if (refused) {
+                    witnessed.add(node);
+                }
+            },
             (targets, attendant) -> attended = List.copyOf(targets),
             node -> false);
 
@@ -78,6 +84,22 @@ class CrashTakeoverTest {
         cluster.setMaster(null);
         cluster.setMembers(oldestFirst.subList(1, 5), Orders.NONE);
 
-        assertThat(attended).isEqualTo(oldestFirst.subList(1, 3));
+        assertThat(attended).isEqualTo(oldestFirst.subList(1, 4));
+    }
+
+    @Test
+    void aWorkerIsReportedOnlyIfItWasReachedBefore() {
+        takeover.gone(oldestFirst.get(2));
+        takeover.gone(successor);
+        assertThat(witnessed).containsExactly(successor);
+    }
+
+    @Test
+    void aNodeOfALargeClusterKeepsFewLinksEvenWithoutAMaster() {
+        List<Node> many = new ArrayList<>(oldestFirst.subList(1, 5));
+        IntStream.range(10, 100).forEach(i -> many.add(aNode("m" + i, "j" + i).at("http://host:90" + i).startedAt(Instant.ofEpochSecond(i)).build()));
+        cluster.setMaster(null);
+        cluster.setMembers(many, Orders.NONE);
+        assertThat(attended).extracting(Node::incarnation).containsExactly("i1", "i2", "j10", "j11", "j12");
     }
 }

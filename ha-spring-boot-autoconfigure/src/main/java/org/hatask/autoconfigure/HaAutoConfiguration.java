@@ -11,6 +11,7 @@ import org.hatask.cluster.Coordination;
 import org.hatask.cluster.MasterElection;
 import org.hatask.cluster.Membership;
 import org.hatask.cluster.NodeTasks;
+import org.hatask.coordination.CrashWitnesses;
 import org.hatask.coordination.Store;
 import org.hatask.coordination.groups.StoreGroups;
 import org.hatask.dispatch.Dispatcher;
@@ -390,8 +391,9 @@ public class HaAutoConfiguration {
     @Bean
     @ConditionalOnProperty(prefix = "ha.election", name = "crash-takeover", matchIfMissing = true)
     CrashTakeover haCrashTakeover(
-            ClusterState cluster, MasterElection election, StoreGroups groups, LinkTransport transport) {
-        return new CrashTakeover(cluster, election, groups::isGone, transport);
+            ClusterState cluster, MasterElection election, StoreGroups groups, Store store, TaskManager durable, LinkTransport transport) {
+        CrashWitnesses witnesses = new CrashWitnesses(store, cluster, durable::processDied);
+        return new CrashTakeover(cluster, election, groups::isGone, witnesses, transport);
     }
 
     @Bean

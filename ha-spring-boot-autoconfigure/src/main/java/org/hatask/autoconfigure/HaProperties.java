@@ -218,8 +218,8 @@ public record HaProperties(
      *     primary-backup, which allow no other
      * @param waitTime how long a call waits for a node that can take it, such as a master during an election. Should be longer
      *     than the ZooKeeper session
-     * @param crashTakeover whether a master whose process is gone, so that connections to it are refused, is replaced at once
-     *     instead of at the end of its ZooKeeper session
+     * @param crashTakeover whether a node whose process is gone, so that connections to it are refused, loses its mastership and its
+     *     durable tasks at once instead of at the end of its session
      */
     public record Election(
             @Nullable Strategy strategy,

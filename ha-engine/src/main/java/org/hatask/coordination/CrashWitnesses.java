@@ -1,0 +1,173 @@
+package org.hatask.coordination;
+
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import org.hatask.cluster.ClusterState;
+import org.hatask.cluster.Node;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides that the process of a member is gone before its session ends, so that its durable tasks can restart elsewhere.
+ *
+ * <p>A node whose connection to a member is refused writes the record {@code /refused/<member>~<witness>}, with the incarnations of
+ * both. Every node reads these records, and two witnesses prove a death. A member that is alive answers with the record
+ * {@code <member>~<member>}, which lists the witnesses that no longer count. A single witness is enough only if no other node is left to
+ * confirm it, and only after the member has had time to answer.
+ *
+ * <p>The loop owns all state. The public methods can be called on any thread.
+ */
+public final class CrashWitnesses {
+
+    /** How long the last remaining node waits for an answer. */
+    static final Duration ANSWER_TIME = Duration.ofMillis(750);
+
+    private static final int ENOUGH = 2;
+    private static final String SEPARATOR = "~";
+
+    private final Store store;
+    private final Loop loop;
+    private final ClusterState state;
+    private final Consumer<String> dead;
+    private final Store.Copy copy;
+
+    /** The records of this node, by the incarnation that they are about. */
+    private final Map<String, OwnRecord> records = new HashMap<>();
+
+    /** The incarnations that refused this node's last connection. */
+    private final Set<String> refusing = new HashSet<>();
+
+    /** When this node first read each of its own unanswered records from the store, in nanoseconds. */
+    private final Map<String, Long> unansweredSince = new HashMap<>();
+
+    private final Set<String> reported = new HashSet<>();
+    private boolean started;
+
+    /**
+     * Starts to read the records when this node has joined.
+     *
+     * @param dead called on the loop with the incarnation of each process that is gone; must not block
+     */
+    public CrashWitnesses(Store store, ClusterState state, Consumer<String> dead) {
+        this.store = store;
+        this.loop = store.loop();
+        this.state = state;
+        this.dead = dead;
+        this.copy = store.copy(store.paths().refused(), true, this::evaluate, this::evaluate);
+        state.addObserver(() -> loop.execute(this::viewChanged));
+        store.followSession(session -> records.values().forEach(OwnRecord::check), () -> {});
+    }
+
+    /** Records that a member, which this node has reached before, refuses connections, or withdraws that record. */
+    public void report(Node member, boolean refused) {
+        loop.execute(() -> {
+            if (!refused) {
+                withdraw(member.incarnation());
+            } else if (refusing.add(member.incarnation())) {
+                record(member.incarnation()).want(new byte[0]);
+            }
+        });
+    }
+
+    private void withdraw(String incarnation) {
+        if (refusing.remove(incarnation)) {
+            record(incarnation).want(null);
+        }
+    }
+
+    private OwnRecord record(String incarnation) {
+        return records.computeIfAbsent(incarnation, any -> new OwnRecord(store, path(any, self()), found -> true));
+    }
+
+    private String path(String member, String witness) {
+        return store.paths().refused() + "/" + member + SEPARATOR + witness;
+    }
+
+    private String self() {
+        return state.view().self().incarnation();
+    }
+
+    private Set<String> members() {
+        return state.view().members().stream().map(Node::incarnation).collect(Collectors.toSet());
+    }
+
+    private void viewChanged() {
+        if (!started && state.view().isJoined()) {
+            started = true;
+            copy.start();
+        }
+        if (!records.isEmpty()) {
+            evaluate();
+            // A deposed master leaves the members at once, possibly before the other nodes have counted its witnesses.
+            loop.schedule(ANSWER_TIME.multipliedBy(4), this::removeObsoleteRecords);
+        }
+    }
+
+    private void removeObsoleteRecords() {
+        Set<String> members = members();
+        List.copyOf(refusing).stream().filter(each -> !members.contains(each)).forEach(this::withdraw);
+        records.entrySet()
+                .removeIf(each -> !members.contains(each.getKey()) && each.getValue().isGone());
+    }
+
+    private void evaluate() {
+        Set<String> members = members();
+        Map<String, Set<String>> witnesses = readWitnesses(members);
+        answer(witnesses.remove(self()));
+        witnesses.forEach((member, all) -> copy.get(path(member, member))
+                .ifPresent(answer -> all.removeAll(List.of(new String(answer.value(), StandardCharsets.UTF_8).split(SEPARATOR)))));
+
+        Set<String> gone = provenAlone(witnesses, members);
+        witnesses.forEach((member, all) -> {
+            if (all.size() >= ENOUGH) {
+                gone.add(member);
+            }
+        });
+        reported.retainAll(gone);
+        gone.stream().filter(reported::add).forEach(dead);
+    }
+
+    /** Returns the witnesses of each incarnation. Only members count as witnesses. */
+    private Map<String, Set<String>> readWitnesses(Set<String> members) {
+        Map<String, Set<String>> witnesses = new HashMap<>();
+        for (Entry entry : copy.all()) {
+            String[] names =
+                    entry.path().substring(entry.path().lastIndexOf('/') + 1).split(SEPARATOR);
+            if (names.length == 2 && !names[0].equals(names[1]) && members.contains(names[1])) {
+                witnesses.computeIfAbsent(names[0], any -> new TreeSet<>()).add(names[1]);
+            }
+        }
+        return witnesses;
+    }
+
+    private void answer(@Nullable Set<String> witnesses) {
+        if (witnesses != null) {
+            record(self()).want(String.join(SEPARATOR, witnesses).getBytes(StandardCharsets.UTF_8));
+        } else if (records.containsKey(self())) {
+            record(self()).want(null);
+        }
+    }
+
+    /** Returns the incarnations that refuse this node, if all other members do and none has answered in time. */
+    private Set<String> provenAlone(Map<String, Set<String>> witnesses, Set<String> members) {
+        long now = loop.nanoTime();
+        Set<String> unanswered = new HashSet<>(refusing);
+        unanswered.removeIf(member -> !witnesses.getOrDefault(member, Set.of()).contains(self()));
+        unansweredSince.keySet().retainAll(unanswered);
+        for (String member : unanswered) {
+            if (unansweredSince.putIfAbsent(member, now) == null) {
+                loop.schedule(ANSWER_TIME, this::evaluate);
+            }
+        }
+        unanswered.removeIf(member -> now - unansweredSince.getOrDefault(member, now) < ANSWER_TIME.toNanos());
+        boolean alone = members.stream().allMatch(member -> member.equals(self()) || unanswered.contains(member));
+        return alone && store.session() != null ? unanswered : new HashSet<>();
+    }
+}

@@ -1,0 +1,85 @@
+package org.hatask.coordination;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+import static org.hatask.cluster.NodeBuilder.aNode;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.IntStream;
+import org.hatask.cluster.ClusterState;
+import org.hatask.cluster.Node;
+import org.hatask.cluster.Orders;
+import org.hatask.coordination.memory.MemoryServer;
+import org.hatask.coordination.memory.MemoryStore;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** A member that a test does not start stands for a process that is dead or frozen: it answers no witness. */
+class CrashWitnessesTest {
+
+    private final MemoryServer server = new MemoryServer();
+    private final List<MemoryStore> stores = new ArrayList<>();
+    private final List<String> reports = new CopyOnWriteArrayList<>();
+    private final List<Node> nodes =
+            IntStream.range(0, 4).mapToObj(i -> aNode("n" + i, "i" + i).build()).toList();
+
+    private CrashWitnesses start(int index, int members) {
+        MemoryStore store = new MemoryStore("test", server);
+        stores.add(store);
+        ClusterState state = new ClusterState(nodes.get(index), Runnable::run);
+        CrashWitnesses witnesses = new CrashWitnesses(store, state, dead -> reports.add(dead + " on n" + index));
+        store.start();
+        state.setMembers(nodes.subList(0, members), Orders.NONE);
+        return witnesses;
+    }
+
+    @AfterEach
+    void close() {
+        stores.forEach(MemoryStore::close);
+    }
+
+    private void assertNoDeath() {
+        await().during(CrashWitnesses.ANSWER_TIME.multipliedBy(2)).until(reports::isEmpty);
+    }
+
+    private void awaitRecords(int count) {
+        MemoryStore store = stores.get(0);
+        await().ignoreExceptions()
+                .untilAsserted(() -> assertThat(store.session().names(store.paths().refused(), null).join())
+                        .hasSize(count));
+    }
+
+    @Test
+    void oneWitnessProvesNothingAndTwoProveADeathToEveryNode() {
+        CrashWitnesses first = start(0, 4);
+        CrashWitnesses second = start(1, 4);
+        start(2, 4);
+        first.report(nodes.get(3), true);
+        assertNoDeath();
+
+        second.report(nodes.get(3), true);
+        await().untilAsserted(() -> assertThat(reports).containsExactlyInAnyOrder("i3 on n0", "i3 on n1", "i3 on n2"));
+    }
+
+    @Test
+    void theLastRemainingNodeNeedsNoSecondWitness() {
+        CrashWitnesses last = start(0, 3);
+        last.report(nodes.get(1), true);
+        last.report(nodes.get(2), true);
+        await().untilAsserted(() -> assertThat(reports).containsExactlyInAnyOrder("i1 on n0", "i2 on n0"));
+    }
+
+    @Test
+    void aLivingNodeRefutesItsOnlyWitness() {
+        CrashWitnesses wrong = start(0, 2);
+        start(1, 2);
+        wrong.report(nodes.get(1), true);
+        awaitRecords(2);
+        assertNoDeath();
+
+        wrong.report(nodes.get(1), false);
+        awaitRecords(0);
+    }
+}

@@ -1,0 +1,119 @@
+package org.hatask.sample.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
+import org.hatask.Proof;
+import org.hatask.jdbc.DatabaseKind;
+import org.hatask.jdbc.DatabaseServer;
+import org.hatask.jdbc.NeedsDatabase;
+import org.hatask.proof.ProofNode;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** The durable task of a killed worker restarts long before the worker's session ends. That of a frozen worker does not. */
+@Proof
+@Timeout(900)
+class DeadWorkerIT extends ProcessTest {
+
+    private static final Duration SESSION = Duration.ofSeconds(10);
+
+    /** No session ends this soon after a death, because a node renews its session at least three times in its length. */
+    private static final Duration BOUND = Duration.ofSeconds(5);
+
+    private final ProofClient client = new ProofClient();
+    private Path runs;
+    private int number;
+
+    @Test
+    void withZooKeeper() throws Exception {
+        start(null);
+        killWorkers();
+    }
+
+    @Test
+    @NeedsDatabase(DatabaseKind.POSTGRESQL)
+    void withTheDatabase() throws Exception {
+        DatabaseServer server = open(DatabaseServer.postgreSql());
+        start(
+                new Database(server.url(), server.user(), ""),
+                "--ha.coordination.type=jdbc",
+                "--ha.jdbc.initialize-schema=always");
+        killWorkers();
+    }
+
+    private void start(Database database, String... properties) throws Exception {
+        Path directory = Files.createTempDirectory("ha-runs-");
+        open(() -> DeskCluster.delete(directory));
+        runs = directory;
+        List<String> all = new ArrayList<>(List.of(properties));
+        all.add("--proof.directory=" + runs);
+        all.add("--ha.tasks.[repeatable].role=WORKER");
+        startCluster(SESSION, Duration.ofSeconds(20), program(ProofNode.class), database, all.toArray(String[]::new));
+    }
+
+    private void killWorkers() throws Exception {
+        NodeProcess worker = startTask();
+        assertThat(timeToRestart("kill -9", worker, worker::kill9)).isLessThan(BOUND);
+        restartAll();
+
+        NodeProcess draining = startTask();
+        draining.terminate();
+        draining.await("drained", PATIENCE, () -> read(draining.log()).contains("Node " + draining.id() + " drains"));
+        assertThat(timeToRestart("kill -9 while draining", draining, draining::kill9))
+                .isLessThan(BOUND);
+        restartAll();
+
+        NodeProcess frozen = startTask();
+        assertThat(timeToRestart("kill -STOP", frozen, frozen::pause)).isGreaterThan(BOUND);
+        frozen.resume();
+    }
+
+    private void restartAll() {
+        cluster.nodes().stream().filter(node -> !node.isAlive()).forEach(this::restart);
+    }
+
+    /** Starts a task that outlasts the test, and returns its node. */
+    private NodeProcess startTask() throws Exception {
+        awaitAgreement();
+        // A node can only witness the death of a process that it has reached, and no status shows that it has.
+        Waiting.pause(Duration.ofSeconds(3));
+        client.submit(cluster.nodes().get(0), "repeatable", ++number, 900_000);
+        return awaitStart(null);
+    }
+
+    private Duration timeToRestart(String what, NodeProcess worker, Runnable fault) {
+        Instant start = Instant.now();
+        fault.run();
+        awaitStart(worker);
+        Duration took = Duration.between(start, Instant.now());
+        say("FIGURE %s of a worker: its task restarted after %d ms", what, took.toMillis());
+        return took;
+    }
+
+    private NodeProcess awaitStart(NodeProcess except) {
+        Supplier<Optional<NodeProcess>> found = () -> cluster.nodes().stream()
+                .filter(node -> node != except)
+                .filter(node -> read(runs.resolve(node.id() + ".runs")).contains("begin repeatable " + number + " "))
+                .findFirst();
+        assertThat(Waiting.until(PATIENCE, () -> found.get().isPresent())).isTrue();
+        return found.get().orElseThrow();
+    }
+
+    private static String read(Path file) {
+        try {
+            return Files.readString(file);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+}
