@@ -35,6 +35,7 @@ public interface HaSchedules {
      * Ends a schedule; a run that goes on may end.
      *
      * @return false when there was none
+     * @throws IllegalArgumentException if the id is empty: a schedule of {@code @Scheduled} exists as long as a node declares it
      */
     boolean remove(String task, String id);
 }

@@ -22,6 +22,7 @@ import org.hatask.execute.Attempt;
 import org.hatask.execute.ByValue;
 import org.hatask.execute.Nesting;
 import org.hatask.execute.Outcome;
+import org.hatask.execute.ScheduledTimes;
 import org.hatask.execute.TaskDefinition;
 import org.hatask.execute.TaskExecutor;
 import org.hatask.execute.TaskObserver;
@@ -352,7 +353,7 @@ public final class Dispatcher implements AutoCloseable {
         boolean onlyHere = task.offRole() != OffRole.FORWARD;
         return new Execution(
                 task,
-                taskIds.next(),
+                ScheduledTimes.append(taskIds.next(), FiringProcessor.takeFiring(task)),
                 memory.retry(),
                 executor.callerContext().capture(),
                 onlyHere,

@@ -1,5 +1,6 @@
 package org.hatask.dispatch;
 
+import java.time.Instant;
 import org.hatask.execute.TaskDefinition;
 import org.jspecify.annotations.Nullable;
 
@@ -9,10 +10,11 @@ public interface DurableCalls {
     /**
      * Records the call.
      *
+     * @param scheduledTime the planned time if Spring's scheduler makes the call, otherwise null
      * @return what the method returns: nothing, or a future of the result
      */
     @Nullable
-    Object call(TaskDefinition task, @Nullable Object[] arguments);
+    Object call(TaskDefinition task, @Nullable Object[] arguments, @Nullable Instant scheduledTime);
 
     /** Whether the cluster itself executes the task at its planned times, so that Spring's firings do not count. */
     boolean isScheduled(TaskDefinition task);

@@ -1,6 +1,10 @@
 package org.hatask.dispatch;
 
 import java.lang.reflect.Method;
+import java.time.Instant;
+import java.time.ZoneId;
+import java.time.ZonedDateTime;
+import org.hatask.execute.ScheduledTimes;
 import org.hatask.execute.TaskDefinition;
 import org.jspecify.annotations.Nullable;
 import org.springframework.scheduling.annotation.ScheduledAnnotationBeanPostProcessor;
@@ -29,13 +33,16 @@ public final class FiringProcessor extends ScheduledAnnotationBeanPostProcessor 
         return task.scheduled() && task.method().equals(FIRED.get());
     }
 
-    /** Whether this call is the firing of the task. Answers so only once: what the method calls in turn are calls like any other. */
-    static boolean takeFiring(TaskDefinition task) {
-        boolean firing = isFiring(task);
-        if (firing) {
-            FIRED.remove();
+    /**
+     * Returns the planned time if this call is the firing of the task, otherwise null. Returns it only once, because calls that the method
+     * makes in turn are ordinary calls.
+     */
+    static @Nullable Instant takeFiring(TaskDefinition task) {
+        if (!isFiring(task)) {
+            return null;
         }
-        return firing;
+        FIRED.remove();
+        return ScheduledTimes.ofFiring(task.timings(), ZonedDateTime.now(ZoneId.systemDefault()));
     }
 
     /** Is what others take it for, and lets Spring's own do the work. */

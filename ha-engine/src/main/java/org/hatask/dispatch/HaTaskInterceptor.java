@@ -90,7 +90,7 @@ public final class HaTaskInterceptor implements MethodInterceptor {
     }
 
     private @Nullable Object dispatch(TaskDefinition task, MethodInvocation invocation, Engine ha) throws Throwable {
-        boolean fired = FiringProcessor.takeFiring(task);
+        boolean fired = FiringProcessor.isFiring(task);
         if (fired) {
             if (ha.durable().isScheduled(task) || !ha.mastership().isHeld()) {
                 return nothing(task);
@@ -113,7 +113,7 @@ public final class HaTaskInterceptor implements MethodInterceptor {
             throw blocking(task);
         }
         if (task.isDurable()) {
-            return ha.durable().call(task, invocation.getArguments());
+            return ha.durable().call(task, invocation.getArguments(), FiringProcessor.takeFiring(task));
         }
         TaskDefinition called = fired ? task.asRun() : task;
         return task.async()

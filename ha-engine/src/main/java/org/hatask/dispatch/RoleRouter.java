@@ -55,7 +55,7 @@ public final class RoleRouter {
                 };
         return wrongRole != null
                 ? wrongRole
-                : node.lacks(task.name(), task.signature())
+                : node.lacks(task.nameOn(node), task.signature())
                         .map(lack -> "it " + lack)
                         .orElse(null);
     }
@@ -63,7 +63,7 @@ public final class RoleRouter {
     /** Those of the candidates that can execute the task, as far as their records tell. */
     static List<Node> able(List<Node> candidates, TaskDefinition task) {
         return keep(
-                candidates, node -> node.lacks(task.name(), task.signature()).isEmpty());
+                candidates, node -> node.lacks(task.nameOn(node), task.signature()).isEmpty());
     }
 
     /** The list itself when all are kept: so it is as a rule, and every call asks. */
@@ -84,7 +84,7 @@ public final class RoleRouter {
     /** What the candidates lack for the task, as words for a message; empty when all may execute it. */
     static String whyUnable(ClusterView view, List<Node> candidates, TaskDefinition task, Partition partition) {
         return candidates.stream()
-                .flatMap(node -> node.lacks(task.name(), task.signature()).stream()
+                .flatMap(node -> node.lacks(task.nameOn(node), task.signature()).stream()
                         .map(lack ->
                                 (view.isMaster(node, partition) ? "the master " : "node ") + node.id() + " " + lack))
                 .collect(Collectors.joining(", "));

@@ -19,12 +19,12 @@ final class AttemptJournal implements Journal {
     private final ArgumentCodec codec;
     private final Optional<Instant> scheduledTime;
 
-    AttemptJournal(TaskInHand held, ChangeWriter writer, TaskStore store, ArgumentCodec codec) {
+    AttemptJournal(TaskInHand held, Optional<Instant> scheduledTime, ChangeWriter writer, TaskStore store, ArgumentCodec codec) {
         this.held = held;
         this.writer = writer;
         this.store = store;
         this.codec = codec;
-        this.scheduledTime = Optional.ofNullable(held.record().recurrence()).map(Recurrence::next);
+        this.scheduledTime = scheduledTime;
     }
 
     @Override

@@ -195,7 +195,7 @@ final class AttemptRunner {
             outcome = executor.submit(
                     attempt,
                     () -> codec.readArguments(task, call.arguments().getBytes(StandardCharsets.UTF_8)),
-                    new AttemptJournal(held, writer, store, codec));
+                    new AttemptJournal(held, record.scheduledTime(), writer, store, codec));
         } catch (RuntimeException | Error e) {
             log.error("Task {} could not be handed to the executor", held, e);
             end(held, now -> now.givenBack(store.now()));

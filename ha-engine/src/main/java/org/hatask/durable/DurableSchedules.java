@@ -66,6 +66,11 @@ public final class DurableSchedules implements HaSchedules {
 
     @Override
     public boolean remove(String task, String id) {
+        if (id.isEmpty()) {
+            throw new IllegalArgumentException("The schedule of task " + task
+                    + " cannot be removed without an id. A schedule of @Scheduled exists as long as a node declares it;"
+                    + " an operator can pause it.");
+        }
         return write(
                         "the removal of schedule '" + id + "' of task " + task,
                         schedules -> schedules.find(task, id),

@@ -29,6 +29,7 @@ import org.hatask.dispatch.DurableCalls;
 import org.hatask.execute.ArgumentCodec;
 import org.hatask.execute.CallerContext;
 import org.hatask.execute.CodecException;
+import org.hatask.execute.ScheduledTimes;
 import org.hatask.execute.TaskDefinition;
 import org.hatask.execute.TaskRegistry;
 import org.jspecify.annotations.Nullable;
@@ -68,8 +69,11 @@ public final class DurableTasks implements HaTasks, DurableCalls {
     }
 
     @Override
-    public @Nullable Object call(TaskDefinition task, @Nullable Object[] arguments) {
+    public @Nullable Object call(TaskDefinition task, @Nullable Object[] arguments, @Nullable Instant scheduledTime) {
         Submission submission = new Submission(task, json(task, arguments));
+        if (scheduledTime != null) {
+            submission.key = ScheduledTimes.append(Schedules.KEY, scheduledTime);
+        }
         if (!task.async()) {
             submission.submit();
             return null;
@@ -219,10 +223,20 @@ public final class DurableTasks implements HaTasks, DurableCalls {
             }
         }
 
+        /** A renamed task is stored where its key is already used, or else under a name that old nodes have, too. */
+        private String storedName() {
+            if (task.formerNames().isEmpty()) {
+                return task.name();
+            }
+            Optional<TaskRecord> known = key == null ? Optional.empty() : manager.find(task.name(), key);
+            return known.map(TaskRecord::task)
+                    .orElseGet(() -> task.nameKnownTo(cluster.view().members()));
+        }
+
         private TaskRecord record(String id, Instant now) {
             return TaskRecord.submitted(
                     id,
-                    task.name(),
+                    storedName(),
                     task.signature(),
                     new RecordedCall(callerContext.capture(), arguments).text(),
                     now,

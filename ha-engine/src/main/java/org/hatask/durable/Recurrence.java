@@ -14,20 +14,20 @@ import org.hatask.execute.CronTimes;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What makes a task a schedule: its record does not end with a run, but waits for the next planned time. So whoever writes what became
- * of a run has written when the next one is due, and there is no moment at which a node could die and take the schedule with it; and as
- * one record is in one node's hands, runs do not overlap.
+ * Makes a task a schedule: after a run, the record waits for the next planned time. The outcome of a run and the next time are one write,
+ * so a node that dies cannot lose the schedule. Only one node can claim the record, so runs do not overlap.
  *
- * @param timings when it is due: at each of their times
- * @param zone in which cron expressions are meant that have none
- * @param misfire what becomes of times at which nobody could begin it
- * @param arguments of each run, as the codec writes them
- * @param next the planned time for which the task waits, runs or is tried again
- * @param outOfTurn whether the run in hand was ordered, and the planned time is still to come
- * @param declared what the application says, where an operator has ordered other timings; null otherwise
- * @param former what was in force before, as long as nothing ran since
- * @param totals of its runs so far
- * @param paused whether an operator holds back this one of its task's schedules
+ * @param timings the timings in force; the schedule is due at the times of each
+ * @param zone the zone of cron expressions that have none
+ * @param misfire what happens to times at which no node could start a run
+ * @param arguments the arguments of each run, as the codec writes them
+ * @param next the planned time for which the task waits, runs or is retried
+ * @param manual the scheduled time of a run that an operator started, which leaves {@code next} for later; null otherwise
+ * @param declared the timings of the application while an operator overrides them; null otherwise
+ * @param former the timings that were in force before, until a time of the new timings has run
+ * @param totals the totals of the runs so far
+ * @param paused whether an operator has paused this schedule by its id
+ * @param declarations the nodes that declare the schedule; none for a schedule of {@link org.hatask.HaSchedules}
  */
 public record Recurrence(
         List<Timing> timings,
@@ -35,39 +35,60 @@ public record Recurrence(
         Misfire misfire,
         String arguments,
         Instant next,
-        boolean outOfTurn,
+        @Nullable Instant manual,
         @Nullable List<Timing> declared,
         @Nullable Former former,
         HaSchedule.Totals totals,
-        boolean paused) {
+        boolean paused,
+        Declarations declarations) {
 
-    /** A run that nobody could begin for so long is a missed one. */
+    /** A run that no node could start for this long is missed. */
     static final Duration LATE = Duration.ofSeconds(10);
+
+    /** The time of a schedule that is never due. */
+    static final Instant NEVER = Instant.parse("9999-01-01T00:00:00Z");
 
     private static final HaSchedule.Totals NO_RUNS = new HaSchedule.Totals(0, 0, 0, null);
 
-    /** Of what was missed in a long time not every second is counted. */
+    /** Limits the work of counting missed times. */
     private static final int MOST_COUNTED = 10_000;
 
-    /** What is never due again. */
-    private static final Instant NEVER = Instant.parse("9999-01-01T00:00:00Z");
+    /**
+     * Timings that were replaced. Their times up to the change still run, and a change back continues with their next time.
+     *
+     * @param next their first time that has not had its run
+     * @param until when they were replaced; the new timings count from here
+     */
+    public record Former(List<Timing> timings, Instant next, Instant until) {
 
-    /** Timings that were replaced, and when they would have been due: who takes a change back has missed nothing. */
-    public record Former(List<Timing> timings, Instant next) {}
+        public Former {
+            timings = List.copyOf(timings);
+            next = Times.kept(next);
+            until = Times.kept(until);
+        }
+
+        private boolean hasTimesLeft() {
+            return !next.isAfter(until);
+        }
+    }
 
     public Recurrence {
         timings = List.copyOf(timings);
         declared = declared == null ? null : List.copyOf(declared);
         next = Times.kept(next);
+        manual = manual == null ? null : Times.kept(manual);
         totals = Objects.requireNonNullElse(totals, NO_RUNS);
+        declarations = Objects.requireNonNullElse(declarations, Declarations.NONE);
         Objects.requireNonNull(zone);
         Objects.requireNonNull(misfire);
         Objects.requireNonNull(arguments);
     }
 
     /**
-     * @param initialDelay until the first run of what has no cron expression; null for a rate or delay of its own
-     * @throws IllegalArgumentException when a cron expression cannot be understood
+     * Creates a schedule that has not run yet.
+     *
+     * @param initialDelay the time until the first run if there is no cron expression; null for one rate or delay
+     * @throws IllegalArgumentException if a cron expression is invalid
      */
     static Recurrence beginning(
             List<Timing> timings,
@@ -79,120 +100,173 @@ public record Recurrence(
         Instant first = initialDelay != null && timings.stream().allMatch(timing -> timing.cron() == null)
                 ? now.plus(initialDelay)
                 : following(timings, zone, now, now, now);
-        return new Recurrence(timings, zone, misfire, arguments, first, false, null, null, NO_RUNS, false);
+        return new Recurrence(
+                timings, zone, misfire, arguments, first, null, null, null, NO_RUNS, false, Declarations.NONE);
+    }
+
+    /** Returns the time for which the current or coming run is made. */
+    Instant scheduledTime() {
+        return manual != null ? manual : next;
+    }
+
+    /** Returns whether an operator started the current or coming run. */
+    boolean outOfTurn() {
+        return manual != null;
     }
 
     /** Returns the same recurrence with empty arguments, for a summary. */
     Recurrence withoutArguments() {
-        return new Recurrence(timings, zone, misfire, "", next, outOfTurn, declared, former, totals, paused);
+        return with(misfire, "");
     }
 
     /**
-     * After a run.
+     * Returns the schedule after a run.
      *
-     * @param began when it began; what was due until then it has made up for
+     * @param began when the run started; unless each time has its own run, it makes up for all times until then
      */
     Recurrence after(Instant began, Instant ended) {
-        Instant seenTo = misfire == Misfire.RUN_ALL || next.isAfter(began) ? next : began;
-        Instant then = outOfTurn ? next : following(timings, zone, next, seenTo, ended);
-        return new Recurrence(timings, zone, misfire, arguments, then, false, declared, null, totals, paused);
+        return outOfTurn()
+                ? runningFor(null)
+                : advanced(misfire == Misfire.RUN_ALL || next.isAfter(began) ? next : began, ended);
+    }
+
+    /** Advances to the first planned time after {@code seenTo}. */
+    private Recurrence advanced(Instant seenTo, Instant ended) {
+        if (former == null || !former.hasTimesLeft()) {
+            return with(timings, following(timings, zone, next, seenTo, ended), declared, null);
+        }
+        Instant until = former.until();
+        Former rest = new Former(former.timings(), following(former.timings(), zone, next, seenTo, ended), until);
+        if (rest.hasTimesLeft()) {
+            return with(timings, rest.next(), declared, rest);
+        }
+        // The first time of the new timings gets its own run, unless it was missed as well.
+        Instant first = following(timings, zone, until, until, ended);
+        return first.plus(LATE).isAfter(seenTo)
+                ? with(timings, first, declared, rest)
+                : with(timings, following(timings, zone, until, seenTo, ended), declared, null);
     }
 
     /**
-     * With the run that is over among its totals.
+     * Adds a finished run to the totals.
      *
-     * @param ran whether it was begun at all, and not left out
+     * @param ran false if the run was skipped
      */
     Recurrence counting(Instant began, boolean ran, boolean failed) {
-        int due = outOfTurn || next.isAfter(began) ? 0 : misfire == Misfire.RUN_ALL ? 1 : passed(began);
+        int due = outOfTurn() || next.isAfter(began) ? 0 : misfire == Misfire.RUN_ALL ? 1 : passed(began);
         int missed = ran && next.plus(LATE).isAfter(began) ? Math.max(0, due - 1) : due;
         HaSchedule.Totals counted = new HaSchedule.Totals(
                 totals.runs() + (ran ? 1 : 0),
                 totals.failed() + (ran && failed ? 1 : 0),
                 totals.missed() + missed,
                 missed > 0 ? next : totals.missedFrom());
-        return new Recurrence(timings, zone, misfire, arguments, next, outOfTurn, declared, former, counted, paused);
+        return new Recurrence(
+                timings, zone, misfire, arguments, next, manual, declared, former, counted, paused, declarations);
     }
 
-    /** How many planned times have passed, the one that is waited for included. */
+    /** Counts the planned times that have passed, including {@code next}. */
     int passed(Instant now) {
         int passed = 0;
-        List<Timing> planned =
-                timings.stream().filter(timing -> timing.delay() == null).toList();
-        for (Instant time = next; !time.isAfter(now) && passed < MOST_COUNTED; passed++) {
-            time = following(planned, zone, next, time, now);
+        for (Recurrence rest = this; !rest.next.isAfter(now) && passed < MOST_COUNTED; passed++) {
+            rest = rest.advanced(rest.next, NEVER); // A delay counts from the end of a run, so it has no further times.
         }
         return passed;
     }
 
-    /** Whether another run may have begun by this time where this one is taken for lost. */
+    /** Returns whether another run may have started by this time if the current run counts as lost. */
     boolean isDueAgain(Instant now) {
         return timings.stream().anyMatch(timing -> timing.delay() != null)
-                || !(outOfTurn ? next : following(timings, zone, next, next, now)).isAfter(now);
+                || !(outOfTurn() ? next : advanced(next, next).next).isAfter(now);
     }
 
-    /** When a node may take it. */
+    /** Returns when a node may claim the next planned run. */
     Instant dueAt() {
         return paused ? NEVER : next;
     }
 
-    /** What comes due meanwhile is missed, and made up for like anything else. */
+    /** Pauses or resumes the schedule. Times that pass during a pause are missed times. */
     Recurrence pausing(boolean pause) {
-        return new Recurrence(timings, zone, misfire, arguments, next, outOfTurn, declared, former, totals, pause);
-    }
-
-    /** Lets it run now, and then go on as planned; what is due already runs once. */
-    Recurrence runningNow(Instant now) {
         return new Recurrence(
-                timings, zone, misfire, arguments, next, paused || next.isAfter(now), declared, former, totals, paused);
+                timings, zone, misfire, arguments, next, manual, declared, former, totals, pause, declarations);
     }
 
-    /** As the application says from now on. What an operator has ordered stays in force. */
-    Recurrence declaredAs(List<Timing> wanted, Misfire newMisfire, String newArguments, Instant now) {
-        boolean isOrdered = declared != null && !wanted.equals(timings);
-        Recurrence changed = isOrdered ? with(timings, next, wanted, former) : changedTo(wanted, now, null);
+    /** Makes the coming run an additional one for this time, or with null the next planned run. */
+    Recurrence runningFor(@Nullable Instant time) {
         return new Recurrence(
-                changed.timings,
-                zone,
-                newMisfire,
-                newArguments,
-                changed.next,
-                outOfTurn,
-                changed.declared,
-                changed.former,
-                totals,
-                paused);
+                timings, zone, misfire, arguments, next, time, declared, former, totals, paused, declarations);
     }
 
-    /** As an operator says. */
-    Recurrence ordered(Timing timing, Instant now) {
-        return changedTo(List.of(timing), now, declared == null ? timings : declared);
+    /** Drops the times that have passed. */
+    Recurrence restarted(Instant now) {
+        return with(timings, following(timings, zone, now, now, now), declared, null);
     }
 
-    /** As the application says, whatever was ordered. */
-    Recurrence restored(Instant now) {
-        return declared == null ? this : changedTo(declared, now, null);
+    /**
+     * Applies the settings of the application. An operator's override stays in force.
+     *
+     * @param inRun whether a run is claimed, running or waiting for another attempt
+     */
+    Recurrence declaredAs(List<Timing> wanted, Misfire newMisfire, String newArguments, Instant now, boolean inRun) {
+        Recurrence changed = declared != null ? with(timings, next, wanted, former) : changedTo(wanted, now, inRun, null);
+        return changed.with(newMisfire, newArguments);
     }
 
-    /** What is due already stays so. */
-    private Recurrence changedTo(List<Timing> wanted, Instant now, @Nullable List<Timing> nowDeclared) {
+    /** Applies an operator's override. */
+    Recurrence ordered(Timing timing, Instant now, boolean inRun) {
+        return changedTo(List.of(timing), now, inRun, declared == null ? timings : declared);
+    }
+
+    /** Removes an operator's override. */
+    Recurrence restored(Instant now, boolean inRun) {
+        return declared == null ? this : changedTo(declared, now, inRun, null);
+    }
+
+    /** Changes the timings. A planned time that is due or has a run stays as it is. */
+    private Recurrence changedTo(List<Timing> wanted, Instant now, boolean inRun, @Nullable List<Timing> nowDeclared) {
         if (wanted.equals(timings)) {
             return with(timings, next, nowDeclared, former);
         }
-        if (former != null && former.timings().equals(wanted) && next.isAfter(now)) {
+        // A run may start just before its time by this node's estimate of the store's clock, so the time alone is not enough.
+        boolean keepsNext = inRun && !outOfTurn() || !next.isAfter(now);
+        if (former != null && former.timings().equals(wanted) && (former.hasTimesLeft() || !keepsNext)) {
             return with(wanted, former.next(), nowDeclared, null);
+        }
+        boolean ofFormer = former != null && former.hasTimesLeft();
+        if (keepsNext || ofFormer) {
+            List<Timing> timingsOfNext = former != null && ofFormer ? former.timings() : timings;
+            return with(wanted, next, nowDeclared, new Former(timingsOfNext, next, next.isAfter(now) ? next : now));
         }
         return with(
                 wanted,
-                next.isAfter(now) ? following(wanted, zone, now, now, now) : next,
+                following(wanted, zone, now, now, now),
                 nowDeclared,
-                former == null ? new Former(timings, next) : former);
+                former == null ? new Former(timings, next, now) : former);
+    }
+
+    Recurrence with(Declarations changed) {
+        return new Recurrence(
+                timings, zone, misfire, arguments, next, manual, declared, former, totals, paused, changed);
+    }
+
+    private Recurrence with(Misfire newMisfire, String newArguments) {
+        return new Recurrence(
+                timings, zone, newMisfire, newArguments, next, manual, declared, former, totals, paused, declarations);
     }
 
     private Recurrence with(
             List<Timing> newTimings, Instant newNext, @Nullable List<Timing> newDeclared, @Nullable Former newFormer) {
         return new Recurrence(
-                newTimings, zone, misfire, arguments, newNext, outOfTurn, newDeclared, newFormer, totals, paused);
+                newTimings,
+                zone,
+                misfire,
+                arguments,
+                newNext,
+                manual,
+                newDeclared,
+                newFormer,
+                totals,
+                paused,
+                declarations);
     }
 
     /**

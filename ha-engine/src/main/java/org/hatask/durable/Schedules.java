@@ -1,14 +1,21 @@
 package org.hatask.durable;
 
+import static org.hatask.durable.DeclaredSchedules.declarations;
+
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
-import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.hatask.HaSchedule;
@@ -17,8 +24,6 @@ import org.hatask.ScheduleMissedEvent;
 import org.hatask.TaskState;
 import org.hatask.Timing;
 import org.hatask.cluster.ClusterState;
-import org.hatask.cluster.Mastership;
-import org.hatask.cluster.Node;
 import org.hatask.execute.ArgumentCodec;
 import org.hatask.execute.TaskDefinition;
 import org.hatask.execute.TaskRegistry;
@@ -27,10 +32,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The schedules of the cluster. Each is one durable task that waits for its next planned time instead of ending, see
- * {@link Recurrence}: nobody need fire it, and whoever takes it first runs it. What {@code @Scheduled} says each node puts there when it
- * starts, under a key that all share; the node that started last is right, so that an upgrade brings its times and taking it back brings
- * the old ones. Remembers whether that is done, and what epoch it has looked after, both for the one thread that looks after them.
+ * Reads and changes the schedules of the cluster. Each schedule is one durable task with a {@link Recurrence}, and the node that claims it
+ * first runs it. {@link DeclaredSchedules} stores those of {@code @Scheduled}. Thread-safe; all state is in the store.
  */
 public final class Schedules {
 
@@ -39,20 +42,17 @@ public final class Schedules {
     /** Before the id of a schedule in its idempotency key. */
     static final String KEY = "@scheduled";
 
-    /** For so long nodes of the former version may still take what this one no longer schedules. */
-    private static final Duration LEFT_BEHIND = Duration.ofMinutes(1);
+    /** Ends a walk along references that damaged records have made circular. */
+    private static final int MAX_REFERENCES = 16;
 
     private final TaskStore store;
     private final TaskRegistry registry;
     private final ClusterState cluster;
-    private final Mastership mastership;
     private final ArgumentCodec codec;
     private final Supplier<String> ids;
     private final Duration lease;
     private final Change change;
     private final Consumer<ScheduleMissedEvent> missed;
-    private volatile boolean declared;
-    private long epoch;
 
     /** Changes a task, as often as somebody else is quicker; empty when there is none or the step cannot be made. */
     interface Change {
@@ -68,7 +68,6 @@ public final class Schedules {
             TaskStore store,
             TaskRegistry registry,
             ClusterState cluster,
-            Mastership mastership,
             ArgumentCodec codec,
             Supplier<String> ids,
             Duration lease,
@@ -77,7 +76,6 @@ public final class Schedules {
         this.store = store;
         this.registry = registry;
         this.cluster = cluster;
-        this.mastership = mastership;
         this.codec = codec;
         this.ids = ids;
         this.lease = lease;
@@ -87,70 +85,16 @@ public final class Schedules {
 
     // ---- what the application declares
 
-    /** Makes what {@code @Scheduled} says here that of the cluster, unless that has been done. */
-    void declare() {
-        if (declared) {
-            return;
-        }
-        Instant now = store.now();
-        for (TaskDefinition task : planned()) {
-            Recurrence kept = keep(task, KEY, beginning(task, now), now).recurrence();
-            if (kept != null) {
-                warnOfZones(task, kept);
-            }
-        }
-        declared = true;
-    }
-
-    /** Any thread may ask. */
-    boolean hasDeclared() {
-        return declared;
-    }
-
-    private List<TaskDefinition> planned() {
-        return registry.all().stream().filter(TaskDefinition::isPlanned).toList();
-    }
-
-    private Recurrence beginning(TaskDefinition task, Instant now) {
+    Recurrence beginning(TaskDefinition task, Instant now) {
+        String arguments = new String(codec.writeArguments(task, new Object[0]), StandardCharsets.UTF_8);
         return Recurrence.beginning(
-                task.timings(), ZoneId.systemDefault(), task.misfire(), json(task), now, task.initialDelay());
+                task.timings(), ZoneId.systemDefault(), task.misfire(), arguments, now, task.initialDelay());
     }
 
-    /** The one that is there, or else a new one. A look costs less than a submission, and most are there when a node starts. */
-    private TaskRecord findOrSubmit(TaskDefinition task, String key, Recurrence fresh, Instant now) {
-        return store.find(task.name(), key).orElseGet(() -> store.submit(List.of(record(task, fresh, key, now)))
-                .get(0));
-    }
-
-    /** Makes a schedule what it is to be from now on, and changes nothing where it is that already. */
-    private TaskRecord keep(TaskDefinition task, String key, Recurrence fresh, Instant now) {
-        TaskRecord kept = findOrSubmit(task, key, fresh, now);
-        UnaryOperator<TaskRecord> step = declaring(task, fresh, now);
-        if (step.apply(kept).equals(kept)) {
-            return kept;
-        }
-        log.info("Schedule {} is now: {}", task, fresh.timings());
-        return change.apply(kept.id(), step).orElse(kept);
-    }
-
-    private static UnaryOperator<TaskRecord> declaring(TaskDefinition task, Recurrence fresh, Instant now) {
-        return record -> record.recurringAs(
-                record.recurrence() == null
-                        // A run from before it was removed is not that of the first planned time.
-                        ? record.state() == TaskState.RUNNING ? fresh.runningNow(now) : fresh
-                        : record.recurrence().declaredAs(fresh.timings(), fresh.misfire(), fresh.arguments(), now),
-                task.signature(),
-                task.retry().maxAttempts());
-    }
-
-    private String json(TaskDefinition task, @Nullable Object... arguments) {
-        return new String(codec.writeArguments(task, arguments), StandardCharsets.UTF_8);
-    }
-
-    private TaskRecord record(TaskDefinition task, Recurrence recurrence, String key, Instant now) {
+    TaskRecord record(TaskDefinition task, String name, String key, Recurrence recurrence, Instant now) {
         return TaskRecord.recurring(
                 ids.get(),
-                task.name(),
+                name,
                 task.signature(),
                 recurrence,
                 now,
@@ -159,60 +103,67 @@ public final class Schedules {
                 task.retry().maxAttempts());
     }
 
-    private static void warnOfZones(TaskDefinition task, Recurrence schedule) {
-        ZoneId here = ZoneId.systemDefault();
-        if (!schedule.zone().equals(here)
-                && task.timings().stream().anyMatch(timing -> timing.cron() != null && timing.zone() == null)) {
-            log.warn(
-                    "Task {} is scheduled without a zone. The cluster goes on with {}, though this node's is {}: write"
-                            + " @Scheduled(zone = \"…\")",
-                    task,
-                    schedule.zone(),
-                    here);
-        }
+    /** Applies the settings of the task to a stored schedule. */
+    static TaskRecord declaring(
+            TaskDefinition task, TaskRecord schedule, List<Timing> timings, String arguments, Instant now) {
+        return schedule.recurringAs(
+                Objects.requireNonNull(schedule.recurrence())
+                        .declaredAs(timings, task.misfire(), arguments, now, schedule.isInRun()),
+                task.signature(),
+                task.retry().maxAttempts());
+    }
+
+    /** Describes everything that {@link #declaring} writes. Nodes with equal descriptions must not overwrite each other. */
+    static String settings(TaskDefinition task) {
+        return task.timings() + " " + task.misfire() + " " + task.signature() + " "
+                + task.retry().maxAttempts();
     }
 
     /**
-     * By the master, every now and then: what a wiped store has lost comes back, and what no version schedules any more ends.
+     * Finds the schedule of {@code @Scheduled} that is stored under a name, or to which the name refers. Completes a move that is half
+     * done, because the node that started it may have died.
      *
-     * @param waiting names of the tasks that wait
+     * @param task the task of this node whose schedule is wanted, or null
+     * @param records returns the record of a name, or null
      */
-    void lookAfter(Set<String> waiting) {
-        long held = mastership.heldEpoch();
-        if (held != 0 && held != epoch) {
-            Instant now = store.now();
-            planned().forEach(task -> findOrSubmit(task, KEY, beginning(task, now), now));
+    Optional<TaskRecord> follow(
+            @Nullable TaskDefinition task, String name, Function<String, @Nullable TaskRecord> records) {
+        TaskRecord record = records.apply(name);
+        for (int i = 0; record != null && i < MAX_REFERENCES; i++) {
+            String movedTo = declarations(record).movedTo();
+            if (movedTo == null) {
+                return Optional.of(record).filter(found -> found.recurrence() != null);
+            }
+            if (task != null && !registry.find(movedTo).orElse(task).equals(task)) {
+                break; // This version uses the former name for a new task.
+            }
+            TaskRecord target = records.apply(movedTo);
+            String sourceId = record.id();
+            record = target != null && isMoving(record, target)
+                    ? change.apply(target.id(), current -> arrived(sourceId, current))
+                            .orElse(null)
+                    : target;
         }
-        epoch = held;
-        if (held == 0) {
-            return;
-        }
-        waiting.stream()
-                .filter(task -> !isDeclared(task))
-                .flatMap(task -> store.find(task, KEY).stream())
-                .filter(this::isLeftBehind)
-                .forEach(schedule -> change.apply(schedule.id(), record -> record.recurringNoMore(store.now()))
-                        .ifPresent(ended -> log.info("Task {} is scheduled no more", ended.task())));
+        return Optional.empty();
     }
 
-    private boolean isDeclared(String task) {
-        return registry.find(task).filter(TaskDefinition::isPlanned).isPresent();
+    private TaskRecord arrived(String sourceId, TaskRecord target) {
+        return store.find(List.of(sourceId)).stream()
+                .filter(source -> isMoving(source, target))
+                .map(source -> target.continuing(DeclaredSchedules.with(
+                                source,
+                                declarations(source)
+                                        .moved(null, declarations(source).moves())))
+                        .awake(store.now()))
+                .map(this::afterLostRun)
+                .findFirst()
+                .orElse(target);
     }
 
-    /** Members say which tasks they have, not which they schedule: that shows only when one is due and nobody takes it. */
-    private boolean isLeftBehind(TaskRecord schedule) {
-        if (schedule.recurrence() == null) {
-            return false;
-        }
-        String task = schedule.task();
-        List<Node> members = cluster.view().members();
-        if (!members.isEmpty() && registry.find(task).isEmpty()) {
-            return members.stream()
-                    .allMatch(node -> node.tasks() != null && !node.tasks().containsKey(task));
-        }
-        return !schedule.state().isHeld()
-                && freeSince(schedule, schedule.dueAt()).plus(LEFT_BEHIND).isBefore(store.now())
-                && !store.paused().contains(task);
+    private static boolean isMoving(TaskRecord source, TaskRecord target) {
+        return target.task().equals(declarations(source).movedTo())
+                && declarations(target).movedTo() != null
+                && declarations(target).moves() < declarations(source).moves();
     }
 
     // ---- by whoever executes a run
@@ -230,8 +181,8 @@ public final class Schedules {
                     KEY.equals(run.key()) || String.valueOf(run.key()).startsWith(KEY + " ");
             return wasRemoved ? record -> record.leftOut(store.now()) : null;
         }
-        if (KEY.equals(run.key()) && !isDeclared(run.task())) {
-            return record -> record.givenBack(store.now().plusSeconds(1)); // A node of another version has it.
+        if (KEY.equals(run.key()) && !isDeclared(schedule.declarations())) {
+            return record -> record.givenBack(store.now().plusSeconds(1)); // It is about to end.
         }
         Instant now = store.now();
         Instant free = freeSince(run, schedule.next());
@@ -252,8 +203,14 @@ public final class Schedules {
                         : schedule.misfire() == Misfire.RUN_ONCE && times > 1
                                 ? "This run makes up for " + (times - 1) + " later times, too"
                                 : "It runs now");
-        missed.accept(new ScheduleMissedEvent(run.task(), idOf(run), schedule.next(), times, schedule.misfire()));
+        missed.accept(new ScheduleMissedEvent(registry.currentName(run.task()), idOf(run), schedule.next(), times, schedule.misfire()));
         return skips ? record -> record.leftOut(store.now()) : null;
+    }
+
+    /** Returns whether a living node declares the schedule. Reads the store only if this node is not one of them. */
+    private boolean isDeclared(Declarations declarations) {
+        return declarations.hasNode(Set.of(cluster.view().self().incarnation()))
+                || declarations.hasNode(DeclaredSchedules.livingNodes(store));
     }
 
     /** A planned time that waits for the run before it is not missed, unless that run was lost: then it waited for nobody. */
@@ -273,12 +230,21 @@ public final class Schedules {
 
     // ---- for the application and operators
 
-    /** Keeps a schedule of a durable task, in the place of the one with the same id. */
+    /** Stores a schedule of a durable task, or changes the one with the same id. Writes nothing if it is unchanged. */
     public HaSchedule put(TaskDefinition task, String id, Timing timing, String arguments) {
         Instant now = store.now();
         Recurrence fresh =
                 Recurrence.beginning(List.of(timing), ZoneId.systemDefault(), task.misfire(), arguments, now, null);
-        return view(keep(task, key(id), fresh, now));
+        List<TaskRecord> stored = stored(task.name(), id);
+        // An old version that has returned does not see a schedule under the new name, and stores a second one.
+        stored.stream().skip(1).forEach(this::end);
+        TaskRecord kept = stored.isEmpty() ? submit(task, id, fresh, now) : stored.get(0);
+        UnaryOperator<TaskRecord> step = putting(task, fresh, now);
+        if (step.apply(kept).equals(kept)) {
+            return view(kept);
+        }
+        log.info("Schedule {} is now: {}", task, fresh.timings());
+        return view(change.apply(kept.id(), step).orElse(kept));
     }
 
     /**
@@ -289,65 +255,116 @@ public final class Schedules {
         Instant now = store.now();
         Recurrence fresh =
                 Recurrence.beginning(List.of(timing), ZoneId.systemDefault(), task.misfire(), arguments, now, null);
-        TaskRecord kept = store.joinsTransaction()
-                ? findOrSubmit(task, key(id), fresh, now)
-                : store.find(task.name(), key(id)).orElseGet(() -> record(task, fresh, key(id), now));
-        return view(declaring(task, fresh, now).apply(kept));
+        TaskRecord kept = stored(task.name(), id).stream()
+                .findFirst()
+                .orElseGet(() -> store.joinsTransaction()
+                        ? submit(task, id, fresh, now)
+                        : record(task, task.name(), key(id), fresh, now));
+        return view(putting(task, fresh, now).apply(kept));
+    }
+
+    private TaskRecord submit(TaskDefinition task, String id, Recurrence fresh, Instant now) {
+        String name = task.nameKnownTo(cluster.view().members());
+        return store.submit(List.of(record(task, name, key(id), fresh, now))).get(0);
+    }
+
+    private static UnaryOperator<TaskRecord> putting(TaskDefinition task, Recurrence fresh, Instant now) {
+        return record -> {
+            // A run from before the schedule was removed is not the run of the first planned time.
+            TaskRecord schedule = record.recurrence() != null
+                    ? record
+                    : record.recurringAs(record.state() == TaskState.RUNNING ? fresh.runningFor(now) : fresh);
+            return declaring(task, schedule, fresh.timings(), fresh.arguments(), now);
+        };
     }
 
     public Optional<HaSchedule> find(String task, String id) {
-        return record(task, id).map(Schedules::view);
+        return record(task, id).map(record -> view(record, task));
     }
 
-    /** Those of {@code @Scheduled} first. */
+    /** Lists the schedules, those of {@code @Scheduled} first. */
     public List<HaSchedule> list(int atMost) {
-        List<HaSchedule> schedules = new ArrayList<>();
-        planned().forEach(task -> find(task.name(), "").ifPresent(schedules::add));
-        store.schedules(atMost).stream()
-                .filter(record -> !KEY.equals(record.key()) || !isDeclared(record.task()))
-                .map(Schedules::view)
-                .forEach(schedules::add);
-        return schedules.subList(0, Math.min(atMost, schedules.size()));
+        Map<String, HaSchedule> schedules = new LinkedHashMap<>();
+        for (TaskDefinition task : registry.all()) {
+            if (task.isPlanned()) {
+                record(task.name(), "").ifPresent(record -> schedules.put(record.id(), view(record, task.name())));
+            }
+        }
+        List<TaskRecord> stored = store.schedules(atMost);
+        long dormant = stored.stream().filter(TaskRecord::isDormant).count();
+        if (dormant > 0 && stored.size() == atMost) {
+            // Dormant records are not listed, and must not shorten the page. There is at most one for each name.
+            stored = store.schedules(atMost + store.waiting().size());
+        }
+        stored.stream()
+                .filter(record -> !record.isDormant())
+                .forEach(record -> schedules.putIfAbsent(record.id(), view(record)));
+        return schedules.values().stream().limit(atMost).toList();
     }
 
-    /** Empty when there was none. */
+    /** Removes a schedule that {@link #put} has stored. Returns empty if there was none. */
     public Optional<HaSchedule> remove(String task, String id) {
-        return record(task, id)
-                .filter(record -> change.apply(record.id(), found -> found.recurringNoMore(store.now()))
-                        .isPresent())
-                .map(Schedules::view);
+        List<TaskRecord> ended = stored(task, id).stream().filter(this::end).toList();
+        return ended.stream().findFirst().map(this::view);
     }
 
-    /** Empty when there is none, or it runs already. */
-    public Optional<HaSchedule> runNow(String task, String id) {
-        return change(task, id, record -> record.runningNow(store.now()));
+    private boolean end(TaskRecord schedule) {
+        return change.apply(schedule.id(), found -> found.recurringNoMore(store.now()))
+                .isPresent();
     }
 
-    /** Other times, whatever the application says; null for what that says. Empty when there is none. */
+    /**
+     * Starts an additional run. Without a time, a run that waits for another attempt continues now instead.
+     *
+     * @param time the scheduled time of the run; null for now
+     * @return empty if there is no such schedule
+     * @throws IllegalArgumentException if the time is in the future
+     * @throws IllegalStateException if a run is in progress
+     */
+    public Optional<HaSchedule> run(String task, String id, @Nullable Instant time) {
+        Instant now = store.now();
+        if (time != null && time.isAfter(now)) {
+            throw new IllegalArgumentException(
+                    "The time " + time + " is in the future: it is " + now + " now. Give a past time, or none.");
+        }
+        Optional<HaSchedule> started = change(task, id, record -> {
+            if (time != null && record.isInRun()) {
+                throw new IllegalStateException(record + " has a run in progress");
+            }
+            return record.runningFor(time != null ? time : now, now);
+        });
+        if (started.isEmpty() && record(task, id).isPresent()) {
+            throw new IllegalStateException(
+                    "A run of this schedule is in progress, and runs do not overlap. Try again when it has finished.");
+        }
+        return started;
+    }
+
+    /** Overrides the timings of the application, or with null restores them. Returns empty if there is no such schedule. */
     public Optional<HaSchedule> order(String task, String id, @Nullable Timing timing) {
         return recur(
                 task,
                 id,
-                schedule -> timing == null ? schedule.restored(store.now()) : schedule.ordered(timing, store.now()));
+                (schedule, inRun) -> timing == null
+                        ? schedule.restored(store.now(), inRun)
+                        : schedule.ordered(timing, store.now(), inRun));
     }
 
-    /** Holds one schedule back, or lets it go on; a run under way ends first. Empty when there is none. */
+    /** Pauses or resumes one schedule; a run in progress finishes. Returns empty if there is no such schedule. */
     public Optional<HaSchedule> pause(String task, String id, boolean pause) {
-        return recur(task, id, schedule -> schedule.pausing(pause));
+        return recur(task, id, (schedule, inRun) -> schedule.pausing(pause));
     }
 
-    private Optional<HaSchedule> recur(String task, String id, UnaryOperator<Recurrence> step) {
-        return change(task, id, record -> {
-            Recurrence schedule = record.recurrence();
-            if (schedule == null) {
-                throw new IllegalStateException(record + " is no schedule");
-            }
-            return afterLostRun(record.recurringAs(step.apply(schedule), record.signature(), record.maxAttempts()));
-        });
+    private Optional<HaSchedule> recur(String task, String id, BiFunction<Recurrence, Boolean, Recurrence> step) {
+        return change(
+                task,
+                id,
+                record -> afterLostRun(
+                        record.recurringAs(step.apply(Objects.requireNonNull(record.recurrence()), record.isInRun()))));
     }
 
     /** Other times do not shorten the wait for a node that may still be in the last run. */
-    private TaskRecord afterLostRun(TaskRecord schedule) {
+    TaskRecord afterLostRun(TaskRecord schedule) {
         List<TaskAttempt> attempts = schedule.attempts();
         TaskAttempt last = attempts.isEmpty() ? null : attempts.get(attempts.size() - 1);
         Instant lost = last != null && last.end() == TaskAttempt.End.LOST ? last.endedAt() : null;
@@ -356,12 +373,33 @@ public final class Schedules {
 
     private Optional<HaSchedule> change(String task, String id, UnaryOperator<TaskRecord> step) {
         return record(task, id)
-                .flatMap(record -> change.apply(record.id(), step))
-                .map(Schedules::view);
+                .flatMap(record -> change.apply(record.id(), current -> {
+                    if (current.recurrence() == null || current.isDormant()) {
+                        throw new IllegalStateException(current + " has ended");
+                    }
+                    return step.apply(current);
+                }))
+                .map(record -> view(record, task));
     }
 
     private Optional<TaskRecord> record(String task, String id) {
-        return store.find(task, key(id)).filter(record -> record.recurrence() != null);
+        if (!id.isEmpty()) {
+            return stored(task, id).stream().findFirst();
+        }
+        TaskDefinition own = registry.find(task).orElse(null);
+        return registry.names(task).stream()
+                .flatMap(name -> follow(own, name, any -> store.find(any, KEY).orElse(null)).stream())
+                .filter(record -> !record.isDormant())
+                .findFirst();
+    }
+
+    /** Returns the schedules with this id under all names of the task. Those under former names come first, as more nodes see them. */
+    private List<TaskRecord> stored(String task, String id) {
+        return registry.names(task).stream()
+                .flatMap(name -> store.find(name, key(id)).stream())
+                .filter(record -> record.recurrence() != null)
+                .sorted(Comparator.comparing(record -> record.task().equals(registry.currentName(task))))
+                .toList();
     }
 
     private static String key(String id) {
@@ -373,7 +411,11 @@ public final class Schedules {
         return key.length() > KEY.length() ? key.substring(KEY.length() + 1) : "";
     }
 
-    private static HaSchedule view(TaskRecord record) {
+    private HaSchedule view(TaskRecord record) {
+        return view(record, record.task());
+    }
+
+    private HaSchedule view(TaskRecord record, String task) {
         Recurrence schedule = record.recurrence();
         if (schedule == null) {
             throw new IllegalArgumentException(record + " is no schedule");
@@ -382,7 +424,7 @@ public final class Schedules {
                 ? null
                 : record.attempts().get(record.attempts().size() - 1);
         return new HaSchedule(
-                record.task(),
+                registry.currentName(task),
                 idOf(record),
                 schedule.timings(),
                 schedule.declared(),

@@ -104,10 +104,26 @@ final class TaskIntake {
         boolean someWait = wanted.keySet().stream().anyMatch(task -> places.getOrDefault(task, 0) < atMost);
         Duration leaveToOthers = settings.pollInterval().multipliedBy(LEFT_TO_OTHERS);
         Lease holder = new Lease(worker, parts.cluster().view().self().id());
-        List<TaskRecord> taken = store.claim(new ClaimRequest(holder, wanted, leaveToOthers, atMost, someWait));
+        List<TaskRecord> taken = store.claim(new ClaimRequest(holder, underAllNames(wanted), leaveToOthers, atMost, someWait));
         taken.forEach(record -> take(worker, record));
         leavesSome = taken.size() == atMost || wanted.size() < executable.size();
         return taken.size() == atMost;
+    }
+
+    /** Adds the former names of the tasks. A renamed task is paused if any of its names is. */
+    private Map<String, ClaimRequest.Claimable> underAllNames(Map<String, ClaimRequest.Claimable> wanted) {
+        if (wanted.keySet().stream().allMatch(task -> registry.names(task).size() == 1)) {
+            return wanted;
+        }
+        Set<String> paused = store.paused();
+        Map<String, ClaimRequest.Claimable> all = new HashMap<>();
+        wanted.forEach((task, claimable) -> {
+            List<String> names = registry.names(task);
+            if (Collections.disjoint(names, paused)) {
+                names.forEach(name -> all.put(name, claimable));
+            }
+        });
+        return all;
     }
 
     /** Takes a task in hand that the store has given to this worker. */
@@ -162,7 +178,7 @@ final class TaskIntake {
                 .filter(node -> !node.isSameProcessAs(self)
                         && node.takesTasks()
                         && RoleRouter.hasRole(view, node, task.role(), AttemptRunner.partition(task))
-                        && node.lacks(task.name(), task.signature()).isEmpty())
+                        && node.lacks(task.nameOn(node), task.signature()).isEmpty())
                 .map(Node::id)
                 .collect(Collectors.toSet());
     }

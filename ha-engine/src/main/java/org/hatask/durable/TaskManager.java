@@ -2,6 +2,7 @@ package org.hatask.durable;
 
 import java.time.Clock;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -77,6 +78,7 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
             ResultWatch results,
             WaitingParents parents,
             Schedules schedules,
+            DeclaredSchedules declared,
             WaitingWatch waiting,
             Consumer<String> takeOver,
             List<ScheduledExecutorService> schedulers) {}
@@ -111,7 +113,6 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
                 store,
                 registry,
                 parts.cluster(),
-                parts.mastership(),
                 parts.codec(),
                 this::nextId,
                 settings.lease(),
@@ -146,15 +147,17 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
         supervising.every(SUPERVISE);
         new Housekeeper(store, worker.lease(), settings.retention(), System::nanoTime).start(housekeeping, watch);
         WaitingWatch waiting = new WaitingWatch(store, parts.cluster(), parts.mastership());
-        if (storesSchedules()) {
-            new Recurring(schedules::declare, scheduler, watch).every(SUPERVISE);
-            new Recurring(() -> schedules.lookAfter(waiting.names()), scheduler, watch).every(WATCH);
+        DeclaredSchedules declared =
+                new DeclaredSchedules(store, registry, parts.cluster(), schedules, this::change, parts.schedules());
+        ScheduledExecutorService reconciling = new GuardedScheduler(1, threads);
+        if (store.isShared()) {
+            new VersionWatch(store, registry, parts.cluster(), declared, waiting::names).start(reconciling, watch);
         }
         new Recurring(waiting::look, scheduler, watch).every(WATCH);
-        WaitingParents parents = new WaitingParents(store, parts, worker::hasSlot, System::nanoTime);
+        WaitingParents parents = new WaitingParents(store, parts, task -> worker.hasSlot(registry.currentName(task)), System::nanoTime);
         new Recurring(parents::check, scheduler, watch).every(SUPERVISE);
         running = new Running(
-                watch, worker, results, parents, schedules, waiting, takeOver, List.of(scheduler, takeover, housekeeping));
+                watch, worker, results, parents, schedules, declared, waiting, takeOver, List.of(scheduler, takeover, housekeeping, reconciling));
         worker.start();
     }
 
@@ -171,7 +174,7 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
     /** Whether the store has what {@code @Scheduled} says on this node, which takes a moment after the start; true if it gets nothing. */
     public boolean hasStoredSchedules() {
         Running current = running;
-        return current == null || !storesSchedules() || current.schedules().hasDeclared();
+        return current == null || !storesSchedules() || current.declared().hasReconciled();
     }
 
     /** Takes nothing more and gives back what has not begun. */
@@ -333,7 +336,14 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
 
     private Changed changeAll(
             String task, Set<TaskState> states, int atMost, Function<TaskRecord, Optional<TaskRecord>> step) {
-        return new BulkChange(store(), step, this::changed).run(task, states, atMost);
+        int changed = 0;
+        boolean more = false;
+        for (String name : namesOf(task)) {
+            Changed some = new BulkChange(store(), step, this::changed).run(name, states, atMost - changed);
+            changed += some.changed();
+            more |= some.more();
+        }
+        return new Changed(changed, more);
     }
 
     /** The task with this id. */
@@ -343,7 +353,18 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
 
     /** The task of this name with this idempotency key. */
     public Optional<TaskRecord> find(String task, String key) {
-        return store().find(task, key);
+        return namesOf(task).stream()
+                .flatMap(name -> store().find(name, key).stream())
+                .findFirst();
+    }
+
+    /** Returns the name and the former names of a task. */
+    private List<String> namesOf(String task) {
+        try {
+            return parts.registry().get().names(task);
+        } catch (IllegalStateException e) {
+            return List.of(task); // The application is still starting.
+        }
     }
 
     /** Returns the {@linkplain TaskRecord#summary summary} of the task with this id. */
@@ -357,7 +378,18 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
     }
 
     public List<TaskRecord> list(TaskQuery query) {
-        return store().list(query);
+        String task = query.task();
+        if (task == null) {
+            return store().list(query);
+        }
+        return namesOf(task).stream()
+                .flatMap(name ->
+                        store().list(new TaskQuery(name, query.states(), query.after(), query.atMost())).stream())
+                .sorted(Comparator.comparing(TaskRecord::submittedAt)
+                        .thenComparing(TaskRecord::id)
+                        .reversed())
+                .limit(query.atMost())
+                .toList();
     }
 
     public TaskCounts counts() {
@@ -383,7 +415,9 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
     /** Names of the durable tasks that this node has, and of those that wait. */
     public SortedSet<String> names() {
         SortedSet<String> names = new TreeSet<>();
-        store().waiting().forEach(kind -> names.add(kind.task()));
+        store().waiting().stream()
+                .filter(kind -> !TaskRecord.isDormantSignature(kind.signature()))
+                .forEach(kind -> names.add(kind.task()));
         parts.registry().get().all().stream()
                 .filter(TaskDefinition::isRecorded)
                 .forEach(task -> names.add(task.name()));
@@ -401,12 +435,12 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
 
     /** Gives out no task of this name, on any node; what runs goes on. */
     public void pause(String task) {
-        store().pause(task);
+        namesOf(task).forEach(store()::pause);
         lookWhatWaits();
     }
 
     public void resume(String task) {
-        store().resume(task);
+        namesOf(task).forEach(store()::resume);
         wake();
         lookWhatWaits();
     }
@@ -419,8 +453,11 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
         }
     }
 
+    /** Returns the paused names. A renamed task is paused under all its names. */
     public Set<String> paused() {
-        return store().paused();
+        Set<String> paused = new TreeSet<>();
+        store().paused().forEach(name -> paused.addAll(namesOf(name)));
+        return paused;
     }
 
     /** Results of this node that came when the task was in other hands or over, and were dropped. */

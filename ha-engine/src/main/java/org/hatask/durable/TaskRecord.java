@@ -6,10 +6,12 @@ import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.Consumer;
 import org.hatask.DurableTask;
 import org.hatask.TaskState;
 import org.hatask.cluster.OneLine;
+import org.hatask.execute.ScheduledTimes;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -69,6 +71,9 @@ public record TaskRecord(
     public static final int MAX_ATTEMPTS_KEPT = 20;
 
     private static final char RUN = '@';
+
+    /** The prefix of the signature of a dormant schedule. No node has such a signature, so no node claims the record. */
+    private static final String DORMANT = "dormant:";
 
     /** Longest text of progress that is kept. */
     public static final int MAX_PROGRESS = 200;
@@ -184,6 +189,14 @@ public record TaskRecord(
             return id;
         }
         return id + RUN + (recurrence.outOfTurn() ? "ordered-" + (attemptsBefore + 1) : recurrence.next());
+    }
+
+    /** Returns the planned time of the current run, if this is a schedule or a task that Spring's scheduler has submitted. */
+    Optional<Instant> scheduledTime() {
+        if (recurrence != null) {
+            return Optional.of(recurrence.scheduledTime());
+        }
+        return key != null && key.startsWith(Schedules.KEY + RUN) ? ScheduledTimes.in(key) : Optional.empty();
     }
 
     /** The id of the task that a {@link #runId} is of. */
@@ -401,15 +414,62 @@ public record TaskRecord(
         });
     }
 
-    /** By an operator: the schedule runs as soon as a node takes it, and then goes on as planned. */
-    public TaskRecord runningNow(Instant now) {
+    /** Changes the recurrence and keeps all other settings. */
+    TaskRecord recurringAs(Recurrence newRecurrence) {
+        return with(change -> change.recur(newRecurrence));
+    }
+
+    /** Makes the schedule due now, for an operator. Unless a run waits for a node or another attempt, this adds a run for the time. */
+    public TaskRecord runningFor(Instant time, Instant now) {
         require(TaskState.PENDING, TaskState.RETRY_WAIT);
         return with(change -> {
-            if (state == TaskState.PENDING) {
-                change.recurrence = Objects.requireNonNull(recurrence).runningNow(now);
+            if (!isInRun()) {
+                change.recurrence = Objects.requireNonNull(recurrence).runningFor(time);
             }
             change.dueAt = now;
         });
+    }
+
+    /** Returns whether a run of the schedule was claimed or started by an operator, and has not finished. */
+    boolean isInRun() {
+        return recurrence != null
+                && (state != TaskState.PENDING || attempt() > attemptsBefore || recurrence.outOfTurn());
+    }
+
+    /** Returns whether this is a schedule that keeps its state but does not run: it has ended, or is stored under another name. */
+    boolean isDormant() {
+        return isDormantSignature(signature);
+    }
+
+    static boolean isDormantSignature(String signature) {
+        return signature.startsWith(DORMANT);
+    }
+
+    /** Stops the schedule and keeps its state. */
+    TaskRecord dormant() {
+        return with(change -> {
+            change.signature = isDormant() ? signature : DORMANT + signature;
+            change.dueAt = Recurrence.NEVER;
+        });
+    }
+
+    /** Lets a dormant schedule continue. */
+    TaskRecord awake(Instant now) {
+        if (!isDormant() || recurrence == null) {
+            return this;
+        }
+        Instant due = isInRun() ? now : recurrence.dueAt();
+        return with(change -> {
+            change.signature = signature.substring(DORMANT.length());
+            change.dueAt = due;
+        });
+    }
+
+    /** Returns this record, under its own id and name, with the state of another one. */
+    TaskRecord continuing(TaskRecord other) {
+        Change change = new Change(other);
+        change.version = version;
+        return change.record(this);
     }
 
     /** By whoever no longer wants the schedule; a run in hand may end. PENDING, PARKED or RETRY_WAIT → CANCELLED. */

@@ -20,6 +20,7 @@ public record UnrunnableTasks(String task, String signature, long waiting, Strin
     /** @param members of the cluster; where there are none, nothing is known of any task */
     static List<UnrunnableTasks> among(List<WaitingTasks> waiting, List<Node> members) {
         return waiting.stream()
+                .filter(kind -> !TaskRecord.isDormantSignature(kind.signature()))
                 .filter(kind -> !members.isEmpty() && members.stream().allMatch(lacks(kind)))
                 .map(kind -> new UnrunnableTasks(kind.task(), kind.signature(), kind.count(), why(kind, members)))
                 .sorted(Comparator.comparing(UnrunnableTasks::task).thenComparing(UnrunnableTasks::signature))

@@ -68,7 +68,7 @@ final class WaitingWatch {
         // To count a long backlog is work: not for every node without a reason.
         List<WaitingTasks> waiting = leads || !held.isEmpty() ? store.waiting() : List.of();
         paused = waiting.stream()
-                .filter(kind -> held.contains(kind.task()))
+                .filter(kind -> held.contains(kind.task()) && !TaskRecord.isDormantSignature(kind.signature()))
                 .collect(Collectors.groupingBy(
                         WaitingTasks::task, TreeMap::new, Collectors.summingLong(WaitingTasks::count)));
         names = waiting.stream().map(WaitingTasks::task).collect(Collectors.toSet());

@@ -164,7 +164,7 @@ final class RunningAttempt implements TaskContext {
 
     @Override
     public Optional<Instant> scheduledTime() {
-        return journal == null ? Optional.empty() : journal.scheduledTime();
+        return journal == null ? ScheduledTimes.in(attempt.taskId()) : journal.scheduledTime();
     }
 
     boolean isForMaster() {

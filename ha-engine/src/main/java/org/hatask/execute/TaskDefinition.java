@@ -11,6 +11,7 @@ import org.hatask.NodeLoss;
 import org.hatask.OffRole;
 import org.hatask.Role;
 import org.hatask.Timing;
+import org.hatask.cluster.Node;
 import org.springframework.format.annotation.DurationFormat;
 import org.springframework.format.datetime.standard.DurationFormatterUtils;
 import reactor.core.publisher.Mono;
@@ -128,6 +129,28 @@ public record TaskDefinition(
     /** Returns the timeout for messages, such as {@code 1m30s}. */
     public String timeoutText() {
         return DurationFormatterUtils.print(timeout, DurationFormat.Style.COMPOSITE);
+    }
+
+    /** Returns the first of its names that the node has, or the current name if there is none or the node does not list its tasks. */
+    public String nameOn(Node node) {
+        return formerNames.isEmpty() ? name : nameKnownTo(List.of(node));
+    }
+
+    /** Returns the first of its names that most of these nodes have. During a rollout, that is the name that the old nodes use. */
+    public String nameKnownTo(List<Node> nodes) {
+        String best = name;
+        for (String former : formerNames) {
+            if (nodesWith(former, nodes) > nodesWith(best, nodes)) {
+                best = former;
+            }
+        }
+        return best;
+    }
+
+    private static long nodesWith(String taskName, List<Node> nodes) {
+        return nodes.stream()
+                .filter(node -> node.tasks() != null && node.tasks().containsKey(taskName))
+                .count();
     }
 
     /** Whether a call is recorded before it is executed. */

@@ -2,6 +2,8 @@ package org.hatask.execute;
 
 import java.util.Collection;
 import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -12,15 +14,46 @@ public final class TaskRegistry {
 
     private final Map<String, TaskDefinition> tasks;
 
-    /** The names must differ; whoever collects them makes sure of it. */
+    /** The tasks by their names and former names. */
+    private final Map<String, TaskDefinition> byAnyName = new HashMap<>();
+
+    /**
+     * @param definitions tasks with different names
+     * @throws InvalidTaskException if a former name is not unique
+     */
     public TaskRegistry(Collection<TaskDefinition> definitions) {
         Map<String, TaskDefinition> byName = new TreeMap<>();
         definitions.forEach(task -> byName.put(task.name(), task));
         this.tasks = Collections.unmodifiableMap(byName);
+        byAnyName.putAll(byName);
+        byName.values().forEach(task -> task.formerNames().forEach(former -> addFormerName(former, task)));
     }
 
+    private void addFormerName(String former, TaskDefinition task) {
+        TaskDefinition other = byAnyName.putIfAbsent(former, task);
+        if (other != null) {
+            throw new InvalidTaskException(
+                    "Task '" + task + "' has the former name '" + former + "', which is also "
+                            + (other.name().equals(former) ? "the name" : "a former name") + " of task '" + other
+                            + "'.",
+                    "Remove it from formerNames (or ha.tasks.\"[" + task
+                            + "]\".former-names). Stored tasks of one name can belong to only one method.");
+        }
+    }
+
+    /** Finds a task by its name or a former name. */
     public Optional<TaskDefinition> find(String name) {
-        return Optional.ofNullable(tasks.get(name));
+        return Optional.ofNullable(byAnyName.get(name));
+    }
+
+    /** Returns the current name of the task with this name or former name, or the argument if there is no such task. */
+    public String currentName(String name) {
+        return find(name).map(TaskDefinition::name).orElse(name);
+    }
+
+    /** Returns all names of the task with this name or former name, or only the argument if there is no such task. */
+    public List<String> names(String name) {
+        return find(name).map(TaskDefinition::names).orElse(List.of(name));
     }
 
     /** All tasks, ordered by name. */
@@ -41,8 +74,9 @@ public final class TaskRegistry {
                 .collect(Collectors.toMap(group -> group, group -> partitions.getOrDefault(group, 1)));
     }
 
-    /** The signatures of all tasks by name. */
+    /** Returns the signatures of all tasks, by their names and former names. */
     public Map<String, String> signatures() {
-        return tasks.values().stream().collect(Collectors.toMap(TaskDefinition::name, TaskDefinition::signature));
+        return byAnyName.entrySet().stream()
+                .collect(Collectors.toMap(Map.Entry::getKey, task -> task.getValue().signature()));
     }
 }

@@ -246,7 +246,7 @@ public final class LinkTransport implements TaskTransport {
 
     @Override
     public CompletableFuture<Outcome> send(Node target, Attempt attempt, byte[] arguments) {
-        return start(target, PendingCall.of(callIds.incrementAndGet(), attempt, arguments));
+        return start(target, PendingCall.of(callIds.incrementAndGet(), attempt, arguments).to(target));
     }
 
     @Override

@@ -3,6 +3,7 @@ package org.hatask.link;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import org.hatask.cluster.Node;
 import org.hatask.execute.Attempt;
 import org.hatask.execute.Outcome;
 import org.jspecify.annotations.Nullable;
@@ -24,9 +25,13 @@ final class PendingCall {
     /** Whether the socket may have taken it. Written and read under the lock of the {@link Outbox}, or after its close. */
     private boolean handedOver;
 
+    /** The name under which the receiver has the task. Set before the call is queued. */
+    private String taskName;
+
     private PendingCall(long id, Attempt attempt, byte @Nullable [] arguments) {
         this.id = id;
         this.attempt = attempt;
+        this.taskName = attempt.task().name();
         this.arguments = arguments;
     }
 
@@ -40,6 +45,12 @@ final class PendingCall {
     /** Asks about the call that was sent with this id. */
     static PendingCall question(long id, Attempt attempt) {
         return new PendingCall(id, attempt, null);
+    }
+
+    /** Addresses the call to a node, which may have the task under a former name. */
+    PendingCall to(Node target) {
+        taskName = attempt.task().nameOn(target);
+        return this;
     }
 
     long id() {
@@ -66,7 +77,7 @@ final class PendingCall {
         long remainingNanos = attempt.deadlineNanos() - System.nanoTime();
         return new Frame.Call(
                 id,
-                attempt.task().name(),
+                taskName,
                 attempt.task().signature(),
                 attempt.taskId(),
                 attempt.number(),

@@ -1,6 +1,8 @@
 package org.hatask.durable;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.hatask.cluster.NodeBuilder.aNode;
 
 import ch.qos.logback.classic.Level;
@@ -20,7 +22,6 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TimeZone;
 import java.util.TreeMap;
-import java.util.UUID;
 import java.util.function.UnaryOperator;
 import org.hatask.HaSchedule;
 import org.hatask.HaTask;
@@ -31,7 +32,6 @@ import org.hatask.TaskState;
 import org.hatask.Timing;
 import org.hatask.cluster.ClusterState;
 import org.hatask.execute.TaskDefinition;
-import org.hatask.execute.TaskRegistry;
 import org.hatask.execute.Tasks;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -114,22 +114,15 @@ class SchedulesTest {
     private final Time time = new Time();
     private final MemoryTaskStore store = new MemoryTaskStore(time, 1000);
     private final List<ScheduleMissedEvent> missed = new ArrayList<>();
-    private long epoch = 1;
+    private final List<SchedulingNode> nodes = new ArrayList<>();
 
-    /** A node that has just started. */
+    /** Starts a node. */
     private Schedules node(TaskDefinition... tasks) {
-        Schedules schedules = new Schedules(
-                store,
-                new TaskRegistry(List.of(tasks)),
-                CLUSTER,
-                () -> epoch,
-                Tasks.CODEC,
-                () -> UUID.randomUUID().toString(),
-                LEASE,
-                this::change,
-                missed::add);
-        schedules.declare();
-        return schedules;
+        ClusterState cluster = new ClusterState(
+                aNode("n1", "i" + nodes.size()).at("http://h:1").build(), Runnable::run);
+        SchedulingNode node = new SchedulingNode(store, cluster, missed::add, tasks).start();
+        nodes.add(node);
+        return node.schedules;
     }
 
     private Optional<TaskRecord> change(String id, UnaryOperator<TaskRecord> step) {
@@ -197,7 +190,7 @@ class SchedulesTest {
         time.now = at("05T02:00");
         begin(node, "nightly");
         change(only("nightly").id(), found -> found.lost(time.now, "dead", 3));
-        node.runNow("nightly", "");
+        node.run("nightly", "", null);
         run(node, "nightly", Duration.ofMinutes(1));
 
         assertThat(node(Tasks.of(LaterJobs.class, "nightly"))
@@ -278,6 +271,7 @@ class SchedulesTest {
         assertThat(only("nightly").maxAttempts()).isEqualTo(3);
 
         time.now = at("02T03:00");
+        nodes.forEach(SchedulingNode::stop);
         Schedules back = node(Tasks.of(Jobs.class, "nightly"));
         run(back, "nightly", Duration.ofMinutes(1));
 
@@ -301,7 +295,7 @@ class SchedulesTest {
     @Test
     void aRunOutOfTurnTakesNoPlannedTimeAway() {
         Schedules node = node(Tasks.of(Jobs.class, "nightly"));
-        node.runNow("nightly", "");
+        node.run("nightly", "", null);
         run(node, "nightly", Duration.ofMinutes(1));
         assertThat(only("nightly").dueAt()).isEqualTo(at("02T02:00"));
 
@@ -315,7 +309,7 @@ class SchedulesTest {
         Schedules node = node(Tasks.of(Jobs.class, "nightly"));
         List<String> ids = new ArrayList<>(List.of(only("nightly").runId()));
         for (int i = 0; i < 2; i++) {
-            node.runNow("nightly", "");
+            node.run("nightly", "", null);
             ids.add(only("nightly").runId());
             run(node, "nightly", Duration.ofMinutes(1));
         }
@@ -409,31 +403,76 @@ class SchedulesTest {
     }
 
     @Test
-    void aMasterOfAnotherVersionEndsNoScheduleThatIsPausedOrRuns() {
-        Schedules with = node(Tasks.of(Jobs.class, "nightly"));
-        store.pause("nightly");
-        time.now = at("02T03:00");
-        node().lookAfter(Set.of("nightly"));
-        store.resume("nightly");
-        begin(with, "nightly");
-        node().lookAfter(Set.of("nightly"));
+    void aRunThatStartsJustBeforeItsTimeKeepsItAndSkipsNoTimeOfNewTimings() {
+        Schedules node = node(Tasks.of(Jobs.class, "nightly"));
+        time.now = at("02T02:00").minusMillis(3); // The estimate of the store's clock is behind.
+        change(only("nightly").id(), found -> found.leasedTo(new Lease("w.1", "n1"))
+                .started(time.now, 0));
 
-        assertThat(with.find("nightly", "")).isPresent();
+        node.order("nightly", "", Timing.cron("0 0 0 29 2 *", ZoneOffset.UTC));
+
+        assertThat(only("nightly").scheduledTime()).contains(at("02T02:00"));
+        time.now = at("02T02:01");
+        change(only("nightly").id(), found -> found.succeeded(time.now, "null"));
+        assertThat(only("nightly").dueAt()).isEqualTo("2028-02-29T00:00:00Z");
     }
 
     @Test
-    void whatNobodySchedulesAnyMoreEnds() {
-        node(Tasks.of(Jobs.class, "nightly"));
-        Schedules without = node();
-        without.lookAfter(Set.of("nightly"));
-        assertThat(only("nightly").state()).as("others may still have it").isEqualTo(TaskState.PENDING);
+    void newTimingsCountFromTheChangeAlsoIfARunWaitsForItsRetry() {
+        TaskDefinition task = Tasks.of(LaterJobs.class, "nightly");
+        Schedules node = node();
+        node.put(task, "anna", Timing.cron("0 0 13 * * *", ZoneOffset.UTC), "[]");
+        time.now = at("01T13:00");
+        begin(node, "nightly");
+        TaskFailure failure = new TaskFailure(TaskFailure.Kind.THREW, "no", null);
+        change(only("nightly").id(), found -> found.failed(time.now, failure, Duration.ofMinutes(40)));
 
-        time.now = at("02T02:02");
-        without.lookAfter(Set.of("nightly"));
-        assertThat(only("nightly").state()).isEqualTo(TaskState.CANCELLED);
+        time.now = at("01T13:20");
+        node.put(task, "anna", Timing.cron("0 10,30 13 * * *", ZoneOffset.UTC), "[]");
 
-        node(Tasks.of(Jobs.class, "nightly"));
-        assertThat(only("nightly").dueAt()).isEqualTo(at("03T02:00"));
+        time.now = at("01T13:40");
+        assertThat(only("nightly").scheduledTime()).contains(at("01T13:00"));
+        run(node, "nightly", Duration.ZERO);
+        assertThat(only("nightly").scheduledTime()).contains(at("01T13:30"));
+    }
+
+    @Test
+    void missedTimesOfFormerTimingsRunBeforeThoseOfTheNewTimings() {
+        Schedules node = node(Tasks.of(Often.class, "each"));
+        Instant start = time.now;
+        time.now = start.plusSeconds(3);
+        node.order("each", "", Timing.cron("*/2 * * * * *", ZoneOffset.UTC));
+        time.now = start.plusSeconds(8);
+
+        List<Long> seconds = new ArrayList<>();
+        while (only("each").isDue(time.now)) {
+            seconds.add(Duration.between(start, only("each").scheduledTime().orElseThrow())
+                    .toSeconds());
+            run(node, "each", Duration.ZERO);
+        }
+
+        assertThat(seconds).containsExactly(1L, 2L, 3L, 4L, 6L, 8L);
+    }
+
+    @Test
+    void anOperatorStartsARunForAPastTimeAndThePlannedRunStillComes() {
+        Schedules node = node(Tasks.of(Jobs.class, "nightly"));
+        time.now = at("02T02:00");
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> node.run("nightly", "", at("03T02:00")))
+                .withMessageContaining("in the future");
+
+        node.run("nightly", "", at("01T02:00"));
+
+        assertThat(only("nightly").scheduledTime()).contains(at("01T02:00"));
+        assertThatIllegalStateException()
+                .isThrownBy(() -> node.run("nightly", "", at("01T03:00")))
+                .withMessageContaining("in progress");
+        run(node, "nightly", Duration.ofMinutes(1));
+        assertThat(only("nightly").scheduledTime()).contains(at("02T02:00"));
+        run(node, "nightly", Duration.ofMinutes(1));
+        node.run("nightly", "", null);
+        assertThat(only("nightly").scheduledTime()).as("the time of the command").contains(time.now);
     }
 
     @Test
@@ -498,21 +537,11 @@ class SchedulesTest {
     private void history(TaskDefinition definition, Random random, int seed, Map<String, Integer> seen) {
         Time clock = time;
         MemoryTaskStore fresh = new MemoryTaskStore(clock, 1000);
-        Schedules node = new Schedules(
-                fresh,
-                new TaskRegistry(List.of(definition)),
-                CLUSTER,
-                () -> 1,
-                Tasks.CODEC,
-                () -> "t" + seed,
-                LEASE,
-                (id, step) -> Optional.empty(),
-                event -> {});
-        node.declare();
+        Schedules node = new SchedulingNode(fresh, CLUSTER, event -> {}, definition).start().schedules;
         Instant expected = clock.now.truncatedTo(ChronoUnit.SECONDS).plusSeconds(1);
         for (int run = 0; run < 20; run++) {
             clock.now = clock.now.plusMillis(random.nextInt(10) == 0 ? 30_000 : random.nextInt(1500));
-            TaskRecord record = fresh.find(List.of("t" + seed)).get(0);
+            TaskRecord record = fresh.find(definition.name(), Schedules.KEY).orElseThrow();
             assertThat(record.recurrence().next())
                     .as("seed %d, run %d", seed, run)
                     .isEqualTo(expected);

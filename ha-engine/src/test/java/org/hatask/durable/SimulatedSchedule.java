@@ -7,8 +7,6 @@ import java.time.ZoneOffset;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
@@ -21,14 +19,13 @@ import org.hatask.coordination.SimulatedProcess;
 import org.hatask.coordination.Simulation;
 import org.hatask.durable.FlakyStore.Line;
 import org.hatask.execute.TaskDefinition;
-import org.hatask.execute.TaskRegistry;
 import org.hatask.execute.Tasks;
 import org.jspecify.annotations.Nullable;
 import org.springframework.scheduling.annotation.Scheduled;
 
 /**
  * A schedule of a simulated cluster, due every second and without {@code retry}: each planned time has one run, or one that makes up for
- * it, and no run begins while another goes on. Leases, supervisors and records are the real ones; what a node's threads do is played.
+ * it, and no run begins while another goes on. The nodes have several versions. Leases, supervisors and records are the real ones; what a node's threads do is played.
  */
 public final class SimulatedSchedule {
 
@@ -38,14 +35,27 @@ public final class SimulatedSchedule {
     /** Until a node is known to be dead, its lease has ended, and the next run may have taken its time. */
     private static final Duration LONGEST_GAP = Duration.ofSeconds(40);
 
+    /** Three versions of an application, which renamed the task twice. */
     static class Jobs {
 
         @Scheduled(cron = "* * * * * *", zone = "UTC")
         @HaTask(name = "job")
         public void job() {}
+
+        @Scheduled(cron = "* * * * * *", zone = "UTC")
+        @HaTask(name = "renamed", formerNames = "job")
+        public void renamed() {}
+
+        @Scheduled(cron = "*/1 * * * * *", zone = "UTC")
+        @HaTask(
+                name = "again",
+                formerNames = {"renamed", "job"})
+        public void again() {}
     }
 
-    private final TaskDefinition job = Tasks.of(Jobs.class, "job");
+    private static final List<TaskDefinition> VERSIONS =
+            List.of(Tasks.of(Jobs.class, "job"), Tasks.of(Jobs.class, "renamed"), Tasks.of(Jobs.class, "again"));
+
     private final Simulation simulation;
     private final Consumer<String> wrong;
     private final Consumer<String> teller;
@@ -54,6 +64,8 @@ public final class SimulatedSchedule {
 
     /** The first planned time to which no run has seen yet. */
     private @Nullable Instant expected;
+
+    private int started;
 
     /**
      * @param wrong told of a promise that is broken
@@ -106,7 +118,8 @@ public final class SimulatedSchedule {
         private final FlakyStore line = new FlakyStore(store);
         private final WorkerLease lease;
         private final TaskSupervisor supervisor;
-        private final Schedules schedules;
+        private final TaskDefinition job;
+        private final DeclaredSchedules declared;
 
         /** What is being executed, and since when. */
         private @Nullable TaskRecord run;
@@ -122,16 +135,8 @@ public final class SimulatedSchedule {
             lease = new WorkerLease(
                     its, new StoreWatch(process.clock()), self.incarnation(), LEASE, process::nanoTime, this::look);
             supervisor = new TaskSupervisor(its, lease, process::nanoTime, event -> {}, () -> {});
-            schedules = new Schedules(
-                    its,
-                    new TaskRegistry(List.of(job)),
-                    cluster,
-                    () -> 0,
-                    Tasks.CODEC,
-                    self::incarnation,
-                    LEASE,
-                    (id, step) -> Optional.empty(),
-                    event -> {});
+            job = VERSIONS.get(started++ % VERSIONS.size());
+            declared = new SchedulingNode(its, cluster, event -> {}, job).declared;
         }
 
         void start() {
@@ -145,7 +150,7 @@ public final class SimulatedSchedule {
             }
             look();
             try {
-                schedules.declare();
+                declared.reconcile();
                 supervisor.supervise();
                 take();
             } catch (StoreUnavailableException e) {
@@ -188,7 +193,9 @@ public final class SimulatedSchedule {
                     .collect(Collectors.toSet());
             ClaimRequest request = new ClaimRequest(
                     new Lease(worker, view.self().id()),
-                    Map.of(job.name(), new ClaimRequest.Claimable(job.signature(), 0, others)),
+                    job.names().stream()
+                            .collect(Collectors.toMap(
+                                    name -> name, name -> new ClaimRequest.Claimable(job.signature(), 0, others))),
                     Duration.ofSeconds(1),
                     1,
                     false);

@@ -116,7 +116,7 @@ abstract class TaskStoreConformanceTest {
         TaskRecord schedule = submit(TaskRecord.recurring(
                 UUID.randomUUID().toString(), "mail", SIGNATURE, hourly, now, "n1", Schedules.KEY, 1));
 
-        TaskRecord ran = change(change(change(schedule.runningNow(now)).leasedTo(new Lease("w.1", "n1")))
+        TaskRecord ran = change(change(change(schedule.runningFor(now, now)).leasedTo(new Lease("w.1", "n1")))
                 .started(store.now(), 0));
         TaskRecord waits = change(ran.succeeded(store.now(), "null"));
 

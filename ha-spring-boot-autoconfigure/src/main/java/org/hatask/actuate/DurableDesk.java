@@ -5,6 +5,7 @@ import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
+import java.time.ZonedDateTime;
 import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.List;
@@ -246,7 +247,8 @@ public final class DurableDesk {
             @Nullable String task,
             @Nullable String id,
             @Nullable String cron,
-            @Nullable String zone) {
+            @Nullable String zone,
+            @Nullable String time) {
         if (!manager.isRunning()) {
             return answer(404, manager.absence());
         }
@@ -265,13 +267,7 @@ public final class DurableDesk {
                                 task,
                                 () -> manager.schedules().pause(task, schedule, what.equals("pause")),
                                 "This one is " + what + "d; the task's other schedules stay as they are.");
-            case "run" ->
-                steer(
-                        by,
-                        what,
-                        task,
-                        () -> manager.schedules().runNow(task, schedule),
-                        "It runs as soon as a node has a place for it.");
+            case "run" -> run(by, task, schedule, time);
             case "change" -> {
                 Timing timing;
                 try {
@@ -303,6 +299,27 @@ public final class DurableDesk {
         };
     }
 
+    private WebEndpointResponse<Object> run(String by, String task, String id, @Nullable String time) {
+        Instant scheduled;
+        try {
+            scheduled = time == null ? null : ZonedDateTime.parse(time.strip()).toInstant();
+        } catch (DateTimeException e) {
+            return answer(400, "'time' must be a past time with an offset, such as 2026-03-01T02:00:00Z or 2026-03-01T03:00+01:00.");
+        }
+        try {
+            return steer(
+                    by,
+                    scheduled == null ? "run" : "run for " + scheduled,
+                    task,
+                    () -> manager.schedules().run(task, id, scheduled),
+                    "It runs as soon as a node has a free slot.");
+        } catch (IllegalArgumentException e) {
+            return answer(400, String.valueOf(e.getMessage()));
+        } catch (IllegalStateException e) {
+            return answer(409, String.valueOf(e.getMessage()));
+        }
+    }
+
     private static WebEndpointResponse<Object> steer(
             String by, String what, String task, Supplier<Optional<HaSchedule>> order, String done) {
         return response(whenTheStoreAnswers(() -> order.get()
@@ -310,7 +327,7 @@ public final class DurableDesk {
                     log.info("Schedule '{}': {} by order of {}", shown(task), shown(what), shown(by));
                     return new ScheduleAnswer(done, schedule);
                 })
-                .orElseGet(() -> answer(404, "There is no such schedule, or it runs just now."))));
+                .orElseGet(() -> answer(404, "There is no such schedule."))));
     }
 
     private WebEndpointResponse<Object> change(

@@ -179,6 +179,7 @@ public class HaEndpoint {
      * @param task name of the tasks; without an id, {@code cancel} and {@code retry} are of all of them
      * @param state only those in one of these states, divided by commas
      * @param cron to {@code change} a schedule to, in {@code zone}
+     * @param time the past time for which to {@code run} a schedule, such as {@code 2026-03-01T02:00:00Z}
      */
     @WriteOperation
     public WebEndpointResponse<Object> order(
@@ -189,10 +190,11 @@ public class HaEndpoint {
             @org.springframework.lang.Nullable String task,
             @org.springframework.lang.Nullable String state,
             @org.springframework.lang.Nullable String cron,
-            @org.springframework.lang.Nullable String zone) {
+            @org.springframework.lang.Nullable String zone,
+            @org.springframework.lang.Nullable String time) {
         return switch (section) {
             case "durable" -> durable.order(nameOf(caller), action, id, task, state);
-            case "schedules" -> durable.orderSchedule(nameOf(caller), action, task, id, cron, zone);
+            case "schedules" -> durable.orderSchedule(nameOf(caller), action, task, id, cron, zone, time);
             default -> new WebEndpointResponse<>(404);
         };
     }

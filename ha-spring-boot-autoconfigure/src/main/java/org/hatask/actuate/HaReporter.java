@@ -256,7 +256,7 @@ public final class HaReporter {
         List<String> nodes = new ArrayList<>();
         Map<String, String> missingOn = new TreeMap<>();
         for (Node node : view.members()) {
-            node.lacks(task.name(), task.signature())
+            node.lacks(task.nameOn(node), task.signature())
                     .ifPresentOrElse(lack -> missingOn.put(node.id(), lack), () -> nodes.add(node.id()));
         }
         return new HaReport.Task(

@@ -181,6 +181,11 @@ const MEANING_FOR_GROUP = {
   resume: group => `It may lead ${group} again.`,
 };
 
+const INPUT_OF_SCHEDULE = {
+  run: 'For a past time, such as 2026-03-01T02:00:00Z (optional)',
+  change: 'Second, minute, hour, day, month, weekday',
+};
+
 const MEANING_OF_SCHEDULE = {
   run: () => 'It runs now, beside its planned times.',
   pause: () => 'No node begins it until it is resumed.',
@@ -219,7 +224,7 @@ async function act({ action, node, task, schedule, name, group }) {
   }
   const yes = schedule === undefined
     ? await confirmed(action, node ?? name, MEANING[action], node && 'Reason, for the history')
-    : await confirmed(action, name, MEANING_OF_SCHEDULE[action], action === 'change' && 'Second, minute, hour, day, month, weekday');
+    : await confirmed(action, name, MEANING_OF_SCHEDULE[action], INPUT_OF_SCHEDULE[action]);
   if (!yes) {
     return;
   }
@@ -227,7 +232,7 @@ async function act({ action, node, task, schedule, name, group }) {
     ? ['', { action, node, why: yes.text, ...epochSeen(action) }]
     : schedule === undefined
       ? ['/durable', task === undefined ? { action, task: name } : { action, id: task }]
-      : ['/schedules', { action, task, id: schedule, cron: yes.text }]);
+      : ['/schedules', { action, task, id: schedule, [action === 'run' ? 'time' : 'cron']: yes.text }]);
 }
 
 /** An order that counts for one group alone. */
