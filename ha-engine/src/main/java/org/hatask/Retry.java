@@ -6,12 +6,13 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * When an execution whose attempt failed, or whose outcome is unknown, is tried again. Writing {@code maxAttempts} greater
+ * Determines whether a method starts again after it has thrown an exception or timed out. For a direct call, it also applies to an
+ * unknown outcome; for durable tasks and scheduled runs see {@link HaTask#onNodeLoss()}. Writing {@code maxAttempts} greater
  * than one means <em>at least once</em>: the method should be idempotent, and {@link TaskContext#taskId()}, the same for
  * all attempts, helps to make it so.
  *
  * <p>Attempts that cannot have started (no connection, refused by the node) always move on to another node and are not
- * counted here.
+ * counted here. Neither are attempts that the engine interrupts for a shutdown, a hand-over or a lost lease.
  */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)
@@ -19,7 +20,7 @@ import java.lang.annotation.Target;
 public @interface Retry {
 
     /**
-     * How often the method may be started at the most, the first time included; at least 1. For a durable task it is what it was
+     * How many attempts may fail, the first one included; at least 1. For a durable task it is what it was
      * at the submission, while the pauses are those of the node that makes the attempt.
      */
     int maxAttempts() default 1;

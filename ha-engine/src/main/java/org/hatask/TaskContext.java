@@ -108,7 +108,8 @@ public interface TaskContext {
 
     /**
      * Saves how far a durable task has come, so that its next attempt can go on from there, on whatever node. Returns when it
-     * is safe, and so may block for as long as the store does not answer.
+     * is safe, and so may block for as long as the store does not answer. A task that was interrupted may call this method once more,
+     * also with the interrupt flag set.
      *
      * @param value anything that a task could return; not null
      * @throws TaskStoreException when it is too large, or this attempt does not count any more: another one may have begun, and
@@ -124,7 +125,7 @@ public interface TaskContext {
 
     /**
      * Makes sure that this node still is the master of {@link #epoch()}: to be called before an effect that only the master
-     * may have. Does nothing in tasks for other roles.
+     * may have. Does nothing in tasks for other roles. Once this method has thrown, the attempt counts as interrupted.
      *
      * @throws StaleEpochException when the mastership is over or no longer certain
      */

@@ -179,7 +179,7 @@ public final class Dispatcher implements AutoCloseable {
     }
 
     private static Outcome.Unknown noAnswer(Attempt attempt) {
-        return new Outcome.Unknown("no answer within " + attempt.task().timeout(), true);
+        return new Outcome.Unknown("no answer within " + attempt.task().timeoutText(), true);
     }
 
     private void await(TaskDefinition task, Step.Wait wait) {

@@ -18,6 +18,7 @@ import java.util.stream.Stream;
 import org.hatask.HaException;
 import org.hatask.NoMasterException;
 import org.hatask.NoNodeAvailableException;
+import org.hatask.NodeLoss;
 import org.hatask.Role;
 import org.hatask.TaskOutcomeUnknownException;
 import org.hatask.TaskRejectedException;
@@ -47,6 +48,9 @@ import org.jspecify.annotations.Nullable;
  *       outcome;
  *   <li>failed and unknown: another attempt only where the task's {@code retry} allows, on a node not tried before while
  *       there is one;
+ *   <li>interrupted by the engine: like unknown, but it uses up none of the task's {@code maxAttempts}. A scheduled run needs no
+ *       {@code retry} for that, and its loss counts as an interruption;
+ *   <li>interrupted or lost with {@code onNodeLoss = FAIL}: the end;
  *   <li>succeeded and cancelled: the end.
  * </ul>
  *
@@ -67,6 +71,9 @@ final class Execution {
      * The parents of the call may have used up those limits, so a longer wait could deadlock.
      */
     static final Duration NESTED_MAX_WAIT = Duration.ofSeconds(3);
+
+    /** How many interruptions of one call use up no attempt. Later ones do, so that a call ends while masters change in a loop. */
+    static final int MAX_RERUNS = 10;
 
     private final TaskDefinition task;
     private final int depth;
@@ -91,6 +98,10 @@ final class Execution {
     private Map<String, Long> restingUntil = Map.of();
 
     private int attempts;
+
+    /** How many of the attempts do not count towards {@code maxAttempts}. */
+    private int reruns;
+
     private int rounds;
     /** The cluster as it was in the last round. */
     private @Nullable ClusterView roundOf;
@@ -514,8 +525,21 @@ final class Execution {
 
     /** Where another attempt may follow, only a node that is reached at once is asked: the work goes on sooner without it. */
     private Duration askPatience(Node node, Outcome.Unknown unknown) {
-        boolean another = retry.allowsAnother(attempt()) && retry.covers(unknownError(node, unknown));
+        boolean another = isRerun(unknown)
+                || retry.allowsAnother(attempt() - reruns) && mayRepeat(unknown, unknownError(node, unknown));
         return another ? Duration.ZERO : ASK_PATIENCE;
+    }
+
+    /** Returns whether the attempt may be repeated without counting towards {@code maxAttempts}. */
+    private boolean isRerun(Outcome.Unknown unknown) {
+        boolean entitled = task.isRun()
+                ? !unknown.timedOut()
+                : unknown.cause() == Outcome.Unknown.Cause.INTERRUPTED && retry.allowsAnother(1);
+        return entitled && task.onNodeLoss() == NodeLoss.RERUN && reruns < MAX_RERUNS;
+    }
+
+    private boolean mayRepeat(Outcome.Unknown unknown, HaException error) {
+        return (unknown.timedOut() || task.onNodeLoss() == NodeLoss.RERUN) && retry.covers(error);
     }
 
     private void answered(Question asked, Outcome outcome) {
@@ -527,7 +551,7 @@ final class Execution {
         question = null;
         if (outcome instanceof Outcome.NotSent notSent) {
             decide(asked.node(), stillUnknown(asked, notSent.reason()));
-        } else if (outcome instanceof Outcome.Unknown unknown && !unknown.timedOut()) {
+        } else if (outcome instanceof Outcome.Unknown unknown && unknown.cause() == Outcome.Unknown.Cause.LOST) {
             decide(asked.node(), stillUnknown(asked, unknown.reason()));
         } else {
             decide(asked.node(), outcome);
@@ -548,8 +572,10 @@ final class Execution {
             again(node, failed.error(), Ending.FAILED, retry.covers(failed), true);
         } else if (outcome instanceof Outcome.Unknown unknown) {
             HaException error = unknownError(node, unknown);
-            // A node that died costs nothing but the way to another; a slow one deserves the pause.
-            again(node, error, Ending.UNKNOWN, retry.covers(error), unknown.timedOut());
+            boolean rerun = isRerun(unknown);
+            reruns += rerun ? 1 : 0;
+            // Only a timeout gets a pause: a lost or stopped node is simply replaced by another.
+            again(node, error, Ending.UNKNOWN, rerun && task.isRun() || mayRepeat(unknown, error), unknown.timedOut());
         } else if (outcome instanceof Outcome.NotSent notSent) {
             pass(node, "node " + node.id() + ": " + notSent.reason(), false);
         } else if (outcome instanceof Outcome.Refused refused) {
@@ -591,8 +617,8 @@ final class Execution {
         attempts++;
         lastEnding = ending;
         attempted = with(attempted, node);
-        Duration pause = withPause ? retry.pauseAfter(attempts) : Duration.ZERO;
-        if (!covered || !retry.allowsAnother(attempts) || callDeadline - now <= pause.toNanos()) {
+        Duration pause = withPause ? retry.pauseAfter(attempts - reruns) : Duration.ZERO;
+        if (!covered || !retry.allowsAnother(attempts - reruns) || callDeadline - now <= pause.toNanos()) {
             end(new Step.Throw(error), ending, error);
             return;
         }
@@ -627,7 +653,9 @@ final class Execution {
     private HaException unknownError(Node node, Outcome.Unknown unknown) {
         String message = "Whether task " + task + " (" + taskId + ", attempt " + attempt() + ") was executed on node "
                 + node.id() + " is unknown: " + unknown.reason()
-                + (retry.allowsAnother(1) ? "." : ". It is not tried again: it has no retry.");
+                + (!unknown.timedOut() && task.onNodeLoss() == NodeLoss.FAIL
+                        ? ". It is not started again, because it has onNodeLoss = FAIL."
+                        : retry.allowsAnother(1) ? "." : ". It is not tried again: it has no retry.");
         return unknown.timedOut()
                 ? new TaskTimeoutException(message, taskId, node.id(), null)
                 : new TaskOutcomeUnknownException(message, taskId, node.id(), null);

@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.UnaryOperator;
+import org.hatask.StaleEpochException;
 import org.hatask.TaskState;
 import org.hatask.TaskTimeoutException;
 import org.hatask.dispatch.RetryPolicy;
@@ -13,12 +14,18 @@ import org.hatask.execute.Outcome;
 import org.hatask.execute.Refusal;
 import org.hatask.execute.TaskDefinition;
 import org.jspecify.annotations.Nullable;
+import org.springframework.core.NestedExceptionUtils;
 
 /** What an outcome means for the record of a durable task. Thread-safe. */
 final class AttemptEnds {
 
     /** A node that refuses what it took itself is busy with other things for a moment. */
     private static final Duration SHORTEST_REFUSAL = Duration.ofMillis(200);
+
+    /** Time for a master that the fence has refused to be notified of its demotion. */
+    private static final Duration DEMOTION_DELAY = Duration.ofSeconds(2);
+
+    private static final String FENCED = "It was refused because the epoch of its master was stale.";
 
     private final TaskStore store;
     private final ArgumentCodec codec;
@@ -44,7 +51,11 @@ final class AttemptEnds {
             return succeeded(task, succeeded);
         }
         if (outcome instanceof Outcome.Failed failed) {
-            return failed(task, failed);
+            UnaryOperator<TaskRecord> failure = failed(task, failed);
+            return record -> isFirstFenceRefusal(record, failed)
+                    ? record.interrupted(store.now(), FENCED)
+                            .rerunNotBefore(store.now().plus(DEMOTION_DELAY))
+                    : failure.apply(record);
         }
         if (outcome instanceof Outcome.Refused refused && refused.refusal() == Refusal.BAD_ARGUMENTS) {
             return record -> record.parked(store.now(), refused.message());
@@ -59,15 +70,28 @@ final class AttemptEnds {
             return timedOut(task, unknown);
         }
         if (outcome instanceof Outcome.Unknown unknown) {
-            return record -> record.lost(store.now(), sentence(unknown.reason()), 0);
+            return record -> unknown.cause() == Outcome.Unknown.Cause.INTERRUPTED
+                    ? record.interrupted(store.now(), sentence(unknown.reason()))
+                    : record.outcomeUnknown(store.now(), sentence(unknown.reason()));
         }
         return record -> record.cancelRequested()
                 ? record.cancelled(store.now())
-                : record.lost(
+                : record.interrupted(
                         store.now(),
                         "It was interrupted on node " + record.lastNode()
-                                + ", which stopped or could not renew its lease.",
-                        0);
+                                + ", which stopped or could not renew its lease.");
+    }
+
+    /**
+     * Returns whether the fence may have refused the task before this node was notified of its demotion. A second refusal in the same
+     * epoch is a failure: the node is still master, so the fence would refuse every attempt.
+     */
+    private static boolean isFirstFenceRefusal(TaskRecord record, Outcome.Failed failed) {
+        return record.epoch() != 0
+                && NestedExceptionUtils.getMostSpecificCause(failed.error()) instanceof StaleEpochException
+                && record.attempts().stream()
+                        .noneMatch(earlier -> earlier.epoch() == record.epoch()
+                                && FENCED.equals(earlier.error()));
     }
 
     private UnaryOperator<TaskRecord> succeeded(TaskDefinition task, Outcome.Succeeded succeeded) {
@@ -118,7 +142,7 @@ final class AttemptEnds {
     }
 
     private static Duration pause(RetryPolicy policy, TaskRecord record) {
-        return policy.pauseAfter(Math.max(1, record.attempt() - record.attemptsBefore()));
+        return policy.pauseAfter(record.failures() + 1);
     }
 
     private RetryPolicy policy(TaskDefinition task) {

@@ -1,9 +1,14 @@
 package org.hatask.durable;
 
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.hatask.HaException;
 import org.hatask.TaskStoreException;
 import org.hatask.execute.ArgumentCodec;
@@ -13,10 +18,14 @@ import org.hatask.execute.Journal;
 /** What a running attempt writes into its record. Progress is written by the worker now and then, a checkpoint at once. */
 final class AttemptJournal implements Journal {
 
+    /** How long the last checkpoint of an interrupted attempt waits for the store. */
+    private static final Duration LAST_CHECKPOINT_WAIT = Duration.ofSeconds(2);
+
     private final TaskInHand held;
     private final ChangeWriter writer;
     private final TaskStore store;
     private final ArgumentCodec codec;
+    private final AtomicBoolean savedAfterInterrupt = new AtomicBoolean();
     private final Optional<Instant> scheduledTime;
 
     AttemptJournal(TaskInHand held, Optional<Instant> scheduledTime, ChangeWriter writer, TaskStore store, ArgumentCodec codec) {
@@ -66,8 +75,8 @@ final class AttemptJournal implements Journal {
         }
         boolean kept;
         try {
-            kept = writer.change(held, record -> withCheckpoint(record, json)).get();
-        } catch (InterruptedException e) {
+            kept = await(writer.change(held, record -> withCheckpoint(record, json)));
+        } catch (InterruptedException | TimeoutException e) {
             Thread.currentThread().interrupt();
             throw new TaskStoreException(
                     "Task " + held
@@ -83,6 +92,24 @@ final class AttemptJournal implements Journal {
                     "This attempt of task " + held
                             + " does not count any more, so that its checkpoint is not kept: it should" + " end",
                     null);
+        }
+    }
+
+    /**
+     * Waits for the write. An interrupted task may save one last checkpoint without an exception. Later calls throw, because a loop may
+     * have no other way to notice the interrupt.
+     */
+    private boolean await(Future<Boolean> written) throws InterruptedException, ExecutionException, TimeoutException {
+        if (!Thread.interrupted()) {
+            return written.get();
+        }
+        try {
+            if (savedAfterInterrupt.getAndSet(true)) {
+                throw new InterruptedException();
+            }
+            return written.get(LAST_CHECKPOINT_WAIT.toNanos(), TimeUnit.NANOSECONDS);
+        } finally {
+            Thread.currentThread().interrupt();
         }
     }
 

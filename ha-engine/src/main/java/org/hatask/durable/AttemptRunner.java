@@ -139,7 +139,7 @@ final class AttemptRunner {
         } else if (begun) {
             execute(held, epoch);
         } else {
-            then(starts.change(held, record -> startedInTime(record, epoch)), (written, error) -> {
+            then(starts.change(held, record -> startedInTime(record, epoch, task)), (written, error) -> {
                 if (error == null && written && held.record().state() == TaskState.RUNNING) {
                     execute(held, epoch);
                 } else {
@@ -152,10 +152,12 @@ final class AttemptRunner {
     }
 
     /** What waited here until its time to live was over goes back, and is ended like all the others. */
-    private TaskRecord startedInTime(TaskRecord record, long epoch) {
+    private TaskRecord startedInTime(TaskRecord record, long epoch, TaskDefinition task) {
         Instant now = store.now();
-        Instant expiresAt = record.expiresAt();
-        return expiresAt != null && !now.isBefore(expiresAt) ? record.givenBack(now) : record.started(now, epoch);
+        Instant latestStart = record.latestStart();
+        return latestStart != null && !now.isBefore(latestStart)
+                ? record.givenBack(now)
+                : record.started(now, epoch, task.onNodeLoss());
     }
 
     /** The record says that it runs, and now it does, unless that took so long that it must not. */
@@ -279,6 +281,21 @@ final class AttemptRunner {
         }
     }
 
+    /**
+     * Records in each running attempt that this node is shutting down. If the node is killed before it has released them, it then does
+     * not count towards the poison limit, even if no other node saw the shutdown.
+     */
+    void recordShutdown() {
+        for (TaskInHand held : hand.all()) {
+            Attempt attempt = held.attempt();
+            // A task that has called System.exit is the cause of the shutdown, and would stop one node after the other.
+            if (attempt != null && !executor.isExitingJvm(attempt)) {
+                int number = held.record().attempt();
+                writer.change(held, record -> record.excused(number));
+            }
+        }
+    }
+
     /** Not more than one such write of a task at a time: in an outage there would be ever more of them. */
     void writeProgress() {
         for (TaskInHand held : hand.all()) {
@@ -299,7 +316,7 @@ final class AttemptRunner {
         for (TaskInHand held : hand.all()) {
             if (held.attempt() != null) {
                 log.warn("Task {} does not stop; its node stops all the same", held);
-                writer.change(held, record -> record.lost(store.now(), "Its node stopped and it did not end.", 0));
+                writer.change(held, record -> record.lost(store.now(), "Its node stopped and it did not end.", TaskSupervisor.DEATHS_TO_PARK));
             }
         }
         starts.close();

@@ -5,6 +5,7 @@ import java.time.Instant;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import org.hatask.NodeLoss;
 import org.hatask.dispatch.Rendezvous;
 
 /**
@@ -33,11 +34,17 @@ public record ClaimRequest(
      * @param signature of its method; a task with another one is left
      * @param epoch under which it is begun; 0 for none
      * @param others ids of the other nodes that may execute it, too
+     * @param onNodeLoss as the worker declares it
      */
-    public record Claimable(String signature, long epoch, Set<String> others) {
+    public record Claimable(String signature, long epoch, Set<String> others, NodeLoss onNodeLoss) {
 
         public Claimable {
             others = Set.copyOf(others);
+        }
+
+        /** Creates a claimable task with the default {@link NodeLoss#RERUN}. */
+        public Claimable(String signature, long epoch, Set<String> others) {
+            this(signature, epoch, others, NodeLoss.RERUN);
         }
     }
 
@@ -69,16 +76,22 @@ public record ClaimRequest(
     }
 
     /**
-     * The task in the hands of the worker: in its next attempt, unless it may have to wait for that and is not tried again. If the
-     * node died meanwhile, nobody would know that such a task was not begun.
+     * Returns the task as claimed by the worker: in its next attempt, if it {@link #startsWithClaim}.
      *
      * @param task one that it {@link #wants}
      */
     public TaskRecord give(TaskRecord task, Instant now) {
         TaskRecord leased = task.leasedTo(holder);
-        return inAdvance && task.maxAttempts() == 1
-                ? leased
-                : leased.started(now, wanted(task).epoch());
+        Claimable wanted = wanted(task);
+        return startsWithClaim(wanted) ? leased.started(now, wanted.epoch(), wanted.onNodeLoss()) : leased;
+    }
+
+    /**
+     * Returns whether the claim may also record the start. A task that may wait for a slot and has {@link NodeLoss#FAIL} is only leased:
+     * otherwise it would fail with its node although its method was never called.
+     */
+    public boolean startsWithClaim(Claimable wanted) {
+        return !inAdvance || wanted.onNodeLoss() == NodeLoss.RERUN;
     }
 
     private Claimable wanted(TaskRecord task) {
@@ -87,6 +100,6 @@ public record ClaimRequest(
 
     /** The first attempt of a task. */
     public TaskAttempt firstAttempt(Claimable wanted, Instant now) {
-        return TaskAttempt.begun(1, holder.nodeId(), wanted.epoch(), now);
+        return TaskAttempt.begun(1, holder.nodeId(), wanted.epoch(), now, wanted.onNodeLoss());
     }
 }

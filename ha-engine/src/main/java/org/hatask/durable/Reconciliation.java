@@ -47,7 +47,26 @@ final class Reconciliation {
             }
         }
         Set<String> ids = records.stream().map(TaskRecord::id).collect(Collectors.toSet());
-        refused.stream().filter(each -> !ids.contains(each.record().id())).forEach(each -> hand.letGo(each, true));
+        for (TaskInHand each : refused) {
+            if (excuse(each) && !ids.contains(each.record().id())) {
+                hand.letGo(each, true);
+            }
+        }
+    }
+
+    /**
+     * Takes back the node death that a supervisor has counted while this node was only frozen or cut off.
+     *
+     * @return false if the record has changed meanwhile, so that the next round must try again
+     */
+    private boolean excuse(TaskInHand refused) {
+        for (TaskRecord record : store.find(List.of(refused.record().id()))) {
+            TaskRecord excused = record.excused(refused.record().attempt());
+            if (excused.nodeDeaths() < record.nodeDeaths()) {
+                return store.replace(List.of(excused)).get(0);
+            }
+        }
+        return true;
     }
 
     /** Handles a task that the store lists for this worker and that this node does not track. */
@@ -69,7 +88,7 @@ final class Reconciliation {
     private void putRight(TaskRecord record) {
         boolean made = hand.refused().stream().anyMatch(held -> held.isAttemptOf(record));
         TaskRecord right = made
-                ? record.lost(store.now(), "What became of it on its node could not be written.", 0)
+                ? record.outcomeUnknown(store.now(), "Its node could not store the outcome.")
                 : record.givenBack(store.now());
         // False when it has just ended: then this picture of it was old.
         if (store.replace(List.of(right)).get(0)) {

@@ -61,8 +61,8 @@ final class TaskIndex {
             update.apply(heldByDueTime, due);
         } else if (task.state().isOpen()) {
             update.apply(view(waitingByDueTime, new Queue(task.task(), task.signature())), due);
-            if (task.expiresAt() != null) {
-                update.apply(waitingByExpiry, new Position(task.expiresAt(), task.id()));
+            if (task.latestStart() != null) {
+                update.apply(waitingByExpiry, new Position(task.latestStart(), task.id()));
             }
         } else if (task.endedAt() != null) {
             update.apply(endedByEnd, new Position(task.endedAt(), task.id()));

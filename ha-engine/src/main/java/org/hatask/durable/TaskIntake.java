@@ -157,7 +157,7 @@ final class TaskIntake {
                     && parts.executor().admits(task, AttemptRunner.partition(task))) {
                 executable.put(
                         task.name(),
-                        new ClaimRequest.Claimable(task.signature(), runner.epoch(task), others(view, task)));
+                        new ClaimRequest.Claimable(task.signature(), runner.epoch(task), others(view, task), task.onNodeLoss()));
             }
         }
         return executable;

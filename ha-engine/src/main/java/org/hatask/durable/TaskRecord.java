@@ -9,6 +9,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
 import org.hatask.DurableTask;
+import org.hatask.NodeLoss;
 import org.hatask.TaskState;
 import org.hatask.cluster.OneLine;
 import org.hatask.execute.ScheduledTimes;
@@ -29,8 +30,9 @@ import org.jspecify.annotations.Nullable;
  * @param key idempotency key, or null
  * @param dueAt when it may begin, or be tried again
  * @param expiresAt when it no longer may begin, or null
- * @param maxAttempts how often its method may be started
+ * @param maxAttempts how many attempts may fail or time out
  * @param attemptsBefore attempts that no longer count, since an operator retried the task after them
+ * @param failures how many attempts have failed or timed out since then
  * @param nodeDeaths how many nodes died with it since then
  * @param lease who has it in hand; null when nobody has
  * @param cancelRequested whether its running attempt is to be cancelled
@@ -56,6 +58,7 @@ public record TaskRecord(
         @Nullable Instant expiresAt,
         int maxAttempts,
         int attemptsBefore,
+        int failures,
         int nodeDeaths,
         @Nullable Lease lease,
         boolean cancelRequested,
@@ -128,6 +131,7 @@ public record TaskRecord(
                 now.plus(delay),
                 timeToLive == null ? null : now.plus(timeToLive),
                 maxAttempts,
+                0,
                 0,
                 0,
                 null,
@@ -210,14 +214,15 @@ public record TaskRecord(
         return recurrence == null ? attempt() : attempt() - attemptsBefore;
     }
 
-    /** Whether its method may be started once more. */
-    public boolean mayBeStartedAgain() {
-        return attempt() - attemptsBefore < maxAttempts;
+    /** Returns whether the task starts again if its last attempt is interrupted or lost. */
+    boolean rerunsOnNodeLoss() {
+        TaskAttempt last = lastAttempt();
+        return last != null && last.onNodeLoss() == NodeLoss.RERUN;
     }
 
     /** Whether others may have begun it anew by this time, where they take the attempt under way for lost. */
     boolean mayRunElsewhere(Instant now) {
-        return mayBeStartedAgain() || recurrence != null && recurrence.isDueAgain(now);
+        return rerunsOnNodeLoss() || recurrence != null && recurrence.isDueAgain(now);
     }
 
     /** Whether the worker has it in hand. */
@@ -235,11 +240,19 @@ public record TaskRecord(
         return state == TaskState.PENDING && recurrence != null;
     }
 
-    /** Whether its time to live is over and it has not begun. */
+    /** Returns whether the task waits and its time to live is over. */
     public boolean isOutdated(Instant now) {
+        Instant latestStart = latestStart();
         return (state == TaskState.PENDING || state == TaskState.RETRY_WAIT)
-                && expiresAt != null
-                && !now.isBefore(expiresAt);
+                && latestStart != null
+                && !now.isBefore(latestStart);
+    }
+
+    /** Returns when the time to live forbids the next attempt. It never forbids continuing an attempt that was cut short. */
+    @Nullable
+    Instant latestStart() {
+        TaskAttempt last = lastAttempt();
+        return last != null && last.wasCutShort() ? null : expiresAt;
     }
 
     /** By the store, for a worker that asks: PENDING or RETRY_WAIT → LEASED. */
@@ -251,24 +264,34 @@ public record TaskRecord(
         });
     }
 
-    /** By its worker, before the method is called: LEASED → RUNNING. */
+    /** Starts an attempt with the default {@link NodeLoss#RERUN}. */
     public TaskRecord started(Instant now, long epoch) {
+        return started(now, epoch, NodeLoss.RERUN);
+    }
+
+    /** By its worker, before the method is called: LEASED → RUNNING. */
+    public TaskRecord started(Instant now, long epoch, NodeLoss onNodeLoss) {
         require(TaskState.LEASED);
         return with(change -> {
             change.state = TaskState.RUNNING;
-            change.attempts.add(TaskAttempt.begun(attempt() + 1, holder().nodeId(), epoch, now));
+            change.attempts.add(TaskAttempt.begun(attempt() + 1, holder().nodeId(), epoch, now, onNodeLoss));
             if (change.attempts.size() > MAX_ATTEMPTS_KEPT) {
                 change.attempts.remove(1);
             }
         });
     }
 
-    /** By its worker or, when that is gone, a supervisor; the method was not called: LEASED or RUNNING → PENDING. */
+    /** By its worker or, when that is gone, a supervisor; the method was not called: LEASED or RUNNING → PENDING or RETRY_WAIT. */
     public TaskRecord givenBack(Instant dueAgain) {
         require(TaskState.LEASED, TaskState.RUNNING);
         return with(change -> {
             change.forgetAttempt();
-            change.release(cancelRequested ? TaskState.CANCELLED : TaskState.PENDING, dueAgain);
+            // The JDBC store tells by the state whether the time to live applies.
+            boolean isRetry = failures > 0
+                    && !change.attempts.isEmpty()
+                    && !change.attempts.get(change.attempts.size() - 1).wasCutShort();
+            TaskState waiting = isRetry ? TaskState.RETRY_WAIT : TaskState.PENDING;
+            change.release(cancelRequested ? TaskState.CANCELLED : waiting, dueAgain);
         });
     }
 
@@ -295,38 +318,103 @@ public record TaskRecord(
         return with(change -> {
             change.endAttempt(now, how, why.message());
             change.failure = why;
-            boolean again = pause != null && mayBeStartedAgain() && !cancelRequested;
+            change.failures = failures + 1;
+            boolean again = pause != null && change.failures < maxAttempts && !cancelRequested;
             change.release(again ? TaskState.RETRY_WAIT : TaskState.FAILED, again ? now.plus(pause) : now);
         });
     }
 
     /**
-     * By a supervisor when its worker is gone, or by the worker when it stops: RUNNING → PENDING, FAILED or PARKED.
+     * By its worker, when an error of the engine has hidden the outcome: RUNNING → RETRY_WAIT or FAILED. This uses up an attempt,
+     * because the same error may occur in every attempt.
+     */
+    TaskRecord outcomeUnknown(Instant now, String why) {
+        return failed(
+                now,
+                new TaskFailure(TaskFailure.Kind.OUTCOME_UNKNOWN, why, null),
+                rerunsOnNodeLoss() ? Duration.ZERO : null);
+    }
+
+    /** By its worker, when the engine has stopped the attempt: RUNNING → PENDING, or FAILED with {@link NodeLoss#FAIL}. */
+    public TaskRecord interrupted(Instant now, String why) {
+        require(TaskState.RUNNING);
+        return with(change -> {
+            change.endAttempt(now, TaskAttempt.End.INTERRUPTED, why);
+            continueOrFail(change, now, why);
+        });
+    }
+
+    /**
+     * By a supervisor when its worker is gone, or by a worker that stops while the method still runs: RUNNING → PENDING, FAILED or
+     * PARKED.
      *
      * @param why in words
-     * @param deathsToPark with how many dead nodes a task is laid aside; 0 when the node did not die
+     * @param deathsToPark with how many dead nodes a task is parked
      */
     public TaskRecord lost(Instant now, String why, int deathsToPark) {
         require(TaskState.RUNNING);
+        boolean counts = !Objects.requireNonNull(lastAttempt()).excused();
         return with(change -> {
             change.endAttempt(now, TaskAttempt.End.LOST, why);
-            change.nodeDeaths = nodeDeaths + (deathsToPark > 0 ? 1 : 0);
-            if (cancelRequested) {
-                change.release(TaskState.CANCELLED, now);
-            } else if (deathsToPark > 0 && change.nodeDeaths >= deathsToPark) {
+            change.nodeDeaths = nodeDeaths + (counts ? 1 : 0);
+            if (counts && change.nodeDeaths >= deathsToPark && !cancelRequested) {
                 change.failure = new TaskFailure(
                         TaskFailure.Kind.POISON,
                         change.nodeDeaths + " nodes died while they executed it, the last one in attempt " + attempt()
                                 + ". Retry it when it is sure not to kill another.",
                         null);
                 change.release(TaskState.PARKED, now);
-            } else if (mayBeStartedAgain()) {
-                change.release(TaskState.PENDING, now);
             } else {
-                change.failure = new TaskFailure(TaskFailure.Kind.OUTCOME_UNKNOWN, why, null);
-                change.release(TaskState.FAILED, now);
+                continueOrFail(change, now, why);
             }
         });
+    }
+
+    private void continueOrFail(Change change, Instant now, String why) {
+        if (cancelRequested) {
+            change.release(TaskState.CANCELLED, now);
+        } else if (rerunsOnNodeLoss()) {
+            change.release(TaskState.PENDING, now);
+        } else {
+            change.failure = new TaskFailure(
+                    TaskFailure.Kind.OUTCOME_UNKNOWN,
+                    why + " It is not started again, because it has onNodeLoss = FAIL.",
+                    null);
+            change.release(TaskState.FAILED, now);
+        }
+    }
+
+    /**
+     * Records that the task has not killed the node of this attempt: the node is shutting down, or has survived the loss of its lease. A
+     * death that was already counted is taken back, and a task that was parked for it waits for a node again.
+     *
+     * @return this record if there is nothing to change
+     */
+    TaskRecord excused(int number) {
+        TaskAttempt attempt = attempts.stream()
+                .filter(each -> each.number() == number && number > attemptsBefore && !each.excused())
+                .filter(each -> each.end() == null || each.end() == TaskAttempt.End.LOST)
+                .findFirst()
+                .orElse(null);
+        if (attempt == null || state.isFinal()) {
+            return this;
+        }
+        return with(change -> {
+            change.attempts.set(attempts.indexOf(attempt), attempt.asExcused());
+            change.nodeDeaths = nodeDeaths - (attempt.end() == null ? 0 : 1);
+            if (state == TaskState.PARKED
+                    && failure != null
+                    && failure.kind() == TaskFailure.Kind.POISON
+                    && rerunsOnNodeLoss()) {
+                change.state = TaskState.PENDING;
+                change.failure = null;
+            }
+        });
+    }
+
+    /** Delays the attempt that continues an interrupted or lost one, if there is to be such an attempt. */
+    TaskRecord rerunNotBefore(Instant earliest) {
+        return state == TaskState.PENDING && runAttempt() > 0 ? notBefore(earliest) : this;
     }
 
     /** The same, but nobody begins it before this time. */
@@ -389,6 +477,7 @@ public record TaskRecord(
             change.dueAt = now;
             change.expiresAt = null;
             change.attemptsBefore = attempt();
+            change.failures = 0;
             change.nodeDeaths = 0;
             change.failure = null;
             change.endedAt = null;
@@ -520,6 +609,7 @@ public record TaskRecord(
                 expiresAt,
                 maxAttempts,
                 attemptsBefore,
+                failures,
                 nodeDeaths,
                 lease,
                 cancelRequested,
@@ -597,6 +687,7 @@ public record TaskRecord(
         private Instant dueAt;
         private @Nullable Instant expiresAt;
         private int attemptsBefore;
+        private int failures;
         private int nodeDeaths;
         private @Nullable Lease lease;
         private boolean cancelRequested;
@@ -616,6 +707,7 @@ public record TaskRecord(
             dueAt = before.dueAt;
             expiresAt = before.expiresAt;
             attemptsBefore = before.attemptsBefore;
+            failures = before.failures;
             nodeDeaths = before.nodeDeaths;
             lease = before.lease;
             cancelRequested = before.cancelRequested;
@@ -669,6 +761,7 @@ public record TaskRecord(
             recurrence =
                     now.counting(began, lastAttempt() > attemptsBefore, failed).after(began, at);
             attemptsBefore = lastAttempt();
+            failures = 0;
             nodeDeaths = 0;
             cancelRequested = false;
             progress = null;
@@ -691,6 +784,8 @@ public record TaskRecord(
             if (state.isFinal()) {
                 state = TaskState.PENDING;
                 attemptsBefore = lastAttempt();
+                failures = 0;
+                nodeDeaths = 0;
                 result = null;
                 failure = null;
                 endedAt = null;
@@ -715,6 +810,7 @@ public record TaskRecord(
                     expiresAt,
                     maxAttempts,
                     attemptsBefore,
+                    failures,
                     nodeDeaths,
                     lease,
                     cancelRequested,

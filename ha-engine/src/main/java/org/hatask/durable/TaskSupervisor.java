@@ -40,7 +40,7 @@ final class TaskSupervisor implements ClusterListener {
     private static final Logger log = LoggerFactory.getLogger(TaskSupervisor.class);
 
     /** With how many dead nodes a task is laid aside. */
-    private static final int DEATHS_TO_PARK = 2;
+    static final int DEATHS_TO_PARK = 2;
 
     private static final int AT_ONCE = 200;
     private static final Duration LARGEST_JUMP = Duration.ofSeconds(1);
@@ -243,7 +243,7 @@ final class TaskSupervisor implements ClusterListener {
 
     /**
      * The node may only be frozen or cut off, and knows that its lease is over when that is. The next run of a schedule waits until then;
-     * another attempt does not, as with {@code retry} a task may run twice.
+     * another attempt does not, as with {@code onNodeLoss = RERUN} a task may run twice.
      */
     private TaskRecord lost(TaskRecord task, Instant now) {
         TaskRecord after = task.lost(
@@ -268,10 +268,11 @@ final class TaskSupervisor implements ClusterListener {
                 // The failure may be that of an earlier run: whether this one is over tells the next planned time.
                 if (task.recurrence() != null && after.get(i).failure() != null && isRunOver(task, after.get(i))) {
                     log.warn(
-                            "The run of {} for {} was lost with node {} and is not repeated: that takes retry on its @HaTask",
+                            "The run of {} for {} was lost with node {} and is not repeated: {}",
                             task.task(),
                             task.recurrence().next(),
-                            nodeOf(task));
+                            nodeOf(task),
+                            task.rerunsOnNodeLoss() ? "it has reached the poison limit" : "it has onNodeLoss = FAIL");
                 }
             }
         }

@@ -25,7 +25,7 @@ import org.springframework.scheduling.concurrent.CustomizableThreadFactory;
  * end, {@link Reconciliation} finds what got lost between the store and the hand; here they are called, each from its thread.
  *
  * <p>What happens when the node dies between two lines: before the task is its own it is nobody's; LEASED, it is given back by a
- * supervisor; once it is RUNNING its method may have been called, and the supervisor goes by {@code retry}; and when its end is written
+ * supervisor; once it is RUNNING its method may have been called, and the supervisor goes by {@code onNodeLoss}; and when its end is written
  * it is over.
  */
 final class TaskWorker {
@@ -151,8 +151,9 @@ final class TaskWorker {
     }
 
     /**
-     * Without a certain lease others may soon take what is here: what only waits is given back, and what another node would start
-     * again is told to stop. A task without {@code retry} is started nowhere else, so it may go on; that of a schedule until its next time.
+     * Handles the tasks for which the lease is no longer certain, since other nodes may claim them soon. Waiting tasks are released, and
+     * running tasks are interrupted. A task with {@code onNodeLoss = FAIL} starts nowhere else, so it continues; a scheduled run of
+     * such a task continues until its next planned time.
      */
     private void dropWithoutLease() {
         hand.stopWaiting(held -> !lease.isHeldBy(held.worker())).forEach(runner::giveBack);
@@ -169,6 +170,7 @@ final class TaskWorker {
     /** Takes nothing more, and gives back what has not begun. What runs goes on. */
     void drain() {
         hand.close().forEach(runner::giveBack);
+        runner.recordShutdown();
     }
 
     /** Returns whether a task of this name could start on this node now. */

@@ -123,14 +123,36 @@ public sealed interface Outcome {
      * It was sent, or started here, and nobody knows how far it came.
      *
      * @param reason for messages
-     * @param timedOut whether time ran out, rather than node or connection broke
+     * @param cause why the outcome is unknown
      * @param callId where only the connection broke: by which the node can be asked what became of it; 0 otherwise
      */
-    record Unknown(String reason, boolean timedOut, long callId) implements Outcome {
+    record Unknown(String reason, Cause cause, long callId) implements Outcome {
+
+        /** The order is part of the wire protocol. */
+        public enum Cause {
+            /** The node or the connection failed. */
+            LOST,
+            TIMED_OUT,
+            /** The engine stopped the attempt for a shutdown or because the mastership ended. */
+            INTERRUPTED
+        }
+
+        /** Creates the outcome of an attempt that timed out or was lost. */
+        public Unknown(String reason, boolean timedOut, long callId) {
+            this(reason, timedOut ? Cause.TIMED_OUT : Cause.LOST, callId);
+        }
 
         /** An outcome about which nobody can be asked. */
         public Unknown(String reason, boolean timedOut) {
             this(reason, timedOut, 0);
+        }
+
+        public static Unknown interrupted(String reason) {
+            return new Unknown(reason, Cause.INTERRUPTED, 0);
+        }
+
+        public boolean timedOut() {
+            return cause == Cause.TIMED_OUT;
         }
 
         @Override

@@ -49,6 +49,7 @@ final class RunningAttempt implements TaskContext {
     private volatile String deadlock = "";
     private volatile List<Thread> blockedCallers = List.of();
     private volatile @Nullable Throwable engineError;
+    private volatile boolean failedMasterCheck;
 
     /**
      * @param journal null when the task is not durable
@@ -239,6 +240,20 @@ final class RunningAttempt implements TaskContext {
         return stop;
     }
 
+    /**
+     * Returns why the attempt has no outcome of its own, or null if it has one. Must be called as soon as the method has finished. A
+     * method may notice the end of the mastership before the interrupt arrives, by a failed check or by any exception.
+     */
+    @Nullable
+    Stop stoppedAtFinish(boolean threw) {
+        Stop reason = stopped();
+        return reason == null && (failedMasterCheck || threw && hasLostMastership()) ? Stop.MASTERSHIP_LOST : reason;
+    }
+
+    private boolean hasLostMastership() {
+        return isForMaster() && !mastership.isHeld(attempt.partition(), attempt.epoch());
+    }
+
     @Override
     public String taskName() {
         return attempt.task().name();
@@ -302,7 +317,8 @@ final class RunningAttempt implements TaskContext {
 
     @Override
     public void checkMaster() {
-        if (isForMaster() && !mastership.isHeld(attempt.partition(), attempt.epoch())) {
+        if (hasLostMastership()) {
+            failedMasterCheck = true;
             throw new StaleEpochException("Task " + attempt + " runs for the master of " + attempt.partition()
                     + " in epoch " + attempt.epoch() + ", which this node no longer holds for certain");
         }

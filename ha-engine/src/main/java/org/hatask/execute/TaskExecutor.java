@@ -20,9 +20,9 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.hatask.HaException;
 import org.hatask.Role;
-import org.hatask.StaleEpochException;
 import org.hatask.TaskContext;
 import org.hatask.cluster.Mastership;
 import org.hatask.cluster.Node;
@@ -360,17 +360,17 @@ public final class TaskExecutor implements AutoCloseable {
             ran = call(entry, body);
         } catch (RuntimeException | Error e) {
             // No doing of the method's, whose errors are in what it ran to.
-            ran = new Ran(TaskObserver.Run.NONE, null, e);
+            ran = new Ran(TaskObserver.Run.NONE, null, e, entry.stopped());
         } finally {
             entry.end();
             threadState.clear();
         }
-        if (ran.error() != null) {
-            end(entry, begun, failed(entry, ran.error()), ran.observed());
-        } else if (entry.details().task().async() && ran.result() instanceof CompletableFuture<?> future) {
-            followUp(entry, begun, future, ran.observed());
+        if (ran.error() == null
+                && entry.details().task().async()
+                && ran.result() instanceof CompletableFuture<?> future) {
+            followUp(entry, begun, future, ran);
         } else {
-            end(entry, begun, new Outcome.Succeeded(ran.result()), ran.observed());
+            end(entry, begun, outcome(entry, ran.stop(), ran.result(), ran.error()), ran.observed());
         }
     }
 
@@ -380,15 +380,16 @@ public final class TaskExecutor implements AutoCloseable {
                 ? ended
                 : new Outcome.Unknown(
                         "it returned after its timeout of "
-                                + entry.details().task().timeout(),
+                                + entry.details().task().timeoutText(),
                         true);
     }
 
-    /** What the method returned or threw, and who is told of it. */
+    /** The observer of a method, its result or exception, and why the attempt was stopped before the method finished. */
     private record Ran(
             TaskObserver.Run observed,
             @Nullable Object result,
-            @Nullable Throwable error) {}
+            @Nullable Throwable error,
+            RunningAttempt.@Nullable Stop stop) {}
 
     /** What observers open on the thread, such as the scope of a trace, is there for the method alone, too. */
     private Ran call(RunningAttempt entry, Callable<@Nullable Object> body) {
@@ -405,9 +406,10 @@ public final class TaskExecutor implements AutoCloseable {
         } catch (Throwable e) {
             error = e;
         }
+        RunningAttempt.Stop stop = entry.stoppedAtFinish(error != null);
         Heap.awaitRoom(); // Otherwise the outcome could be lost while another task fills the heap.
         observed.returned();
-        return new Ran(observed, result, error);
+        return new Ran(observed, result, error, stop);
     }
 
     private void end(RunningAttempt entry, long begun, Outcome ended, TaskObserver.Run observed) {
@@ -446,15 +448,13 @@ public final class TaskExecutor implements AutoCloseable {
     }
 
     /** The method has returned a future: the attempt runs until that completes; to stop it means to cancel the future. */
-    private void followUp(RunningAttempt entry, long begun, CompletableFuture<?> future, TaskObserver.Run observed) {
+    private void followUp(RunningAttempt entry, long begun, CompletableFuture<?> future, Ran ran) {
+        boolean doneOnReturn = future.isDone() && !future.isCompletedExceptionally();
         entry.onStop(() -> cancellations.execute(() -> cancel(entry, future)));
         future.whenComplete((value, error) -> {
             try {
-                end(
-                        entry,
-                        begun,
-                        error == null ? new Outcome.Succeeded(value) : failed(entry, unwrap(error)),
-                        observed);
+                RunningAttempt.Stop stop = doneOnReturn ? ran.stop() : entry.stoppedAtFinish(error != null);
+                end(entry, begun, outcome(entry, stop, value, error == null ? null : unwrap(error)), ran.observed());
             } catch (RuntimeException | Error e) {
                 entry.engineFailed(e);
             }
@@ -564,26 +564,31 @@ public final class TaskExecutor implements AutoCloseable {
         };
     }
 
-    private Outcome failed(RunningAttempt entry, Throwable error) {
+    /** A stopped attempt has no outcome of its own: a method that returns after an interrupt may have left its work unfinished. */
+    private Outcome outcome(
+            RunningAttempt entry,
+            RunningAttempt.@Nullable Stop stop,
+            @Nullable Object result,
+            @Nullable Throwable error) {
         Attempt attempt = entry.details();
-        RunningAttempt.Stop stop = entry.stopped();
         if (stop == null) {
-            return Outcome.Failed.of(error);
+            return error == null ? new Outcome.Succeeded(result) : Outcome.Failed.of(error);
+        }
+        if (error != null) {
+            log.debug("Task {} threw after it was stopped ({})", attempt, stop, error);
         }
         return switch (stop) {
             case TIMED_OUT ->
                 new Outcome.Unknown(
                         "it was interrupted after its timeout of "
-                                + attempt.task().timeout(),
+                                + attempt.task().timeoutText(),
                         true);
             case MASTERSHIP_LOST ->
-                Outcome.Failed.of(new StaleEpochException(
-                        "Task " + attempt + " was interrupted on node "
-                                + self.get().id() + ": its mastership of epoch " + attempt.epoch() + " ended",
-                        error));
+                Outcome.Unknown.interrupted("it was interrupted on node "
+                        + self.get().id() + ", whose mastership of epoch " + attempt.epoch() + " ended");
             case SHUTDOWN ->
-                new Outcome.Unknown(
-                        "it was interrupted by the stop of node " + self.get().id(), false);
+                Outcome.Unknown.interrupted(
+                        "it was interrupted by the stop of node " + self.get().id());
             case CALLER_GONE ->
                 new Outcome.Unknown(
                         "it was interrupted on node " + self.get().id() + ", as its caller had left the cluster",
@@ -649,7 +654,7 @@ public final class TaskExecutor implements AutoCloseable {
             log.warn(
                     "Task {} is told to stop after its timeout of {}",
                     entry.details(),
-                    entry.details().task().timeout());
+                    entry.details().task().timeoutText());
             entry.stop(RunningAttempt.Stop.TIMED_OUT);
         }
     }
@@ -687,6 +692,16 @@ public final class TaskExecutor implements AutoCloseable {
      */
     public void suspect(@Nullable String reason) {
         suspicion = reason;
+    }
+
+    /** Returns whether the method of this attempt is inside {@link System#exit}. */
+    public boolean isExitingJvm(Attempt attempt) {
+        return running.stream()
+                .filter(entry -> entry.details() == attempt)
+                .flatMap(entry -> Stream.ofNullable(entry.thread()))
+                .flatMap(thread -> Stream.of(thread.getStackTrace()))
+                .anyMatch(frame -> frame.getClassName().equals(Runtime.class.getName())
+                        && frame.getMethodName().equals("exit"));
     }
 
     /** Tells a running or queued attempt that its caller gave up; nothing happens when there is none. */

@@ -22,7 +22,7 @@ enum Evidence {
         if (outcome instanceof Outcome.Unknown unknown) {
             // A caller that had hardly any time left learns nothing from its running out.
             boolean cutShort = unknown.timedOut() && tookNanos <= slowAfterNanos && allottedNanos < timeoutNanos / 2;
-            return cutShort ? NONE : BAD;
+            return cutShort || unknown.cause() == Outcome.Unknown.Cause.INTERRUPTED ? NONE : BAD;
         }
         return NONE;
     }

@@ -1,6 +1,7 @@
 package org.hatask.link;
 
 import java.util.Map;
+import org.hatask.execute.Outcome;
 import org.hatask.execute.Refusal;
 
 /** The units that travel over an established link; {@code docs/wire-protocol.md} has their bytes. */
@@ -44,7 +45,7 @@ sealed interface Frame {
     record Refused(long correlationId, Refusal refusal, int comeBackMillis, String message) implements Answer {}
 
     /** The attempt was started and nobody knows how far it came, such as when it was interrupted at its deadline. */
-    record Unknown(long correlationId, boolean timedOut, String message) implements Answer {}
+    record Unknown(long correlationId, Outcome.Unknown.Cause cause, String message) implements Answer {}
 
     /** The attempt ended because it was cancelled. */
     record Cancelled(long correlationId) implements Answer {}

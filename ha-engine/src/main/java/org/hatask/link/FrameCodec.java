@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import org.hatask.cluster.OneLine;
 import org.hatask.cluster.Partition;
+import org.hatask.execute.Outcome;
 import org.hatask.execute.Refusal;
 import org.hatask.failure.Overdue;
 
@@ -70,7 +71,7 @@ final class FrameCodec {
         } else if (frame instanceof Frame.Unknown unknown) {
             byte[] text = text(unknown.message());
             return start(UNKNOWN, unknown.correlationId(), 1 + 2 + text.length)
-                    .put((byte) (unknown.timedOut() ? 1 : 0))
+                    .put((byte) unknown.cause().ordinal())
                     .putShort((short) text.length)
                     .put(text)
                     .array();
@@ -278,7 +279,7 @@ final class FrameCodec {
                     case RESULT -> new Frame.Result(correlationId(in), rest(in));
                     case ERROR -> new Frame.Error(correlationId(in), rest(in));
                     case REFUSED -> refused(in);
-                    case UNKNOWN -> new Frame.Unknown(correlationId(in), bool(in), string(in, MAX_TEXT));
+                    case UNKNOWN -> new Frame.Unknown(correlationId(in), cause(in), string(in, MAX_TEXT));
                     case CANCELLED -> new Frame.Cancelled(correlationId(in));
                     case CANCEL -> new Frame.Cancel(correlationId(in));
                     case HEARTBEAT -> heartbeat(in);
@@ -400,6 +401,15 @@ final class FrameCodec {
     private static long correlationId(ByteBuffer in) throws MalformedFrameException {
         need(in, 8, "correlation id");
         return in.getLong();
+    }
+
+    private static Outcome.Unknown.Cause cause(ByteBuffer in) throws MalformedFrameException {
+        need(in, 1, "cause");
+        int code = Byte.toUnsignedInt(in.get());
+        if (code >= Outcome.Unknown.Cause.values().length) {
+            throw new MalformedFrameException("cause");
+        }
+        return Outcome.Unknown.Cause.values()[code];
     }
 
     private static boolean bool(ByteBuffer in) throws MalformedFrameException {

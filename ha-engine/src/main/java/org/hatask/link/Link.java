@@ -228,7 +228,7 @@ final class Link {
             return new Outcome.Refused(
                     refused.refusal(), refused.message(), Duration.ofMillis(refused.comeBackMillis()));
         } else if (answer instanceof Frame.Unknown unknown) {
-            return new Outcome.Unknown(unknown.message(), unknown.timedOut());
+            return new Outcome.Unknown(unknown.message(), unknown.cause(), 0);
         }
         return new Outcome.Cancelled();
     }

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
+import org.hatask.execute.Outcome;
 import org.hatask.execute.Refusal;
 import org.jspecify.annotations.Nullable;
 
@@ -225,6 +226,6 @@ final class ServedCalls {
     }
 
     private static byte[] unknown(long id, String why) {
-        return FrameCodec.encode(new Frame.Unknown(id, false, why));
+        return FrameCodec.encode(new Frame.Unknown(id, Outcome.Unknown.Cause.LOST, why));
     }
 }

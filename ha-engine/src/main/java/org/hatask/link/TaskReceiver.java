@@ -138,7 +138,7 @@ public final class TaskReceiver {
                         Math.toIntExact(refused.comeBackAfter().toMillis()),
                         refused.message());
             } else if (outcome instanceof Outcome.Unknown unknown) {
-                return new Frame.Unknown(id, unknown.timedOut(), unknown.reason());
+                return new Frame.Unknown(id, unknown.cause(), unknown.reason());
             } else if (outcome instanceof Outcome.Cancelled) {
                 return new Frame.Cancelled(id);
             }
@@ -149,7 +149,7 @@ public final class TaskReceiver {
                     call.taskId(),
                     call.attempt(),
                     e);
-            return new Frame.Unknown(id, false, "the answer could not be written, see the log of the node");
+            return new Frame.Unknown(id, Outcome.Unknown.Cause.LOST, "the answer could not be written, see the log of the node");
         }
         log.error(
                 "Unexpected error in the execution of task {} {}#{}. Its caller is told that the outcome is unknown",
@@ -157,7 +157,7 @@ public final class TaskReceiver {
                 call.taskId(),
                 call.attempt(),
                 error);
-        return new Frame.Unknown(id, false, "internal error, see the log of the node");
+        return new Frame.Unknown(id, Outcome.Unknown.Cause.LOST, "internal error, see the log of the node");
     }
 
     private static Frame.Refused refused(Frame.Call call, Refusal refusal, String message) {

@@ -70,7 +70,7 @@ class RecordsFuzz {
             case RUNNING ->
                 List.of(
                         task -> task.lost(NOW, "gone", 2),
-                        task -> task.lost(NOW, "stopped", 0),
+                        task -> task.interrupted(NOW, "stopped"),
                         task -> task.givenBack(NOW),
                         task -> task.failed(NOW, FAILURE, Duration.ofSeconds(1)),
                         task -> task.succeeded(NOW, "1"),

@@ -18,6 +18,7 @@ import java.util.function.Consumer;
 import javax.sql.DataSource;
 import org.assertj.core.api.SoftAssertions;
 import org.hatask.Misfire;
+import org.hatask.NodeLoss;
 import org.hatask.TaskState;
 import org.hatask.Timing;
 import org.hatask.durable.jdbc.JdbcTaskStore;
@@ -91,7 +92,7 @@ abstract class BoundedWorkConformanceTest {
                         "node_id",
                         "'n2'",
                         "attempts",
-                        "'" + TaskJson.writeAttempts(List.of(TaskAttempt.begun(1, "n2", 0, Instant.EPOCH))) + "'"));
+                        "'" + TaskJson.writeAttempts(List.of(TaskAttempt.begun(1, "n2", 0, Instant.EPOCH, NodeLoss.RERUN))) + "'"));
         measure("preparation", 1000, store -> {
             store.register("w.1", Duration.ofHours(1));
             store.register("w.2", Duration.ofHours(1));

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
+import org.hatask.NodeLoss;
 import org.hatask.TaskState;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.DynamicTest;
@@ -32,6 +33,10 @@ class TaskRecordTest {
 
     private static TaskRecord running(int maxAttempts) {
         return pending(maxAttempts).leasedTo(LEASE).started(NOW, 0);
+    }
+
+    private static TaskRecord restarted(TaskRecord task) {
+        return task.leasedTo(LEASE).started(LATER, 0);
     }
 
     private static Map<TaskState, TaskRecord> oneOfEach() {
@@ -64,6 +69,7 @@ class TaskRecordTest {
         steps.put("failed", task -> task.failed(NOW, THREW, null));
         steps.put("failed for now", task -> task.failed(NOW, THREW, Duration.ZERO));
         steps.put("lost", task -> task.lost(NOW, "gone", 2));
+        steps.put("interrupted", task -> task.interrupted(NOW, "stopped"));
         steps.put("cancelled", task -> task.cancelled(NOW));
         steps.put("cancel", task -> task.cancel(NOW));
         steps.put("expired", task -> task.expired(NOW));
@@ -81,6 +87,7 @@ class TaskRecordTest {
                 Map.entry("failed", Map.of(TaskState.RUNNING, TaskState.FAILED)),
                 Map.entry("failed for now", Map.of(TaskState.RUNNING, TaskState.RETRY_WAIT)),
                 Map.entry("lost", Map.of(TaskState.RUNNING, TaskState.PENDING)),
+                Map.entry("interrupted", Map.of(TaskState.RUNNING, TaskState.PENDING)),
                 Map.entry("cancelled", Map.of(TaskState.RUNNING, TaskState.CANCELLED)),
                 Map.entry(
                         "cancel",
@@ -157,16 +164,19 @@ class TaskRecordTest {
     }
 
     @Test
-    void withoutRetryALostAttemptIsAFailureOfUnknownOutcome() {
-        TaskRecord lost = running(1).lost(LATER, "node n1 has left", 2);
+    void withFailALostOrInterruptedAttemptIsAFailureOfUnknownOutcomeEvenWithRetry() {
+        TaskRecord running = pending(5).leasedTo(LEASE).started(NOW, 0, NodeLoss.FAIL);
+        assertThat(running.interrupted(LATER, "stopped").state()).isEqualTo(TaskState.FAILED);
+        assertThat(running.failed(LATER, THREW, Duration.ZERO).state()).isEqualTo(TaskState.RETRY_WAIT);
+        TaskRecord lost = running.lost(LATER, "node n1 has left", 2);
         assertThat(lost.state()).isEqualTo(TaskState.FAILED);
         assertThat(lost.failure().kind()).isEqualTo(TaskFailure.Kind.OUTCOME_UNKNOWN);
         assertThat(lost.attempts().get(0).end()).isEqualTo(TaskAttempt.End.LOST);
     }
 
     @Test
-    void withRetryALostAttemptIsFollowedByAnotherAndTheSecondDeathIsTheLast() {
-        TaskRecord lost = running(5).lost(LATER, "node n1 has left", 2);
+    void aLostAttemptIsFollowedByAnotherAndTheSecondDeathIsTheLast() {
+        TaskRecord lost = running(1).lost(LATER, "node n1 has left", 2);
         assertThat(lost.state()).isEqualTo(TaskState.PENDING);
         assertThat(lost.isDue(LATER)).isTrue();
         TaskRecord parked = lost.leasedTo(LEASE).started(LATER, 0).lost(LATER, "node n2 has left", 2);
@@ -176,7 +186,7 @@ class TaskRecordTest {
 
     @Test
     void theStopOfANodeIsNoDeath() {
-        TaskRecord lost = running(5).lost(LATER, "node n1 stopped", 0);
+        TaskRecord lost = running(5).excused(1).lost(LATER, "node n1 was killed while it drained", 2);
         assertThat(lost.nodeDeaths()).isZero();
         assertThat(lost.leasedTo(LEASE).started(LATER, 0).lost(LATER, "died", 2).state())
                 .isEqualTo(TaskState.PENDING);
@@ -202,7 +212,7 @@ class TaskRecordTest {
         TaskRecord second = again.leasedTo(LEASE).started(LATER, 0);
         assertThat(second.attempt()).isEqualTo(2);
         assertThat(second.succeeded(LATER, "1").state()).isEqualTo(TaskState.SUCCEEDED);
-        assertThat(second.lost(LATER, "died", 2).state()).isEqualTo(TaskState.FAILED);
+        assertThat(second.failures()).isZero();
     }
 
     @Test
@@ -245,5 +255,51 @@ class TaskRecordTest {
         assertThat(ended.endedAt()).isEqualTo(NOW);
         assertThat(ended.attempts().get(0).startedAt()).isEqualTo(NOW);
         assertThat(ended.attempts().get(0).endedAt()).isEqualTo(NOW);
+    }
+
+    @Test
+    void interruptionsUseUpNoAttemptAndKeepTheCheckpoint() {
+        TaskRecord task = running(2).reported(null, "7");
+        for (int i = 0; i < 2 * TaskRecord.MAX_ATTEMPTS_KEPT; i++) {
+            task = task.interrupted(LATER, "stopped");
+            assertThat(task.isDue(LATER)).isTrue();
+            task = restarted(task);
+        }
+        assertThat(task.checkpoint()).isEqualTo("7");
+
+        task = task.failed(LATER, THREW, Duration.ZERO);
+        assertThat(task.state()).isEqualTo(TaskState.RETRY_WAIT);
+        task = restarted(restarted(task).lost(LATER, "died", 2));
+        assertThat(task.failed(LATER, THREW, Duration.ZERO).state()).isEqualTo(TaskState.FAILED);
+    }
+
+    @Test
+    void aNodeThatHasSurvivedTakesItsDeathBackOnce() {
+        TaskRecord parked = restarted(running(1).lost(LATER, "frozen", 2)).lost(LATER, "died", 2);
+
+        TaskRecord excused = parked.excused(1);
+
+        assertThat(excused.isDue(LATER)).isTrue();
+        assertThat(excused.nodeDeaths()).isOne();
+        assertThat(excused.excused(1)).isSameAs(excused);
+        assertThat(restarted(excused).lost(LATER, "died", 2).state()).isEqualTo(TaskState.PARKED);
+    }
+
+    @Test
+    void theTimeToLiveLetsAnInterruptedAttemptContinueAndStillEndsRetries() {
+        Instant tooLate = NOW.plusSeconds(60);
+        TaskRecord interrupted = running(3).interrupted(LATER, "stopped");
+        assertThat(interrupted.isDue(tooLate)).isTrue();
+        assertThat(restarted(interrupted).givenBack(LATER).isDue(tooLate)).isTrue();
+
+        TaskRecord failed = restarted(interrupted).failed(LATER, THREW, Duration.ZERO);
+        assertThat(failed.isOutdated(tooLate)).isTrue();
+        assertThat(restarted(failed).givenBack(LATER).state()).isEqualTo(TaskState.RETRY_WAIT);
+    }
+
+    @Test
+    void errorsOfTheEngineUseUpAttempts() {
+        TaskRecord again = running(2).outcomeUnknown(LATER, "not stored");
+        assertThat(restarted(again).outcomeUnknown(LATER, "not stored").state()).isEqualTo(TaskState.FAILED);
     }
 }

@@ -18,6 +18,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.hatask.Misfire;
+import org.hatask.NodeLoss;
 import org.hatask.TaskReassignedEvent;
 import org.hatask.TaskState;
 import org.hatask.Timing;
@@ -118,9 +119,9 @@ class TaskSupervisorTest {
     }
 
     @Test
-    void taskThatMayHaveBegunRunsAgainOnlyWithRetry() {
-        running("again", 2);
-        running("once", 1);
+    void taskThatMayHaveBegunRunsAgainUnlessItHasFailOnNodeLoss() {
+        running("again", 1);
+        change(leased("once", 2).started(store.now(), 0, NodeLoss.FAIL));
 
         die(OTHER);
 
@@ -133,7 +134,7 @@ class TaskSupervisorTest {
     @Test
     void nextRunOfAScheduleWaitsForTheLeaseOfTheNodeThatHadTheLastOneAndAnotherAttemptDoesNot() {
         store.register(workerOf(OTHER), Duration.ofMinutes(1));
-        for (int attempts = 1; attempts <= 2; attempts++) {
+        for (NodeLoss onNodeLoss : NodeLoss.values()) {
             Recurrence always = Recurrence.beginning(
                     List.of(Timing.atRate(Duration.ofSeconds(1))),
                     ZoneOffset.UTC,
@@ -141,16 +142,16 @@ class TaskSupervisorTest {
                     "[]",
                     store.now(),
                     Duration.ZERO);
-            String id = "attempts " + attempts;
-            store.submit(List.of(TaskRecord.recurring(id, "task", "()void", always, store.now(), "a", id, attempts)));
+            String id = onNodeLoss.name();
+            store.submit(List.of(TaskRecord.recurring(id, "task", "()void", always, store.now(), "a", id, 1)));
             change(task(id).leasedTo(new Lease(workerOf(OTHER), "b")));
-            change(task(id).started(store.now(), 0));
+            change(task(id).started(store.now(), 0, onNodeLoss));
         }
 
         die(OTHER);
 
-        assertThat(task("attempts 1").dueAt()).isAfter(store.now().plusSeconds(30));
-        assertThat(task("attempts 2").dueAt()).isBeforeOrEqualTo(store.now());
+        assertThat(task("FAIL").dueAt()).isAfter(store.now().plusSeconds(30));
+        assertThat(task("RERUN").dueAt()).isBeforeOrEqualTo(store.now());
     }
 
     @Test

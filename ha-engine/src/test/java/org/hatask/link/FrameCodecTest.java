@@ -11,6 +11,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import org.hatask.execute.Outcome;
 import org.hatask.execute.Refusal;
 import org.hatask.failure.Overdue;
 import org.hatask.link.NodeReport.RunningTask;
@@ -27,8 +28,9 @@ class FrameCodecTest {
                 new Frame.Call(8, "a", "b", "c", 1, 0, 0, 0, Map.of("traceparent", "00-1-2-01", "b", ""), JSON),
                 new Frame.Result(1, JSON),
                 new Frame.Error(2, JSON),
-                new Frame.Unknown(4, true, "late"),
-                new Frame.Unknown(4, false, ""),
+                new Frame.Unknown(4, Outcome.Unknown.Cause.TIMED_OUT, "late"),
+                new Frame.Unknown(4, Outcome.Unknown.Cause.LOST, ""),
+                new Frame.Unknown(4, Outcome.Unknown.Cause.INTERRUPTED, "stopped"),
                 new Frame.Cancelled(5),
                 new Frame.Cancel(-1),
                 new Frame.Heartbeat(

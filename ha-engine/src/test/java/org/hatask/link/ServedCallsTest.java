@@ -7,6 +7,7 @@ import static org.mockito.Mockito.verify;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Map;
+import org.hatask.execute.Outcome;
 import org.hatask.execute.Refusal;
 import org.junit.jupiter.api.Test;
 
@@ -62,7 +63,7 @@ class ServedCallsTest {
 
     private static void assertUnknown(Frame answer, String why) {
         assertThat(answer).isInstanceOfSatisfying(Frame.Unknown.class, unknown -> {
-            assertThat(unknown.timedOut()).isFalse();
+            assertThat(unknown.cause()).isEqualTo(Outcome.Unknown.Cause.LOST);
             assertThat(unknown.message()).contains(why);
         });
     }

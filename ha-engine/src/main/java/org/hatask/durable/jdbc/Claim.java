@@ -60,7 +60,9 @@ final class Claim {
 
     /** First attempts are begun in it. Others, of which there are few, are for the worker: SQL is no place to change their list. */
     private TaskRows inOneStatement(Statements statements) throws SQLException {
-        String statement = statements.sql().claim(request.atMost(), request.inAdvance());
+        String statement = statements
+                .sql()
+                .claim(request.atMost(), request.tasks().values().stream().allMatch(request::startsWithClaim));
         return TaskRows.of(statements, statement, parameters -> parameters
                 .array(Column.Kind.TEXT, tasks.stream().map(Map.Entry::getKey))
                 .array(Column.Kind.TEXT, tasks.stream().map(task -> task.getValue()

@@ -39,6 +39,7 @@ record Column(String name, Kind kind, Function<TaskRecord, @Nullable Object> val
             number("expires_at", task -> millis(task.expiresAt())),
             number("max_attempts", task -> (long) task.maxAttempts()),
             number("attempts_before", task -> (long) task.attemptsBefore()),
+            number("failures", task -> (long) task.failures()),
             number("node_deaths", task -> (long) task.nodeDeaths()),
             new Column("cancel_requested", Kind.FLAG, TaskRecord::cancelRequested),
             text("last_node_id", TaskRecord::lastNode),

@@ -46,6 +46,7 @@ final class Sql {
             "expires_at",
             "max_attempts",
             "attempts_before",
+            "failures",
             "node_deaths",
             "cancel_requested",
             "last_node_id",
@@ -290,7 +291,7 @@ final class Sql {
     // Claims. A queue is the waiting tasks of one name and signature: one range of the index "ready".
 
     private String isNotOutdated() {
-        return "(expires_at IS NULL OR expires_at > " + database.now() + ")";
+        return "(outdated_at IS NULL OR outdated_at > " + database.now() + ")";
     }
 
     /** Takes the id of the claiming node as a parameter. */
@@ -308,15 +309,15 @@ final class Sql {
     }
 
     /**
-     * Claims tasks in PostgreSQL and returns them, first attempts already started. The three windows of {@link Claim.Window} are
+     * Claims tasks in PostgreSQL and returns them, first attempts already started if so requested. The three windows of {@link Claim.Window} are
      * read lazily, and only as many rows are locked as are claimed.
      *
      * <p>Parameters: the arrays of names, signatures and milliseconds left to others; worker; how many; worker, node; the arrays
      * of first attempts and names; node, twice.
      */
-    String claim(int atMost, boolean inAdvance) {
+    String claim(int atMost, boolean start) {
         String begun = "CASE WHEN attempts = '" + TaskRows.NO_ATTEMPTS + "'"
-                + (inAdvance ? " AND max_attempts > 1" : "") + " THEN ";
+                + (start ? "" : " AND FALSE") + " THEN ";
         String asked = "n FROM asked";
         int estimate = Math.max(atMost, 100); // The same text for all usual sizes.
         String oldest = queue("ctid AS row_id, ready_at", "w.task", "w.signature", database.now(), false);
@@ -385,7 +386,7 @@ final class Sql {
     /** Selects for how many milliseconds the first task of a queue has been due. Parameters: name, signature. */
     String oldestDue() {
         return "SELECT " + database.now() + " - MIN(ready_at) FROM ("
-                + first(queue("ready_at, expires_at", "?", "?", database.now(), false), Claim.SKIPPED_AT_MOST)
+                + first(queue("ready_at, outdated_at", "?", "?", database.now(), false), Claim.SKIPPED_AT_MOST)
                 + ") q WHERE " + isNotOutdated();
     }
 

@@ -142,6 +142,7 @@ final class TaskRows {
                 time(row, "expires_at"),
                 row.getInt("max_attempts"),
                 row.getInt("attempts_before"),
+                row.getInt("failures"),
                 row.getInt("node_deaths"),
                 lease(row),
                 row.getBoolean("cancel_requested"),

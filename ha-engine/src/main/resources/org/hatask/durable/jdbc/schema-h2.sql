@@ -14,6 +14,7 @@ CREATE TABLE IF NOT EXISTS ha_task (
     expires_at       BIGINT,
     max_attempts     INTEGER NOT NULL,
     attempts_before  INTEGER NOT NULL,
+    failures         INTEGER DEFAULT 0 NOT NULL,
     node_deaths      INTEGER NOT NULL,
     cancel_requested BOOLEAN NOT NULL,
     last_node_id     VARCHAR,
@@ -28,7 +29,7 @@ CREATE TABLE IF NOT EXISTS ha_task (
     worker           VARCHAR,
     node_id          VARCHAR,
     ready_at         BIGINT GENERATED ALWAYS AS (CASE WHEN state IN ('PENDING', 'RETRY_WAIT') THEN due_at END),
-    outdated_at      BIGINT GENERATED ALWAYS AS (CASE WHEN state IN ('PENDING', 'RETRY_WAIT') THEN expires_at END),
+    outdated_at      BIGINT GENERATED ALWAYS AS (CASE WHEN state = 'RETRY_WAIT' OR (state = 'PENDING' AND last_node_id IS NULL) THEN expires_at END),
     signature_hash   BIGINT GENERATED ALWAYS AS (ORA_HASH(signature)),
     state_group      VARCHAR GENERATED ALWAYS AS (CASE
         WHEN state IN ('LEASED', 'RUNNING') THEN 'HELD'
@@ -60,6 +61,7 @@ CREATE TABLE IF NOT EXISTS ha_task_history (
     expires_at       BIGINT,
     max_attempts     INTEGER NOT NULL,
     attempts_before  INTEGER NOT NULL,
+    failures         INTEGER DEFAULT 0 NOT NULL,
     node_deaths      INTEGER NOT NULL,
     cancel_requested BOOLEAN NOT NULL,
     last_node_id     VARCHAR,

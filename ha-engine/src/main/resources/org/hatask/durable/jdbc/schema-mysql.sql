@@ -15,6 +15,7 @@ CREATE TABLE IF NOT EXISTS ha_task (
     expires_at       BIGINT,
     max_attempts     INTEGER      NOT NULL,
     attempts_before  INTEGER      NOT NULL,
+    failures         INTEGER      NOT NULL DEFAULT 0,
     node_deaths      INTEGER      NOT NULL,
     cancel_requested BOOLEAN      NOT NULL,
     last_node_id     VARCHAR(255),
@@ -29,7 +30,7 @@ CREATE TABLE IF NOT EXISTS ha_task (
     worker           VARCHAR(255),
     node_id          VARCHAR(255),
     ready_at         BIGINT GENERATED ALWAYS AS (CASE WHEN state IN ('PENDING', 'RETRY_WAIT') THEN due_at END) STORED,
-    outdated_at      BIGINT GENERATED ALWAYS AS (CASE WHEN state IN ('PENDING', 'RETRY_WAIT') THEN expires_at END) STORED,
+    outdated_at      BIGINT GENERATED ALWAYS AS (CASE WHEN state = 'RETRY_WAIT' OR (state = 'PENDING' AND last_node_id IS NULL) THEN expires_at END) STORED,
     signature_hash   BIGINT GENERATED ALWAYS AS (CRC32(signature)) STORED,
     state_group      VARCHAR(100) GENERATED ALWAYS AS (CASE
         WHEN state IN ('LEASED', 'RUNNING') THEN 'HELD'
@@ -59,6 +60,7 @@ CREATE TABLE IF NOT EXISTS ha_task_history (
     expires_at       BIGINT,
     max_attempts     INTEGER      NOT NULL,
     attempts_before  INTEGER      NOT NULL,
+    failures         INTEGER      NOT NULL DEFAULT 0,
     node_deaths      INTEGER      NOT NULL,
     cancel_requested BOOLEAN      NOT NULL,
     last_node_id     VARCHAR(255),

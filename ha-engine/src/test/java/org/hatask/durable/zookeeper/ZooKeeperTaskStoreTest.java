@@ -670,7 +670,7 @@ class ZooKeeperTaskStoreTest {
         for (int i = 0; i < 30; i++) {
             current = changed(store, current.leasedTo(W1));
             current = changed(store, current.started(store.now(), 0));
-            current = changed(store, current.lost(store.now(), "ü".repeat(500), 0));
+            current = changed(store, current.interrupted(store.now(), "ü".repeat(500)));
         }
         assertThat(current.attempts()).hasSize(TaskRecord.MAX_ATTEMPTS_KEPT);
     }
