@@ -93,7 +93,7 @@ class DurableFaultsTest {
             this.cluster = cluster;
         }
 
-        @HaTask(delivery = Delivery.DURABLE)
+        @HaTask(delivery = Delivery.DURABLE, onNodeLoss = NodeLoss.FAIL)
         public void once(String trade) throws InterruptedException {
             run(trade);
         }
@@ -214,7 +214,7 @@ class DurableFaultsTest {
     }
 
     @Test
-    void taskWithoutRetryIsNotStartedAgainAndItsLateResultIsDropped() {
+    void taskThatFailsOnNodeLossIsNotStartedAgainAndItsLateResultIsDropped() {
         String id = submit("desk.once", "t2");
         String node = nodeOf("t2");
         long before = nodes.node(node).bean(TaskManager.class).superseded();

@@ -146,7 +146,7 @@ class DurableStopTest {
             this.cluster = cluster;
         }
 
-        @HaTask(delivery = Delivery.DURABLE)
+        @HaTask(delivery = Delivery.DURABLE, onNodeLoss = NodeLoss.FAIL)
         public void once(String trade) {
             ran(trade);
         }

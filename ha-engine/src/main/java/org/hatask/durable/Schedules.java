@@ -216,8 +216,13 @@ public final class Schedules {
     /** A planned time that waits for the run before it is not missed, unless that run was lost: then it waited for nobody. */
     private static Instant freeSince(TaskRecord run, Instant planned) {
         Instant free = planned;
+        boolean continues = false;
         for (TaskAttempt attempt : run.attempts()) {
             Instant end = attempt.endedAt();
+            if (continues && end != null && attempt.startedAt().isAfter(free.plus(Recurrence.LATE))) {
+                return free; // No node was there to continue the interrupted run, so none was there for this time either.
+            }
+            continues = attempt.wasCutShort();
             if (end != null && end.isAfter(planned)) {
                 if (attempt.end() == TaskAttempt.End.LOST) {
                     return planned;

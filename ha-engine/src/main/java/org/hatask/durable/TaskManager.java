@@ -80,6 +80,7 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
             Schedules schedules,
             DeclaredSchedules declared,
             WaitingWatch waiting,
+            LongRuns longRuns,
             Consumer<String> takeOver,
             List<ScheduledExecutorService> schedulers) {}
 
@@ -154,10 +155,12 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
             new VersionWatch(store, registry, parts.cluster(), declared, waiting::names).start(reconciling, watch);
         }
         new Recurring(waiting::look, scheduler, watch).every(WATCH);
+        LongRuns longRuns = new LongRuns(store, registry, () -> unstoredRuns(registry));
+        new Recurring(() -> longRuns.check(parts.cluster().view().self().id()), housekeeping, watch).every(WATCH);
         WaitingParents parents = new WaitingParents(store, parts, task -> worker.hasSlot(registry.currentName(task)), System::nanoTime);
         new Recurring(parents::check, scheduler, watch).every(SUPERVISE);
         running = new Running(
-                watch, worker, results, parents, schedules, declared, waiting, takeOver, List.of(scheduler, takeover, housekeeping, reconciling));
+                watch, worker, results, parents, schedules, declared, waiting, longRuns, takeOver, List.of(scheduler, takeover, housekeeping, reconciling));
         worker.start();
     }
 
@@ -165,6 +168,18 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
     public @Nullable String check() {
         Running current = running;
         return current == null ? null : current.worker().supervised().check();
+    }
+
+    /** Returns the attempts of scheduled tasks on this node, if Spring's scheduler starts them because the store is not shared. */
+    private List<TaskExecutor.Running> unstoredRuns(TaskRegistry registry) {
+        if (storesSchedules()) {
+            return List.of();
+        }
+        return parts.executor().running().stream()
+                .filter(run -> registry.find(run.task())
+                        .filter(task -> task.scheduled() && !task.isDurable())
+                        .isPresent())
+                .toList();
     }
 
     private boolean storesSchedules() {
@@ -404,7 +419,8 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
                 : new DurableOutlook(
                         current.watch().silence(),
                         current.waiting().paused(),
-                        current.waiting().unrunnable());
+                        current.waiting().unrunnable(),
+                        current.longRuns().found());
     }
 
     /** Tasks that wait and that no member of the cluster can execute, by name. */

@@ -55,6 +55,9 @@ final class TaskSupervisor implements ClusterListener {
     /** Incarnations whose process has died. Unlike the departed, they may still be members. */
     private final Set<String> dead = ConcurrentHashMap.newKeySet();
 
+    /** When incarnations left the cluster, in nanoseconds. Holds those that may only be cut off and still run their tasks. */
+    private final Map<String, Long> possiblyCutOff = new ConcurrentHashMap<>();
+
     /** What the store's clock said last, and when. */
     private @Nullable Instant lastTime;
 
@@ -84,6 +87,7 @@ final class TaskSupervisor implements ClusterListener {
         for (Node node : before.members()) {
             // One that is about to stop gives its tasks back itself, and this node knows best whether it is there.
             if (node.state() != NodeState.DRAINING && after.membersAndSelf().noneMatch(node::isSameProcessAs)) {
+                possiblyCutOff.put(node.incarnation(), nanoTime.getAsLong());
                 departed.add(node.incarnation());
             }
         }
@@ -92,6 +96,7 @@ final class TaskSupervisor implements ClusterListener {
 
     /** Lets the next round take the tasks of this incarnation. Does not block. */
     void processDied(String incarnation) {
+        possiblyCutOff.remove(incarnation);
         dead.add(incarnation);
     }
 
@@ -223,13 +228,16 @@ final class TaskSupervisor implements ClusterListener {
 
     /** Whether tasks can be taken by others now. */
     private boolean takeAbandoned() {
+        // With default settings, a node that is cut off interrupts its runs within this time after its session has ended.
+        long toStop = lease.length().toNanos() * 2 / 5;
+        possiblyCutOff.values().removeIf(since -> nanoTime.getAsLong() - since >= toStop);
         boolean any = false;
         // A batch may be short because of large payloads. A task that cannot be changed waits for the next round.
         Set<String> tried = new HashSet<>();
         long taken;
         do {
             List<TaskRecord> abandoned = store.abandoned(AT_ONCE).stream()
-                    .filter(task -> tried.add(task.id()))
+                    .filter(task -> tried.add(task.id()) && !wouldOverlap(task))
                     .toList();
             List<TaskRecord> decided = new ArrayList<>();
             for (TaskRecord task : abandoned) {
@@ -241,10 +249,16 @@ final class TaskSupervisor implements ClusterListener {
         return any;
     }
 
-    /**
-     * The node may only be frozen or cut off, and knows that its lease is over when that is. The next run of a schedule waits until then;
-     * another attempt does not, as with {@code onNodeLoss = RERUN} a task may run twice.
-     */
+    /** Returns whether the task is a scheduled run that would start again while its node may still be executing it. */
+    private boolean wouldOverlap(TaskRecord task) {
+        return task.recurrence() != null
+                && task.state() == TaskState.RUNNING
+                && task.rerunsOnNodeLoss()
+                && task.lease() != null
+                && possiblyCutOff.containsKey(WorkerLease.incarnationOf(task.lease().worker()));
+    }
+
+    /** If a scheduled run is given up, the next run waits for the end of the lease, because the node may only be frozen or cut off. */
     private TaskRecord lost(TaskRecord task, Instant now) {
         TaskRecord after = task.lost(
                 now,

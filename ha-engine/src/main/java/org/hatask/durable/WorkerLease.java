@@ -26,6 +26,9 @@ final class WorkerLease {
     private static final Logger log = LoggerFactory.getLogger(WorkerLease.class);
     private static final int RENEWALS = 5;
 
+    /** A failed renewal is repeated this many times as often, so that a short store outage interrupts no task. */
+    private static final int TICKS_PER_RENEWAL = 6;
+
     private final TaskStore store;
     private final StoreWatch watch;
     private final String incarnation;
@@ -34,6 +37,7 @@ final class WorkerLease {
     private final Runnable changed;
     private final ScheduledExecutorService thread;
     private int registrations;
+    private int ticksUntilRenewal;
     private volatile @Nullable Proof proof;
 
     /**
@@ -72,7 +76,14 @@ final class WorkerLease {
     }
 
     void start() {
-        thread.scheduleWithFixedDelay(this::renew, 0, length.toMillis() / RENEWALS, TimeUnit.MILLISECONDS);
+        long tick = length.toNanos() / RENEWALS / TICKS_PER_RENEWAL;
+        thread.scheduleWithFixedDelay(this::tick, 0, tick, TimeUnit.NANOSECONDS);
+    }
+
+    void tick() {
+        if (--ticksUntilRenewal <= 0) {
+            renew();
+        }
     }
 
     void renew() {
@@ -98,6 +109,7 @@ final class WorkerLease {
                 store.register(worker, length);
                 proof = new Proof(worker, sent, sent);
             }
+            ticksUntilRenewal = TICKS_PER_RENEWAL;
             watch.answered();
             if (!held) {
                 changed.run();

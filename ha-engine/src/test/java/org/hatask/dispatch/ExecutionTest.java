@@ -15,6 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import org.hatask.HaTask;
 import org.hatask.NoMasterException;
 import org.hatask.NoNodeAvailableException;
+import org.hatask.NodeLoss;
 import org.hatask.Retry;
 import org.hatask.Role;
 import org.hatask.TaskOutcomeUnknownException;
@@ -43,6 +44,7 @@ class ExecutionTest {
     private static final Outcome.NotSent NOT_SENT = new Outcome.NotSent("connection refused");
     private static final Outcome.Unknown DIED = new Outcome.Unknown("the node died", false);
     private static final Outcome.Unknown BROKE = new Outcome.Unknown("the connection broke", false, 77);
+    private static final Outcome.Unknown INTERRUPTED = Outcome.Unknown.interrupted("the node stopped");
     private static final Outcome.Unknown TIMED_OUT = new Outcome.Unknown("no answer", true);
 
     @SuppressWarnings("unused")
@@ -72,6 +74,9 @@ class ExecutionTest {
 
         @HaTask(retry = @Retry(maxAttempts = 3, noRetryFor = TaskOutcomeUnknownException.class))
         public void onlyFailures() {}
+
+        @HaTask(retry = @Retry(maxAttempts = 3), onNodeLoss = NodeLoss.FAIL)
+        public void failsOnNodeLoss() {}
     }
 
     private final Node n1 = node("n1");
@@ -101,7 +106,10 @@ class ExecutionTest {
     }
 
     private Execution execution(String method, boolean onlyHere, @Nullable Duration callerRemaining) {
-        TaskDefinition task = Tasks.of(Desk.class, method);
+        return execution(Tasks.of(Desk.class, method), onlyHere, callerRemaining);
+    }
+
+    private Execution execution(TaskDefinition task, boolean onlyHere, @Nullable Duration callerRemaining) {
         return new Execution(
                 task,
                 "t1",
@@ -1057,5 +1065,51 @@ class ExecutionTest {
         execution.judge(node, new Outcome.Succeeded("x"));
 
         assertThat(recorder.told).containsExactly("called t1", "try n1#1 here", "SUCCEEDED n1#1", "ended SUCCEEDED");
+    }
+
+    @Test
+    void withoutRetryAnInterruptedCallHasAnUnknownOutcome() {
+        Execution execution = execution("any");
+
+        assertThat(allEndWith(execution, INTERRUPTED)).hasSize(1);
+        assertThat(thrown(execution.next())).isInstanceOf(TaskOutcomeUnknownException.class);
+    }
+
+    @Test
+    void withRetryAnInterruptionBypassesRetryForAndUsesUpNoAttempt() {
+        Execution execution = execution("choosy");
+        execution.judge(tried(execution.next()).node(), INTERRUPTED);
+
+        assertThat(allEndWith(execution, Outcome.Failed.of(new IOException()))).hasSize(9);
+    }
+
+    @Test
+    void endlessInterruptionsEndTheCall() {
+        assertThat(allEndWith(execution("retried"), INTERRUPTED)).hasSize(Execution.MAX_RERUNS + 3);
+    }
+
+    @Test
+    void withFailRetryAppliesOnlyToExceptionsAndTimeouts() {
+        assertThat(allEndWith(execution("failsOnNodeLoss"), INTERRUPTED)).hasSize(1);
+        assertThat(allEndWith(execution("failsOnNodeLoss"), DIED)).hasSize(1);
+        assertThat(allEndWith(execution("failsOnNodeLoss"), TIMED_OUT)).hasSize(3);
+    }
+
+    @Test
+    void aScheduledRunHasNoDeadlineAndRestartsWithoutRetry() {
+        Execution execution = execution(Tasks.of(Desk.class, "onlyFailures").asRun(), false, null);
+        Step.Try first = tried(execution.next());
+        assertThat(Duration.ofNanos(first.attempt().deadlineNanos() - nanos)).isEqualTo(TaskDefinition.NO_LIMIT);
+
+        execution.judge(first.node(), DIED);
+
+        assertThat(tried(execution.next()).node()).isNotEqualTo(first.node());
+    }
+
+    @Test
+    void aTaskWithoutATimeoutGivesItsNestedCallsTheirOwn() {
+        Step.Try nested = tried(execution("any", false, TaskDefinition.NO_LIMIT).next());
+
+        assertThat(Duration.ofNanos(nested.attempt().deadlineNanos() - nanos)).hasSeconds(10);
     }
 }

@@ -26,6 +26,7 @@ import java.util.function.UnaryOperator;
 import org.hatask.HaSchedule;
 import org.hatask.HaTask;
 import org.hatask.Misfire;
+import org.hatask.NodeLoss;
 import org.hatask.Retry;
 import org.hatask.ScheduleMissedEvent;
 import org.hatask.TaskState;
@@ -139,9 +140,13 @@ class SchedulesTest {
 
     /** Takes it and asks whether it may run. */
     private UnaryOperator<TaskRecord> begin(Schedules node, String task) {
+        return begin(node, task, NodeLoss.RERUN);
+    }
+
+    private UnaryOperator<TaskRecord> begin(Schedules node, String task, NodeLoss onNodeLoss) {
         TaskRecord record = only(task);
         assertThat(record.isDue(time.now)).as("%s is due", record).isTrue();
-        change(record.id(), found -> found.leasedTo(new Lease("w.1", "n1")).started(time.now, 0));
+        change(record.id(), found -> found.leasedTo(new Lease("w.1", "n1")).started(time.now, 0, onNodeLoss));
         return node.insteadOfRunning(only(task));
     }
 
@@ -188,7 +193,7 @@ class SchedulesTest {
         time.now = at("04T09:00");
         run(node, "nightly", Duration.ofMinutes(1));
         time.now = at("05T02:00");
-        begin(node, "nightly");
+        begin(node, "nightly", NodeLoss.FAIL);
         change(only("nightly").id(), found -> found.lost(time.now, "dead", 3));
         node.run("nightly", "", null);
         run(node, "nightly", Duration.ofMinutes(1));
@@ -232,14 +237,15 @@ class SchedulesTest {
     void withoutACertainLeaseARunGoesOnUntilAnotherMayHaveBegun() {
         Schedules node = node(Tasks.of(Jobs.class, "nightly"), Tasks.of(Often.class, "delay"));
         time.now = at("02T02:00");
-        begin(node, "nightly");
-        begin(node, "delay");
+        begin(node, "nightly", NodeLoss.FAIL);
+        begin(node, "delay", NodeLoss.FAIL);
 
         assertThat(only("nightly").mayRunElsewhere(at("03T01:59"))).isFalse();
         assertThat(only("nightly").mayRunElsewhere(at("03T02:00"))).isTrue();
         assertThat(only("delay").mayRunElsewhere(time.now)).isTrue();
-        node(Tasks.of(LaterJobs.class, "nightly"));
-        assertThat(only("nightly").mayRunElsewhere(time.now)).as("with retry").isTrue();
+        change(only("nightly").id(), found -> found.givenBack(time.now));
+        begin(node, "nightly");
+        assertThat(only("nightly").mayRunElsewhere(time.now)).as("with RERUN").isTrue();
     }
 
     @Test
@@ -337,10 +343,27 @@ class SchedulesTest {
     void whatWasMissedAfterAllNodesDiedInARunIsTold() {
         Schedules node = node(Tasks.of(Jobs.class, "nightly"));
         time.now = at("02T02:00");
-        begin(node, "nightly");
+        begin(node, "nightly", NodeLoss.FAIL);
         time.now = at("04T09:00");
         change(only("nightly").id(), found -> found.lost(time.now, "dead", 3));
 
+        run(node, "nightly", Duration.ofMinutes(1));
+
+        assertThat(missed).containsExactly(new ScheduleMissedEvent("nightly", "", at("03T02:00"), 2, Misfire.RUN_ONCE));
+    }
+
+    @Test
+    void anInterruptedRunContinuesDaysLaterAndTheTimesBetweenAreMissed() {
+        Schedules node = node(Tasks.of(Jobs.class, "nightly"));
+        time.now = at("02T02:00");
+        begin(node, "nightly");
+        String runId = only("nightly").runId();
+        change(only("nightly").id(), found -> found.interrupted(time.now, "scaled to zero"));
+        time.now = at("04T09:00");
+
+        assertThat(only("nightly").runId()).isEqualTo(runId);
+        run(node, "nightly", Duration.ofMinutes(1));
+        assertThat(missed).isEmpty();
         run(node, "nightly", Duration.ofMinutes(1));
 
         assertThat(missed).containsExactly(new ScheduleMissedEvent("nightly", "", at("03T02:00"), 2, Misfire.RUN_ONCE));
@@ -366,7 +389,7 @@ class SchedulesTest {
         Schedules node = node();
         node.put(Tasks.of(Jobs.class, "nightly"), "anna", Timing.atRate(Duration.ofSeconds(1)), "[]");
         time.now = at("01T12:05");
-        begin(node, "nightly");
+        begin(node, "nightly", NodeLoss.FAIL);
         node.pause("nightly", "anna", true);
         change(only("nightly").id(), found -> found.lost(time.now, "frozen", 3));
 

@@ -24,6 +24,7 @@ import java.util.concurrent.Future;
 import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 import org.hatask.Misfire;
+import org.hatask.NodeLoss;
 import org.hatask.TaskState;
 import org.hatask.TaskStoreException;
 import org.hatask.Timing;
@@ -914,5 +915,35 @@ abstract class TaskStoreConformanceTest {
                     timeToLive,
                     maxAttempts);
         }
+    }
+
+    @Test
+    void theTimeToLiveDoesNotKeepAnInterruptedTaskFromBeingClaimed() {
+        store.register("w.1", Duration.ofMinutes(1));
+        Instant past = store.now().minusSeconds(60);
+        for (String id : List.of("interrupted", "failed")) {
+            TaskRecord task = submit(TaskRecord.submitted(
+                    id, "mail", SIGNATURE, "[]", past, "n1", null, Duration.ZERO, Duration.ofSeconds(1), 3));
+            change(change(task.leasedTo(new Lease("w.1", "n2"))).started(past, 0));
+        }
+        change(find("interrupted").interrupted(past, "stopped"));
+        change(find("failed").failed(past, new TaskFailure(TaskFailure.Kind.THREW, "no", null), Duration.ZERO));
+
+        assertThat(find("failed").failures()).isOne();
+        assertThat(store.outdated(10)).extracting(TaskRecord::id).containsExactly("failed");
+        assertThat(store.claim(new ClaimRequest(new Lease("w.1", "n1"), Map.of("mail", WANTED), Duration.ZERO, 9, false)))
+                .extracting(TaskRecord::id)
+                .containsExactly("interrupted");
+    }
+
+    @Test
+    void aClaimInAdvanceDoesNotStartATaskThatFailsOnNodeLoss() {
+        store.register("w.1", Duration.ofMinutes(1));
+        submit(task("mail").maxAttempts(3).build(store));
+        ClaimRequest.Claimable once = new ClaimRequest.Claimable(SIGNATURE, 0, Set.of(), NodeLoss.FAIL);
+
+        assertThat(store.claim(new ClaimRequest(new Lease("w.1", "n1"), Map.of("mail", once), Duration.ZERO, 9, true)))
+                .extracting(TaskRecord::state)
+                .containsExactly(TaskState.LEASED);
     }
 }

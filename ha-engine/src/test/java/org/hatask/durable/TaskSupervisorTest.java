@@ -132,7 +132,31 @@ class TaskSupervisorTest {
 
     /** It may only be cut off, and stops a run when its lease is over. */
     @Test
-    void nextRunOfAScheduleWaitsForTheLeaseOfTheNodeThatHadTheLastOneAndAnotherAttemptDoesNot() {
+    void aScheduleWaitsUntilANodeThatHasLeftCannotRunItAnyMore() {
+        startSchedules();
+
+        die(OTHER);
+        assertThat(task("RERUN").state()).isEqualTo(TaskState.RUNNING);
+        nanos.set(lease.length().toNanos() * 2 / 5);
+        supervisor.supervise();
+
+        assertThat(task("RERUN").state()).isEqualTo(TaskState.PENDING);
+        assertThat(task("FAIL").dueAt()).isAfter(store.now().plusSeconds(30));
+        assertThat(task("RERUN").dueAt()).isBeforeOrEqualTo(store.now());
+    }
+
+    @Test
+    void theScheduledRunOfAKilledNodeRestartsAtOnce() {
+        startSchedules();
+        die(OTHER);
+
+        supervisor.processDied(OTHER.incarnation());
+        supervisor.supervise();
+
+        assertThat(task("RERUN").isDue(store.now())).isTrue();
+    }
+
+    private void startSchedules() {
         store.register(workerOf(OTHER), Duration.ofMinutes(1));
         for (NodeLoss onNodeLoss : NodeLoss.values()) {
             Recurrence always = Recurrence.beginning(
@@ -147,11 +171,6 @@ class TaskSupervisorTest {
             change(task(id).leasedTo(new Lease(workerOf(OTHER), "b")));
             change(task(id).started(store.now(), 0, onNodeLoss));
         }
-
-        die(OTHER);
-
-        assertThat(task("FAIL").dueAt()).isAfter(store.now().plusSeconds(30));
-        assertThat(task("RERUN").dueAt()).isBeforeOrEqualTo(store.now());
     }
 
     @Test

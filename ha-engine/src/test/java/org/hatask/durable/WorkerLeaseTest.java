@@ -170,4 +170,19 @@ class WorkerLeaseTest {
         assertThat(lease.isHeld()).isFalse();
         assertThat(store.workers()).isEmpty();
     }
+
+    @Test
+    void aFailedRenewalIsRepeatedBeforeTheNextRegularOne() {
+        flaky.set(Line.CUT);
+        for (int tick = 1; tick <= 19; tick++) {
+            nanos.addAndGet(LENGTH.toNanos() / 30);
+            lease.tick();
+        }
+        flaky.set(Line.WHOLE);
+
+        lease.tick();
+        nanos.addAndGet(LENGTH.toNanos() / 5);
+
+        assertThat(lease.isHeld()).isTrue();
+    }
 }

@@ -673,9 +673,7 @@ class TaskExecutorTest {
         heldEpoch.set(0);
         executor.stopMasterTasks(Partition.CLUSTER, 4);
 
-        assertThat(outcome).succeedsWithin(LONG).isInstanceOfSatisfying(Outcome.Failed.class, failed -> assertThat(
-                        failed.error())
-                .isInstanceOf(StaleEpochException.class));
+        assertInterrupted(outcome);
     }
 
     @Test
@@ -690,8 +688,56 @@ class TaskExecutorTest {
                 })
                 .join();
 
-        assertThat(outcome).isInstanceOfSatisfying(Outcome.Failed.class, failed -> assertThat(failed.error())
-                .isInstanceOf(StaleEpochException.class));
+        assertInterrupted(CompletableFuture.completedFuture(outcome));
+    }
+
+    private static void assertInterrupted(CompletableFuture<Outcome> outcome) {
+        assertThat(outcome).succeedsWithin(LONG).isInstanceOfSatisfying(Outcome.Unknown.class, unknown -> assertThat(
+                        unknown.cause())
+                .isEqualTo(Outcome.Unknown.Cause.INTERRUPTED));
+    }
+
+    @Test
+    void aMethodThatReturnsAfterAFailedMasterCheckWasInterrupted() {
+        heldEpoch.set(4);
+        executor.masterTasks().open(4);
+
+        assertInterrupted(local(attempt("master", LONG, 4), () -> {
+            heldEpoch.set(0);
+            try {
+                TaskContext.current().checkMaster();
+            } catch (StaleEpochException e) {
+                return "unfinished";
+            }
+            return "not reached";
+        }));
+    }
+
+    @Test
+    void anyExceptionAfterTheEndOfTheMastershipIsAnInterruption() {
+        heldEpoch.set(4);
+        executor.masterTasks().open(4);
+
+        assertInterrupted(local(attempt("master", LONG, 4), () -> {
+            heldEpoch.set(0);
+            throw new IllegalStateException("the next master has closed this connection");
+        }));
+    }
+
+    @Test
+    void aFutureThatCompletesNormallyAfterTheStopWasInterrupted() {
+        CompletableFuture<String> future = new CompletableFuture<>() {
+            @Override
+            public boolean cancel(boolean interrupt) {
+                return complete("unfinished");
+            }
+        };
+        CompletableFuture<Outcome> outcome = local(attempt("later"), () -> future);
+        await().until(() -> future.getNumberOfDependents() > 0);
+
+        executor.close();
+
+        assertInterrupted(outcome);
     }
 
     @Test

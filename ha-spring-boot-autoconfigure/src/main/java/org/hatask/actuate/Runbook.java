@@ -18,6 +18,7 @@ enum Runbook {
     NODE_DRAINED,
     MANY_NODES_SICK,
     TASK_OVERDUE,
+    LONG_RUN,
     STANDBY_FAILED,
     ENGINE_FAILED;
 

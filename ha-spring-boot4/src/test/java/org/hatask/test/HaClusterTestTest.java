@@ -17,7 +17,6 @@ import org.hatask.HaTask;
 import org.hatask.HaTasks;
 import org.hatask.Retry;
 import org.hatask.Role;
-import org.hatask.StaleEpochException;
 import org.hatask.TaskContext;
 import org.hatask.TaskOutcomeUnknownException;
 import org.hatask.test.HaTestCluster.Run;
@@ -183,7 +182,7 @@ class HaClusterTestTest {
         var interrupted = second.run(Reports.class, Reports::once);
         cluster.cut(second.id());
 
-        assertThat(interrupted).failsWithin(SOON).withThrowableThat().withCauseInstanceOf(StaleEpochException.class);
+        assertThat(interrupted).failsWithin(SOON).withThrowableThat().withCauseInstanceOf(TaskOutcomeUnknownException.class);
         assertThat(cluster.master().id()).isNotEqualTo(second.id());
         cluster.resume(second.id());
         assertThat(cluster.master().bean(HaCluster.class).members()).hasSize(3);
