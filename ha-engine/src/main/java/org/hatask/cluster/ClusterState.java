@@ -26,6 +26,8 @@ public final class ClusterState {
     private final List<Runnable> observers = new CopyOnWriteArrayList<>();
     private volatile ClusterView view;
     private volatile @Nullable Thread starting;
+    private volatile boolean rejected;
+    private volatile FenceFloors fenceFloors = FenceFloors.NONE;
 
     public ClusterState(Node self, Executor notifier) {
         this(self, notifier, Clock.systemUTC());
@@ -59,6 +61,24 @@ public final class ClusterState {
     /** Whether the current thread would wait for what it is to do itself. */
     public boolean isStartedHere() {
         return starting == Thread.currentThread();
+    }
+
+    /** Returns whether this node is kept out of the cluster because of its {@link Declarations}. */
+    public boolean isRejected() {
+        return rejected;
+    }
+
+    public void setRejected(boolean rejected) {
+        this.rejected = rejected;
+    }
+
+    /** Returns the floors that were stored when this node was admitted. */
+    public FenceFloors fenceFloors() {
+        return fenceFloors;
+    }
+
+    public void setFenceFloors(FenceFloors fenceFloors) {
+        this.fenceFloors = fenceFloors;
     }
 
     /** Replaces what this node says of itself. */

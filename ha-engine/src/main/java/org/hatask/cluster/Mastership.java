@@ -20,6 +20,16 @@ public interface Mastership {
         return true;
     }
 
+    /** Returns whether this node must execute no task, because its {@link Declarations} conflict with those of a living node. */
+    default boolean isRejected() {
+        return false;
+    }
+
+    /** Returns the epochs to which the fences of earlier application versions must be raised before this node writes. */
+    default FenceFloors fenceFloors() {
+        return FenceFloors.NONE;
+    }
+
     /** Whether this node is master. */
     default boolean isHeld() {
         return heldEpoch() != 0;

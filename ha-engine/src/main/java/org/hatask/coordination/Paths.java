@@ -90,6 +90,11 @@ public final class Paths {
         return leaders() + "/" + leader;
     }
 
+    /** The declarations of the admitted versions. Each admitted session owns a record below it. */
+    public String declarations() {
+        return root + "/declarations";
+    }
+
     /** What must exist before anything else, parents first. */
     public List<String> persistent() {
         return List.of(
@@ -104,6 +109,7 @@ public final class Paths {
                 history(),
                 lease(),
                 groups(),
-                leaders());
+                leaders(),
+                declarations());
     }
 }

@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
 public final class Records {
 
     /** A longer record was written by nobody of ours. */
-    static final int MAX_BYTES = 512 * 1024;
+    public static final int MAX_BYTES = 512 * 1024;
 
     private static final int MAX_DEPTH = 16;
     private static final int MAX_TEXT = 4096;

@@ -134,7 +134,7 @@ public final class StoreMembership implements Membership, OwnRecord.Watcher {
         current.createMissing(paths.persistent())
                 .thenAcceptAsync(
                         answer -> {
-                            reportAccess(answer);
+                            reportAccess(store, answer);
                             if (answer.isDone() && !watching) {
                                 watching = true;
                                 copy.start();
@@ -146,9 +146,10 @@ public final class StoreMembership implements Membership, OwnRecord.Watcher {
                 .whenComplete(loop::reportFailure);
     }
 
-    private void reportAccess(Answer answer) {
+    /** Shows or clears the problem that the store denies access to the cluster's records. */
+    public static void reportAccess(Store store, Answer answer) {
         if (answer.result() == Answer.Result.REFUSED) {
-            String text = store.name() + " refuses access below " + paths.root() + " (" + answer.detail()
+            String text = store.name() + " refuses access below " + store.paths().root() + " (" + answer.detail()
                     + "): check ha.zookeeper.auth against the ACLs of the existing nodes";
             if (store.problems().show(ACCESS, text)) {
                 log.warn("[{}] {}", store.cluster(), text);
@@ -222,7 +223,7 @@ public final class StoreMembership implements Membership, OwnRecord.Watcher {
 
     @Override
     public void refused(Answer answer) {
-        reportAccess(answer);
+        reportAccess(store, answer);
     }
 
     // ---- all members

@@ -102,9 +102,8 @@ public final class RoleRouter {
                 .orElse("none");
         if (!partition.isCluster()) {
             if (view.master() != null && !view.assignment().groups().containsKey(partition.group())) {
-                return "Group " + partition.group() + " has got no masters yet. If the master of the cluster, "
-                        + view.master().nodeId()
-                        + ", runs a version without groups, promote a node that has them. Members: " + members + ".";
+                return "Group " + partition.group() + " has no masters yet. At least one node that declares the group must be master-eligible. Members: "
+                        + members + ".";
             }
             Assignment.Leader master = view.assignment().state(partition).master();
             return (master == null

@@ -11,6 +11,7 @@ import java.util.function.LongSupplier;
 import org.hatask.Role;
 import org.hatask.StaleEpochException;
 import org.hatask.TaskContext;
+import org.hatask.cluster.FenceFloors;
 import org.hatask.cluster.Mastership;
 import org.hatask.cluster.Partition;
 import org.jspecify.annotations.Nullable;
@@ -19,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * An attempt that this node has taken on, and the context its method sees. Its monitor guards thread and stop: an interrupt
  * can only reach the thread while it runs this attempt, and never what the thread does next.
  */
-final class RunningAttempt implements TaskContext {
+final class RunningAttempt implements TaskContext, FenceFloors.Source {
 
     /** Why an attempt was told to stop. */
     enum Stop {
@@ -313,6 +314,11 @@ final class RunningAttempt implements TaskContext {
         } else {
             journal.saveCheckpoint(value);
         }
+    }
+
+    @Override
+    public FenceFloors fenceFloors() {
+        return mastership.fenceFloors();
     }
 
     @Override

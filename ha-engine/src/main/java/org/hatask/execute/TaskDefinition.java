@@ -11,6 +11,7 @@ import org.hatask.NodeLoss;
 import org.hatask.OffRole;
 import org.hatask.Role;
 import org.hatask.Timing;
+import org.hatask.cluster.Declarations;
 import org.hatask.cluster.Node;
 import org.springframework.format.annotation.DurationFormat;
 import org.springframework.format.datetime.standard.DurationFormatterUtils;
@@ -151,6 +152,13 @@ public record TaskDefinition(
         return nodes.stream()
                 .filter(node -> node.tasks() != null && node.tasks().containsKey(taskName))
                 .count();
+    }
+
+    /** Returns the {@link Declarations#placement} of this task. */
+    public String placement() {
+        return role != Role.MASTER
+                ? Declarations.NO_MASTER
+                : Declarations.placement(group, group.isEmpty() ? BalanceSettings.NO_KEY : balance.keyParameter());
     }
 
     /** Whether a call is recorded before it is executed. */

@@ -226,8 +226,7 @@ public final class TaskDefinitionFactory {
                 delivery,
                 group.isEmpty()
                         ? balance(where, name, method, role, delivery, annotation, override)
-                        : new BalanceSettings(
-                                defaultBalance, BalanceSettings.keyParameter(where, method, MasterKey.class)),
+                        : new BalanceSettings(defaultBalance, partitionKey(where, method, group)),
                 !schedules.isEmpty(),
                 timings(where, schedules),
                 initialDelay(where, schedules),
@@ -457,6 +456,13 @@ public final class TaskDefinitionFactory {
     }
 
     /** A task for the master has one candidate, so a default that needs a key need not bother it. */
+    /** Returns the index of the parameter that selects the partition. In a group with one partition, no parameter does. */
+    private int partitionKey(String where, Method method, String group) {
+        return partitions != null && partitions.getOrDefault(group, 1) > 1
+                ? BalanceSettings.keyParameter(where, method, MasterKey.class)
+                : BalanceSettings.NO_KEY;
+    }
+
     private BalanceSettings balance(
             String where,
             String name,

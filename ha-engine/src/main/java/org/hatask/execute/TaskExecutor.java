@@ -480,6 +480,11 @@ public final class TaskExecutor implements AutoCloseable {
         if (!node.acceptsTasks()) {
             return new Outcome.Refused(Refusal.NOT_ACCEPTING, "node " + node.id() + " executes no tasks");
         }
+        if (mastership.isRejected()) {
+            return new Outcome.Refused(
+                    Refusal.NOT_ACCEPTING,
+                    "node " + node.id() + " is out of the cluster, because it declares tasks differently; see its log");
+        }
         if (node.state() == NodeState.DRAINED) {
             return new Outcome.Refused(Refusal.DRAINING, "node " + node.id() + " was drained by an operator");
         }

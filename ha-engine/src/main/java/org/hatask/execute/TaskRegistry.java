@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import org.hatask.cluster.Declarations;
 
 /** The tasks of this node by name. Immutable. */
 public final class TaskRegistry {
@@ -72,6 +73,17 @@ public final class TaskRegistry {
                 .filter(group -> !group.isEmpty())
                 .distinct()
                 .collect(Collectors.toMap(group -> group, group -> partitions.getOrDefault(group, 1)));
+    }
+
+    /**
+     * Returns the declarations on which the nodes of a cluster must agree.
+     *
+     * @param partitions the partition counts of the groups that have more than one partition
+     */
+    public Declarations declarations(Map<String, Integer> partitions) {
+        Map<String, String> placements = new TreeMap<>();
+        all().forEach(task -> task.names().forEach(name -> placements.put(name, task.placement())));
+        return new Declarations(placements, groups(partitions));
     }
 
     /** Returns the signatures of all tasks, by their names and former names. */

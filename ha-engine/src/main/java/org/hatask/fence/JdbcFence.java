@@ -11,6 +11,7 @@ import java.util.function.LongSupplier;
 import javax.sql.DataSource;
 import org.hatask.StaleEpochException;
 import org.hatask.TaskContext;
+import org.hatask.cluster.FenceFloors;
 import org.hatask.fence.FenceWatch.Waiter;
 import org.hatask.jdbc.ConnectionSource;
 import org.hatask.jdbc.Database;
@@ -70,6 +71,7 @@ public class JdbcFence implements InitializingBean {
     private final String defaultName;
     private final @Nullable LongSupplier alone;
     private final FenceWatch watch;
+    private final FormerFences formerFences;
 
     /** Names whose rows are known to be committed, so that they need not be made. Only grows, but for rows that vanish. */
     private final Set<String> committed = ConcurrentHashMap.newKeySet();
@@ -111,7 +113,9 @@ public class JdbcFence implements InitializingBean {
         this.table = table;
         this.defaultName = requireName(defaultName);
         this.alone = alone;
-        this.watch = new FenceWatch(new ConnectionSource(dataSource, "of the fence"), table, tick);
+        ConnectionSource source = new ConnectionSource(dataSource, "of the fence");
+        this.watch = new FenceWatch(source, table, tick);
+        this.formerFences = new FormerFences(source, table, watch);
     }
 
     /**
@@ -156,6 +160,7 @@ public class JdbcFence implements InitializingBean {
         }
         requireTransaction(name);
         try {
+            TaskContext.find().ifPresent(task -> raiseFormerFences(task, name, epoch));
             Waiter waiter = watch.enter(
                     name, epoch, TaskContext.find().map(TaskContext::isDurable).orElse(false));
             try {
@@ -171,6 +176,26 @@ public class JdbcFence implements InitializingBean {
             throw e;
         } catch (BadSqlGrammarException e) {
             throw tableProblem(e.getSQLException(), e);
+        }
+    }
+
+    /** Does nothing if the caller passes a fence that is not for the task's own partition and epoch. */
+    private void raiseFormerFences(TaskContext task, String name, long epoch) {
+        if (!(task instanceof FenceFloors.Source source) || task.epoch().orElse(-1) != epoch) {
+            return;
+        }
+        String suffix = task.partition().isEmpty() ? "" : "/" + task.partition();
+        if (name.endsWith(suffix)) {
+            try {
+                formerFences.raise(
+                        name.substring(0, name.length() - suffix.length()), source.fenceFloors(), task.isDurable());
+            } catch (SQLException e) {
+                throw new FenceBlockedException(
+                        "Fence '" + name + "' cannot be passed, because raising the fences of an earlier version of the"
+                                + " application failed: " + e.getMessage() + ". The calling transaction writes nothing.",
+                        "Try again later.",
+                        e);
+            }
         }
     }
 

@@ -37,6 +37,7 @@ public final class NodeLifecycle implements SmartLifecycle {
     private final ClusterState cluster;
     private final Supplier<Node> self;
     private final Coordination coordination;
+    private final Runnable admission;
     private final Membership membership;
     private final MasterElection election;
     private final StoreGroups groups;
@@ -48,6 +49,7 @@ public final class NodeLifecycle implements SmartLifecycle {
 
     /**
      * @param self describes this node; asked at the start, when the port is known
+     * @param admission waits until this node may join, and fails the startup if it may not
      * @param drainTimeout how long running tasks may take to end at a stop
      */
     public NodeLifecycle(
@@ -55,6 +57,7 @@ public final class NodeLifecycle implements SmartLifecycle {
             ClusterState cluster,
             Supplier<Node> self,
             Coordination coordination,
+            Runnable admission,
             Membership membership,
             MasterElection election,
             StoreGroups groups,
@@ -65,6 +68,7 @@ public final class NodeLifecycle implements SmartLifecycle {
         this.cluster = cluster;
         this.self = self;
         this.coordination = coordination;
+        this.admission = admission;
         this.membership = membership;
         this.election = election;
         this.groups = groups;
@@ -88,6 +92,7 @@ public final class NodeLifecycle implements SmartLifecycle {
         cluster.setSelf(node);
         log.info("Node {} (incarnation {}) joins cluster '{}'", node, node.incarnation(), clusterName);
         coordination.start();
+        admission.run();
         membership.start();
         election.start();
         groups.start();

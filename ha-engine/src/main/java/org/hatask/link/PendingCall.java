@@ -17,6 +17,9 @@ final class PendingCall {
     /** The header with the depth of a nested call, as a decimal number. */
     static final String DEPTH = "ha-depth";
 
+    /** The header with the placement by which the caller has chosen the partition. Only calls of a task with a group have it. */
+    static final String PLACEMENT = "ha-placement";
+
     private final long id;
     private final Attempt attempt;
     private final byte @Nullable [] arguments;
@@ -92,10 +95,14 @@ final class PendingCall {
     /** The caller's context always goes along, and comes first: of too many headers the last stay behind. */
     private Map<String, String> headers(boolean traced) {
         Map<String, String> trace = traced ? attempt.trace().headers() : Map.of();
-        if (attempt.callerContext().isEmpty() && attempt.depth() == 0) {
+        boolean hasGroup = !attempt.task().group().isEmpty();
+        if (attempt.callerContext().isEmpty() && attempt.depth() == 0 && !hasGroup) {
             return trace;
         }
         Map<String, String> headers = new LinkedHashMap<>();
+        if (hasGroup) {
+            headers.put(PLACEMENT, attempt.task().placement());
+        }
         if (attempt.depth() > 0) {
             headers.put(DEPTH, Integer.toString(attempt.depth()));
         }

@@ -7,6 +7,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import org.hatask.cluster.Declarations;
 import org.hatask.cluster.Partition;
 import org.hatask.execute.ArgumentCodec;
 import org.hatask.execute.Attempt;
@@ -70,6 +71,15 @@ public final class TaskReceiver {
                     call,
                     Refusal.UNKNOWN_TASK,
                     task == null ? "no task of this name" : "the task has another signature: " + task.signature()));
+            return;
+        }
+        // A node of another version can still send calls after it has dropped out of the cluster.
+        String placement = call.headers().get(PendingCall.PLACEMENT);
+        if (placement != null && !placement.equals(task.placement())) {
+            answer.accept(refused(
+                    call,
+                    Refusal.UNKNOWN_TASK,
+                    "the task is declared differently: " + Declarations.describe(task.placement())));
             return;
         }
         if (call.remainingMillis() <= 0) {

@@ -79,6 +79,7 @@ class DeposedMasterTest {
                 Mutation.NONE,
                 id,
                 1,
+                SimulatedVersions.FIRST,
                 wrong -> {},
                 event -> {},
                 (master, epochs) -> {});

@@ -12,6 +12,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import org.hatask.cluster.Assignment;
+import org.hatask.cluster.Declarations;
 import org.hatask.cluster.OperatorAction.Kind;
 import org.hatask.cluster.Partition;
 import org.hatask.coordination.SimulatedNode.Mutation;
@@ -40,6 +41,10 @@ class GroupMastersTest {
     }
 
     private SimulatedNode start(String id) {
+        return start(id, SimulatedVersions.FIRST);
+    }
+
+    private SimulatedNode start(String id, Declarations version) {
         SimulatedNode node = new SimulatedNode(
                 simulation,
                 store,
@@ -48,6 +53,7 @@ class GroupMastersTest {
                 Mutation.NONE,
                 id,
                 ++starts,
+                version,
                 wrong -> {
                     throw new AssertionError(wrong);
                 },
@@ -170,6 +176,20 @@ class GroupMastersTest {
 
         assertThat(nodes.get(0).state.view().assignment().isDrained("accounts", "n3"))
                 .isFalse();
+    }
+
+    @Test
+    void aMasterWithoutGroupsAssignsTheGroupOfACanaryAndRemovesItAfterwards() {
+        nodes.forEach(SimulatedNode::kill);
+        SimulatedNode master = start("n4", new Declarations(Map.of(), Map.of()));
+        until(() -> master.heldEpoch() != 0);
+
+        SimulatedNode canary = start("n5", new Declarations(Map.of("export", "exports"), Map.of("exports", 1)));
+        until(() -> canary.heldEpoch(new Partition("exports", 0)) != 0);
+        assertThat(master.heldEpoch()).isNotZero();
+
+        canary.stop();
+        until(() -> master.state.view().assignment().groups().isEmpty());
     }
 
     @Test

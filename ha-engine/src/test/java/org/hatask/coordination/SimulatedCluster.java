@@ -14,8 +14,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import org.hatask.cluster.Assignment;
+import org.hatask.cluster.Declarations;
 import org.hatask.cluster.Master;
 import org.hatask.cluster.Node;
 import org.hatask.cluster.OperatorAction.Kind;
@@ -62,6 +62,17 @@ final class SimulatedCluster {
     private final List<Partition> partitions;
     private final Map<Partition, Long> highestEpochs = new HashMap<>();
     private final Map<String, Integer> troubles;
+    private final SimulatedVersions versions = new SimulatedVersions();
+
+    /** Whether nodes start in other versions than {@link #deployed} during the troubles. */
+    private final boolean hasVersions;
+
+    /** The version that all nodes run when it is quiet. */
+    private Declarations deployed = SimulatedVersions.FIRST;
+
+    /** When the store last lost records. The rules between versions hold again once the nodes have restored them. */
+    private long lossNanos = Long.MIN_VALUE / 2;
+
     private int starts;
     private long highestEpoch;
     private @Nullable SimulatedNode lastMaster;
@@ -102,11 +113,12 @@ final class SimulatedCluster {
             }
         }
         this.links = new SimulatedLinks(simulation, unreachable);
-        this.partitions = new TreeMap<>(SimulatedNode.GROUPS)
-                .entrySet().stream()
-                        .flatMap(group -> IntStream.range(0, group.getValue())
-                                .mapToObj(number -> new Partition(group.getKey(), number)))
-                        .toList();
+        // Where an operator assigns the master, tasks have no groups.
+        this.hasVersions = strategy != Strategy.ASSIGNED && simulation.chance(0.5);
+        this.partitions = SimulatedVersions.ALL.stream()
+                .flatMap(version -> SimulatedVersions.partitions(version).stream())
+                .distinct()
+                .toList();
         this.schedule = new SimulatedSchedule(simulation, this::wrong, this::tell);
     }
 
@@ -130,6 +142,9 @@ final class SimulatedCluster {
             troubled = false;
             run(Duration.ofSeconds(10)); // What has begun ends by itself.
             processes.stream().filter(process -> !nodes.containsValue(process)).forEach(SimulatedNode::kill);
+            processes.stream()
+                    .filter(process -> !process.process.isDead() && !process.version.equals(deployed))
+                    .forEach(SimulatedNode::kill);
             ids.stream().filter(id -> !isUp(id)).forEach(this::start);
             run(QUIET);
             String lack = wrong != null ? null : schedule.lacks() != null ? schedule.lacks() : lacks();
@@ -212,7 +227,31 @@ final class SimulatedCluster {
             }
             highestEpochs.put(partition, Math.max(highest, epoch));
             checkOnlyMaster(partition);
+            checkVersions(master, partition, epoch);
         });
+    }
+
+    private void checkVersions(SimulatedNode master, Partition partition, long epoch) {
+        if (!hasVersions || isRestoring()) {
+            return;
+        }
+        String broken = versions.gained(master, partition, epoch, processes);
+        for (Partition other : partitions) {
+            broken = broken != null ? broken : SimulatedVersions.fencesOut(master, processes, other);
+        }
+        broken = broken != null ? broken : SimulatedVersions.fencesOut(master, processes, Partition.CLUSTER);
+        if (broken != null) {
+            wrong(broken);
+        }
+    }
+
+    private boolean isRestoring() {
+        return !server.isUp() || simulation.now() - lossNanos <= SESSION.multipliedBy(4).toNanos();
+    }
+
+    private void recordsLost() {
+        lossNanos = simulation.now();
+        versions.forget();
     }
 
     private void checkOnlyMaster(Partition partition) {
@@ -231,6 +270,7 @@ final class SimulatedCluster {
     }
 
     private void began(SimulatedNode master, long epoch) {
+        checkVersions(master, Partition.CLUSTER, epoch);
         SimulatedNode former = lastMaster;
         if (former != null
                 && epoch == highestEpoch + 1
@@ -337,11 +377,17 @@ final class SimulatedCluster {
     /** Each part of a group has a master who was told, and all know him; and they are spread over all who may lead. */
     private @Nullable String lacksOfGroups(SimulatedNode clusterMaster, Orders orders) {
         Assignment assignment = clusterMaster.state.view().assignment();
+        Map<String, Integer> counts = new TreeMap<>();
+        assignment.groups().forEach((group, states) -> counts.put(group, states.size()));
+        boolean mayAnyLead = ids.stream().anyMatch(id -> !orders.isDrained(id));
+        if (mayAnyLead && !counts.equals(deployed.groups())) {
+            return "the groups are " + counts + ", but the living nodes declare " + deployed.groups();
+        }
         Map<String, Integer> led = new TreeMap<>();
         ids.stream()
                 .filter(id -> !orders.isDrained(id) && !assignment.isDrained("accounts", id))
                 .forEach(id -> led.put(id, 0));
-        for (Partition partition : partitions) {
+        for (Partition partition : SimulatedVersions.partitions(deployed)) {
             List<SimulatedNode> masters = nodes.values().stream()
                     .filter(node -> node.heldEpoch(partition) != 0)
                     .toList();
@@ -421,14 +467,38 @@ final class SimulatedCluster {
 
     /** Also where one lives already, on a machine with the same address. */
     private void startAnother(String id) {
+        Declarations version = mayChangeVersion() && simulation.chance(0.3) ? anyVersion() : deployed;
         SimulatedNode node = new SimulatedNode(
-                simulation, server, links, strategy, mutation, id, ++starts, this::wrong, this::tell, this::leads);
-        tell(id + " started, " + node.node.incarnation());
+                simulation, server, links, strategy, mutation, id, ++starts, version, this::wrong, this::tell, this::leads);
+        tell(id + " started, " + node.node.incarnation() + ", version " + SimulatedVersions.ALL.indexOf(version));
         nodes.put(id, node);
         processes.removeIf(process -> process.process.isDead());
         processes.add(node);
         node.start();
         schedule.start(node.process, node.state);
+    }
+
+    private boolean mayChangeVersion() {
+        return hasVersions && troubled && !isRestoring() && !isForgetful();
+    }
+
+    private Declarations anyVersion() {
+        return SimulatedVersions.ALL.get(simulation.random.nextInt(SimulatedVersions.ALL.size()));
+    }
+
+    /** Replaces all nodes at once. Some of the old nodes are only frozen, and wake up beside the new ones. */
+    private void redeploy() {
+        count("the cluster", "redeployed");
+        deployed = anyVersion();
+        for (SimulatedNode old : List.copyOf(processes)) {
+            if (old.process.isRunning() && !old.isStopping() && simulation.chance(0.4)) {
+                old.process.pause();
+                simulation.after(simulation.between(SESSION, SESSION.plusSeconds(3)), old.process::resume);
+            } else if (!old.process.isDead()) {
+                old.kill();
+            }
+        }
+        ids.forEach(id -> simulation.after(simulation.between(Duration.ZERO, SESSION), () -> start(id)));
     }
 
     /** A trouble every now and then, each of which ends by itself soon. */
@@ -444,6 +514,8 @@ final class SimulatedCluster {
         Duration lasting = simulation.between(Duration.ofMillis(5), longest);
         if (node == null || node.process.isDead() || node.isStopping()) {
             start(id);
+        } else if (mayChangeVersion() && simulation.chance(0.05)) {
+            redeploy();
         } else {
             trouble(node, lasting);
         }
@@ -498,10 +570,13 @@ final class SimulatedCluster {
             }
             case 9 -> {
                 if (simulation.chance(0.4) && server.isUp()) {
-                    boolean empty = simulation.chance(0.3) && allKnowTheEpoch();
+                    boolean empty = simulation.chance(0.3) && mayLoseRecords() && allKnowTheEpoch();
                     count("the store", empty ? "emptied" : "away");
                     lastMaster = empty ? null : lastMaster;
                     server.stop(empty);
+                    if (empty) {
+                        recordsLost();
+                    }
                     simulation.after(lasting, () -> {
                         tell("the store is back");
                         server.start();
@@ -517,10 +592,11 @@ final class SimulatedCluster {
                 List<Entry> records = server.below(Paths.SHARED);
                 Entry victim = records.isEmpty() ? null : records.get(simulation.random.nextInt(records.size()));
                 boolean isOfGroups = victim != null && victim.path().equals(new Paths("simulated").groups());
-                if (victim != null && (victim.owner() != 0 || isOfGroups)) {
+                if (victim != null && (victim.owner() != 0 || isOfGroups) && mayLoseRecords()) {
                     count("a stranger", "deleted a record");
                     tell(victim.path());
                     intrusionNanos = simulation.now();
+                    recordsLost();
                     server.write(0, List.of(Write.delete(victim.path(), Write.ANY)));
                 }
             }
@@ -539,6 +615,11 @@ final class SimulatedCluster {
                 node.order(kind, whom);
             }
         }
+    }
+
+    /** The store is the only record of which version may run, so it must not lose records while several versions live. */
+    private boolean mayLoseRecords() {
+        return processes.stream().allMatch(node -> node.process.isDead() || node.version.equals(deployed));
     }
 
     /** Whether the store was emptied, and nobody has told it the epochs yet. */

@@ -12,6 +12,7 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.hatask.cluster.ClusterState;
+import org.hatask.cluster.Declarations;
 import org.hatask.cluster.MastershipListener;
 import org.hatask.cluster.Node;
 import org.hatask.cluster.NodeState;
@@ -19,6 +20,7 @@ import org.hatask.cluster.Operations.Command;
 import org.hatask.cluster.OperatorAction.Kind;
 import org.hatask.cluster.Partition;
 import org.hatask.coordination.StoreElection.Strategy;
+import org.hatask.coordination.groups.DeclarationGate;
 import org.hatask.coordination.groups.GroupListener;
 import org.hatask.coordination.groups.GroupOrders;
 import org.hatask.coordination.groups.StoreGroups;
@@ -32,9 +34,6 @@ final class SimulatedNode implements MastershipListener {
     private static final Duration PATIENCE = Duration.ofSeconds(10);
     private static final Duration LONGEST_TASK = Duration.ofSeconds(4);
 
-    /** With the number of their partitions. */
-    static final Map<String, Integer> GROUPS = Map.of("accounts", 12, "imports", 1, "reports", 1);
-
     /** What may be broken on purpose, to show that it is found. */
     enum Mutation {
         NONE,
@@ -43,10 +42,13 @@ final class SimulatedNode implements MastershipListener {
         /** A master begins what was sent for another epoch. */
         NO_EPOCH_CHECK,
         /** A mastership is handed over while its tasks run. */
-        NO_WAIT_AT_HANDOVER
+        NO_WAIT_AT_HANDOVER,
+        /** A node joins whatever the other nodes declare. */
+        NO_DECLARATIONS
     }
 
     final Node node;
+    final Declarations version;
     final SimulatedProcess process;
     final SimulatedWay way;
     final ClusterState state;
@@ -57,6 +59,7 @@ final class SimulatedNode implements MastershipListener {
 
     private final Simulation simulation;
     private final Mutation mutation;
+    private final DeclarationGate gate;
     private final StoreMembership membership;
     private final StoreOperations operations;
     private final SimulatedLinks links;
@@ -89,6 +92,7 @@ final class SimulatedNode implements MastershipListener {
             Mutation mutation,
             String id,
             int start,
+            Declarations version,
             Consumer<String> wrong,
             Consumer<String> teller,
             BiConsumer<SimulatedNode, Map<Partition, Long>> leads) {
@@ -99,18 +103,24 @@ final class SimulatedNode implements MastershipListener {
         this.teller = teller;
         this.process = new SimulatedProcess(simulation);
         this.way = server.way(process);
-        Store store = way.store();
+        this.version = version;
         this.node = aNode(id, "start-" + start)
                 .at("http://" + id + ":8080")
                 .startedAt(process.now())
                 .build();
         this.state = new ClusterState(node, process, process.clock());
+        this.gate = new DeclarationGate(
+                way.store(),
+                state,
+                () -> mutation == Mutation.NO_DECLARATIONS ? SimulatedVersions.FIRST : version,
+                Duration.ZERO);
+        Store store = gate;
         this.membership = new StoreMembership(store, state);
         this.election = new StoreElection(strategy, store, state, this);
         this.groupTasks = new GroupTasks(leads);
         this.groups = strategy == Strategy.ASSIGNED
                 ? null
-                : new StoreGroups(store, state, election.mastership(), () -> GROUPS, groupTasks);
+                : new StoreGroups(store, state, election.mastership(), version::groups, groupTasks);
         this.operations = new StoreOperations(store, state, strategy == Strategy.ASSIGNED, PATIENCE);
         this.links = links;
         this.masterTasks = new MasterAdmission(election.mastership());
@@ -129,6 +139,7 @@ final class SimulatedNode implements MastershipListener {
 
     void start() {
         way.start();
+        gate.start();
         membership.start();
         election.start();
         if (groups != null) {
@@ -139,6 +150,16 @@ final class SimulatedNode implements MastershipListener {
     /** In which epoch this node is master of that part. */
     long heldEpoch(Partition partition) {
         return groups == null || process.isDead() ? 0 : groups.heldEpoch(partition);
+    }
+
+    /** Returns the epoch in which this node is master of a group's partition or of the cluster, or 0. */
+    long epoch(Partition partition) {
+        return partition.isCluster() ? heldEpoch() : heldEpoch(partition);
+    }
+
+    /** Returns whether the executor would start a task for the master of this partition. */
+    boolean mayWrite(Partition partition) {
+        return epoch(partition) != 0 && !state.isRejected();
     }
 
     /** What runs here for the masters of groups. */

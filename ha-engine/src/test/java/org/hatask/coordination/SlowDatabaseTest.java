@@ -33,6 +33,7 @@ class SlowDatabaseTest {
                     Mutation.NONE,
                     id,
                     1,
+                    SimulatedVersions.FIRST,
                     wrong -> {},
                     event -> {},
                     (master, epochs) -> {});

@@ -13,6 +13,7 @@ import org.hatask.cluster.Membership;
 import org.hatask.cluster.NodeTasks;
 import org.hatask.coordination.CrashWitnesses;
 import org.hatask.coordination.Store;
+import org.hatask.coordination.groups.DeclarationGate;
 import org.hatask.coordination.groups.StoreGroups;
 import org.hatask.dispatch.Dispatcher;
 import org.hatask.dispatch.FiringProcessor;
@@ -403,6 +404,7 @@ public class HaAutoConfiguration {
             NodeIdentity identity,
             TaskRegistrar registrar,
             Coordination coordination,
+            DeclarationGate gate,
             Membership membership,
             MasterElection election,
             StoreGroups groups,
@@ -416,6 +418,7 @@ public class HaAutoConfiguration {
                 () -> identity.complete()
                         .withTasks(NodeTasks.of(registrar.registry().signatures())),
                 coordination,
+                gate::admit,
                 membership,
                 election,
                 groups,

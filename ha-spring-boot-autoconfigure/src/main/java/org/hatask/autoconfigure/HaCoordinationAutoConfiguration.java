@@ -19,6 +19,7 @@ import org.hatask.coordination.StoreElection;
 import org.hatask.coordination.StoreElection.Strategy;
 import org.hatask.coordination.StoreMembership;
 import org.hatask.coordination.StoreOperations;
+import org.hatask.coordination.groups.DeclarationGate;
 import org.hatask.coordination.groups.GroupOrders;
 import org.hatask.coordination.groups.StoreGroups;
 import org.hatask.coordination.jdbc.JdbcCoordinationSettings;
@@ -49,6 +50,7 @@ import org.springframework.boot.sql.init.dependency.DependsOnDatabaseInitializat
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Primary;
 import org.springframework.core.env.Environment;
 import org.springframework.util.StringUtils;
 import org.springframework.util.function.SingletonSupplier;
@@ -197,6 +199,21 @@ public class HaCoordinationAutoConfiguration {
         return ClusterKeyLookup.find(properties.security(), place);
     }
 
+    /** Primary, so that every bean that injects a {@link Store} uses it through the gate. */
+    @Bean
+    @Primary
+    DeclarationGate haDeclarationGate(HaProperties properties, Store store, ClusterState cluster, BeanFactory beans) {
+        return new DeclarationGate(
+                store,
+                cluster,
+                () -> beans.getBean(TaskRegistrar.class)
+                        .registry()
+                        .declarations(Objects.requireNonNullElse(properties.partitions(), Map.of())),
+                store instanceof ZooKeeperStore
+                        ? properties.zookeeper().connectionTimeout()
+                        : properties.coordination().sessionTimeout());
+    }
+
     @Bean
     @ConditionalOnMissingBean
     Membership haMembership(Store store, ClusterState cluster) {
@@ -215,7 +232,7 @@ public class HaCoordinationAutoConfiguration {
         return new StoreElection(strategy, store, cluster, role);
     }
 
-    /** Also where no task has a group: then it knows the master of the cluster and does nothing. */
+    /** Also exists without groups, because it answers for the mastership of the cluster too. */
     @Bean
     StoreGroups haGroups(
             HaProperties properties,

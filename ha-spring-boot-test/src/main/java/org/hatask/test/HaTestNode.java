@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.hatask.HaCluster;
+import org.hatask.cluster.ClusterState;
 import org.jspecify.annotations.Nullable;
 import org.springframework.context.ApplicationContext;
 
@@ -104,10 +105,10 @@ public final class HaTestNode {
         return current != null && !current.isDead();
     }
 
-    /** Whether it runs, and the others can know that. */
+    /** Returns whether the node runs, is reachable, and is not kept out of the cluster because of its declarations. */
     boolean isThere() {
         NodeProcess current = process;
-        return current != null && !current.isDead() && !current.isAway();
+        return current != null && !current.isDead() && !current.isAway() && !current.context().getBean(ClusterState.class).isRejected();
     }
 
     NodeProcess running() {

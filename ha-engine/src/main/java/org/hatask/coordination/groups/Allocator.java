@@ -108,7 +108,7 @@ final class Allocator {
         return now.with(groups, epoch, new Assignment.Change(at, cause));
     }
 
-    /** Groups come and go with those who know them. As long as somebody still counts partitions as before, the others have to wait. */
+    /** Adds, resizes and removes groups to match the living candidates. The {@link DeclarationGate} admits one count at a time. */
     private void adaptGroups() {
         Map<String, TreeSet<Integer>> sizes = new TreeMap<>();
         present.values().forEach(candidate -> candidate.groups().forEach((group, size) -> sizes.computeIfAbsent(

@@ -15,6 +15,7 @@ import org.hatask.cluster.Assignment;
 import org.hatask.cluster.Assignment.Leader;
 import org.hatask.cluster.ClusterState;
 import org.hatask.cluster.ClusterView;
+import org.hatask.cluster.FenceFloors;
 import org.hatask.cluster.Mastership;
 import org.hatask.cluster.Node;
 import org.hatask.cluster.Partition;
@@ -69,6 +70,7 @@ public final class StoreGroups implements Mastership, AutoCloseable {
     private long startNanos;
     private long ticks;
     private boolean started;
+    private boolean hasGroups;
     private boolean watching;
     private boolean filled;
     private boolean assigning;
@@ -84,7 +86,8 @@ public final class StoreGroups implements Mastership, AutoCloseable {
 
     /**
      * @param cluster the mastership of the cluster
-     * @param groups that this node knows, with the number of their partitions; asked at the start. Without any it takes no part
+     * @param groups gives this node's groups with their partition counts; called by {@link #start()}. A node without groups still assigns
+     *     the groups of other nodes while it is master of the cluster
      */
     public StoreGroups(
             Store store,
@@ -134,16 +137,27 @@ public final class StoreGroups implements Mastership, AutoCloseable {
         return partition.isCluster() || holdings.keeps(partition);
     }
 
+    @Override
+    public boolean isRejected() {
+        return state.isRejected();
+    }
+
+    @Override
+    public FenceFloors fenceFloors() {
+        return state.fenceFloors();
+    }
+
     // ---- what others want
 
     /** Takes part from now on. Returns at once. */
     public void start() {
         Map<String, Integer> known = groups.get();
         loop.execute(() -> {
-            if (started || known.isEmpty()) {
+            if (started) {
                 return;
             }
             started = true;
+            hasGroups = !known.isEmpty();
             registration.declare(known);
             startNanos = loop.nanoTime();
             state.addObserver(() -> loop.execute(this::assign));
@@ -329,6 +343,7 @@ public final class StoreGroups implements Mastership, AutoCloseable {
     private void enter(StoreSession current) {
         boolean isNew = loop.nanoTime() - startNanos < store.sessionTimeout().toNanos();
         if (leaving == null
+                && hasGroups
                 && filled
                 && state.view().isJoined()
                 && state.view().self().mayLead()
