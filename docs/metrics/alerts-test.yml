@@ -140,3 +140,19 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: desk, peer: n3}
             exp_annotations: {summary: "2 nodes of desk give no work to n3."}
+
+  - name: failed work is reported until it is resolved
+    interval: 15s
+    input_series:
+      - series: ha_durable_failures{job="desk", instance="a"}
+        values: 0x4 2x20 0x20
+      - series: ha_durable_failures{job="desk", instance="b"}
+        values: 0x4 2x20 0x20
+    alert_rule_test:
+      - {eval_time: 30s, alertname: HaTasksFailed}
+      - eval_time: 3m
+        alertname: HaTasksFailed
+        exp_alerts:
+          - exp_labels: {severity: warning, job: desk}
+            exp_annotations: {summary: "2 durable tasks or schedules of desk have a failed, parked or lost run."}
+      - {eval_time: 8m, alertname: HaTasksFailed}

@@ -121,6 +121,11 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "A durable task of {{ $labels.job }} has been due for {{ $value | humanizeDuration }}."
+      - alert: HaTasksFailed
+        expr: max by (job) (ha_durable_failures) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} durable tasks or schedules of {{ $labels.job }} have a failed, parked or lost run."
       - alert: HaDurableTasksParked
         expr: max by (job) (ha_durable_tasks{state="parked"}) > 0
         labels: {severity: warning}

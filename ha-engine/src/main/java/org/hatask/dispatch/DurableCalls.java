@@ -18,4 +18,11 @@ public interface DurableCalls {
 
     /** Whether the cluster itself executes the task at its planned times, so that Spring's firings do not count. */
     boolean isScheduled(TaskDefinition task);
+
+    /**
+     * Reports the outcome of a run that Spring's scheduler started, for the status.
+     *
+     * @param error null if the run succeeded, or was left to another node
+     */
+    void fired(TaskDefinition task, @Nullable Throwable error);
 }

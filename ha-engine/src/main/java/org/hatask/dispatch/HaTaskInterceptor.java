@@ -90,17 +90,35 @@ public final class HaTaskInterceptor implements MethodInterceptor {
     }
 
     private @Nullable Object dispatch(TaskDefinition task, MethodInvocation invocation, Engine ha) throws Throwable {
-        boolean fired = FiringProcessor.isFiring(task);
-        if (fired) {
+        if (FiringProcessor.isFiring(task)) {
             if (ha.durable().isScheduled(task) || !ha.mastership().isHeld()) {
+                ha.durable().fired(task, null);
                 return nothing(task);
             }
-        } else if (isScheduledByHand(ha) && scheduledByHand.add(task.name())) {
+            return fire(task, invocation, ha);
+        }
+        if (isScheduledByHand(ha) && scheduledByHand.add(task.name())) {
             log.warn(
                     "Task {} is called by Spring's TaskScheduler. Each node that does so runs it: with HaSchedules it runs once in"
                             + " the cluster",
                     task);
         }
+        return call(task, invocation, ha);
+    }
+
+    /** Runs a scheduled task that has no stored schedule. Spring's scheduler logs the exception of a failed run. */
+    private static @Nullable Object fire(TaskDefinition task, MethodInvocation invocation, Engine ha) throws Throwable {
+        try {
+            Object result = call(task.asRun(), invocation, ha);
+            ha.durable().fired(task, null);
+            return result;
+        } catch (Throwable e) {
+            ha.durable().fired(task, e);
+            throw e;
+        }
+    }
+
+    private static @Nullable Object call(TaskDefinition task, MethodInvocation invocation, Engine ha) throws Throwable {
         if (task.offRole() != OffRole.FORWARD && !hasRole(task, invocation.getArguments(), ha)) {
             if (task.offRole() == OffRole.SKIP) {
                 return nothing(task);
@@ -115,10 +133,9 @@ public final class HaTaskInterceptor implements MethodInterceptor {
         if (task.isDurable()) {
             return ha.durable().call(task, invocation.getArguments(), FiringProcessor.takeFiring(task));
         }
-        TaskDefinition called = fired ? task.asRun() : task;
         return task.async()
-                ? ha.dispatcher().callAsync(called, invocation.getArguments())
-                : ha.dispatcher().call(called, invocation.getArguments());
+                ? ha.dispatcher().callAsync(task, invocation.getArguments())
+                : ha.dispatcher().call(task, invocation.getArguments());
     }
 
     /** Whether a scheduler of Spring's has called what {@code @Scheduled} knows nothing of, and that calls the task itself. */

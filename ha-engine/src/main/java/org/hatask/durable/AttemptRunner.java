@@ -212,7 +212,7 @@ final class AttemptRunner {
                     TimeUnit.NANOSECONDS);
         }
         then(awaited, (what, error) -> {
-            end(held, stepAfter(held, what, error));
+            end(held, stepAfter(held, what, error), what instanceof Outcome.Failed failed ? failed.error() : error);
             startMore();
         });
     }
@@ -229,22 +229,31 @@ final class AttemptRunner {
 
     /** Its place is free at once: the start of the next one does not wait until this is written. */
     private void end(TaskInHand held, UnaryOperator<TaskRecord> step) {
+        end(held, step, null);
+    }
+
+    /** @param thrown the exception of the task's method, for the log; null if there is none */
+    private void end(TaskInHand held, UnaryOperator<TaskRecord> step, @Nullable Throwable thrown) {
         hand.leavePlace(held);
-        writeLast(held, step);
+        writeLast(held, step, thrown);
         madeRoom.accept(held.task().name());
     }
 
     /** For one in hand that has no place, and waits for one no more. */
     void giveBack(TaskInHand held) {
-        writeLast(held, record -> record.givenBack(store.now()));
+        writeLast(held, record -> record.givenBack(store.now()), null);
     }
 
-    private void writeLast(TaskInHand held, UnaryOperator<TaskRecord> step) {
+    private void writeLast(TaskInHand held, UnaryOperator<TaskRecord> step, @Nullable Throwable thrown) {
+        TaskRecord before = held.record();
         String progress = held.takeProgress();
         then(
                 writer.change(held, record -> step.apply(progress == null ? record : withProgress(record, progress))),
                 (written, error) -> {
                     try {
+                        if (error == null && written) {
+                            FailureLog.changed(before, held.record(), thrown);
+                        }
                         letGo(held, error == null && written, error);
                     } finally {
                         startMore();
@@ -316,7 +325,13 @@ final class AttemptRunner {
         for (TaskInHand held : hand.all()) {
             if (held.attempt() != null) {
                 log.warn("Task {} does not stop; its node stops all the same", held);
-                writer.change(held, record -> record.lost(store.now(), "Its node stopped and it did not end.", TaskSupervisor.DEATHS_TO_PARK));
+                TaskRecord before = held.record();
+                writer.change(held, record -> record.lost(store.now(), "Its node stopped and it did not end.", TaskSupervisor.DEATHS_TO_PARK))
+                        .thenAccept(written -> {
+                            if (written) {
+                                FailureLog.changed(before, held.record(), null);
+                            }
+                        });
             }
         }
         starts.close();

@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
  * @param paused how many tasks wait of each name that is paused; only names of which some do
  * @param unrunnable tasks that no node can execute, as the master found them; empty on other nodes
  * @param longRuns durable tasks and scheduled runs that take unusually long, on any node
+ * @param failures the unresolved failures, by task name
  */
 public record DurableOutlook(
-        @Nullable StoreSilence silence, Map<String, Long> paused, List<UnrunnableTasks> unrunnable, List<LongRuns.LongRun> longRuns) {}
+        @Nullable StoreSilence silence, Map<String, Long> paused, List<UnrunnableTasks> unrunnable, List<LongRuns.LongRun> longRuns, List<TaskFailures> failures) {}

@@ -93,6 +93,11 @@ public final class DurableTasks implements HaTasks, DurableCalls {
     }
 
     @Override
+    public void fired(TaskDefinition task, @Nullable Throwable error) {
+        manager.fired(task.name(), error);
+    }
+
+    @Override
     public boolean isScheduled(TaskDefinition task) {
         return task.isPlanned() && manager.store().isShared();
     }

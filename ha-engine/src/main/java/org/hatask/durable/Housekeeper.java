@@ -7,6 +7,8 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Fails expired tasks, deletes tasks whose retention is over, and lets the store do its own maintenance. A round does one limited
@@ -14,6 +16,11 @@ import java.util.function.LongSupplier;
  * the other jobs. Every node has a housekeeper, and one thread runs its rounds.
  */
 final class Housekeeper {
+
+    private static final Logger log = LoggerFactory.getLogger(Housekeeper.class);
+
+    /** How many expired tasks of a round get a log line of their own. */
+    private static final int LOGGED_PER_ROUND = 20;
 
     /** The pause between two rounds while no job has work left. */
     private static final Duration PAUSE = Duration.ofSeconds(1);
@@ -65,10 +72,25 @@ final class Housekeeper {
     }
 
     private boolean failExpired() {
-        List<TaskRecord> expired = store.outdated(EXPIRED_PER_ROUND).stream()
-                .map(task -> task.expired(store.now()))
-                .toList();
-        return !expired.isEmpty() && TaskSupervisor.replace(store, expired).contains(true);
+        List<TaskRecord> outdated = store.outdated(EXPIRED_PER_ROUND);
+        if (outdated.isEmpty()) {
+            return false;
+        }
+        List<TaskRecord> expired =
+                outdated.stream().map(task -> task.expired(store.now())).toList();
+        List<Boolean> replaced = TaskSupervisor.replace(store, expired);
+        int failed = 0;
+        for (int i = 0; i < expired.size(); i++) {
+            if (replaced.get(i) && ++failed <= LOGGED_PER_ROUND) {
+                FailureLog.changed(outdated.get(i), expired.get(i), null);
+            }
+        }
+        if (failed > LOGGED_PER_ROUND) {
+            log.error(
+                    "{} more durable tasks are FAILED because their time to live is over. /actuator/ha/durable?state=failed lists them",
+                    failed - LOGGED_PER_ROUND);
+        }
+        return failed > 0;
     }
 
     private final class Job {

@@ -221,6 +221,11 @@ public final class MemoryTaskStore implements TaskStore {
     }
 
     @Override
+    public synchronized List<FailedRun> failedRuns(int atMostPerName) {
+        return index.failedRuns(atMostPerName);
+    }
+
+    @Override
     public synchronized int prune(Instant endedBefore, int atMost) {
         List<TaskRecord> old = index.endedBefore(endedBefore, atMost);
         for (TaskRecord task : old) {

@@ -39,6 +39,7 @@ final class TaskIndex {
     private final NavigableMap<Position, TaskRecord> heldByDueTime = new TreeMap<>(BY_TIME);
     private final NavigableMap<Position, TaskRecord> waitingByExpiry = new TreeMap<>(BY_TIME);
     private final NavigableMap<Position, TaskRecord> endedByEnd = new TreeMap<>(BY_TIME);
+    private final Map<String, NavigableMap<Position, TaskRecord>> failedByName = new HashMap<>();
 
     private interface Update {
         void apply(NavigableMap<Position, TaskRecord> view, Position key);
@@ -56,6 +57,9 @@ final class TaskIndex {
         update.apply(
                 view(groupsBySubmission, new Group(task.task(), task.state(), task.recurrence() != null)),
                 Position.of(task));
+        if (task.failedAt() != null) {
+            update.apply(view(failedByName, task.task()), new Position(task.failedAt(), task.id()));
+        }
         Position due = new Position(task.dueAt(), task.id());
         if (task.state().isHeld()) {
             update.apply(heldByDueTime, due);
@@ -64,7 +68,7 @@ final class TaskIndex {
             if (task.latestStart() != null) {
                 update.apply(waitingByExpiry, new Position(task.latestStart(), task.id()));
             }
-        } else if (task.endedAt() != null) {
+        } else if (task.endedAt() != null && task.failedAt() == null) {
             update.apply(endedByEnd, new Position(task.endedAt(), task.id()));
         }
     }
@@ -104,6 +108,13 @@ final class TaskIndex {
 
     List<TaskRecord> endedBefore(Instant time, int atMost) {
         return first(before(endedByEnd, time).values(), task -> true, atMost);
+    }
+
+    List<FailedRun> failedRuns(int atMostPerName) {
+        return failedByName.values().stream()
+                .flatMap(tasks -> first(tasks.values(), task -> true, atMostPerName).stream())
+                .map(FailedRun::of)
+                .toList();
     }
 
     List<TaskRecord> claimable(ClaimRequest request, Set<String> paused, Instant now) {

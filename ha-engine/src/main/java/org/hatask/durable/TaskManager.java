@@ -4,6 +4,7 @@ import java.time.Clock;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
@@ -41,6 +42,7 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
     private static final Duration LOOK = Duration.ofMillis(100);
     private static final Duration SUPERVISE = Duration.ofSeconds(1);
     private static final Duration WATCH = Duration.ofSeconds(10);
+    private static final Duration REFRESH_FAILURES = Duration.ofSeconds(2);
     private static final Duration STOP = Duration.ofSeconds(3);
 
     /** How often a change is tried anew that others were quicker with. */
@@ -51,6 +53,7 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
     private final Parts parts;
     private final AtomicLong lastId = new AtomicLong();
     private final RequestQueue operatorReads = new RequestQueue();
+    private final FailureWatch failures = new FailureWatch();
     private volatile @Nullable Running running;
 
     /**
@@ -157,6 +160,7 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
         new Recurring(waiting::look, scheduler, watch).every(WATCH);
         LongRuns longRuns = new LongRuns(store, registry, () -> unstoredRuns(registry));
         new Recurring(() -> longRuns.check(parts.cluster().view().self().id()), housekeeping, watch).every(WATCH);
+        new Recurring(() -> failures.refresh(store), scheduler, watch).every(REFRESH_FAILURES);
         WaitingParents parents = new WaitingParents(store, parts, task -> worker.hasSlot(registry.currentName(task)), System::nanoTime);
         new Recurring(parents::check, scheduler, watch).every(SUPERVISE);
         running = new Running(
@@ -288,6 +292,11 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
         }
     }
 
+    /** Returns whether a task of this node is {@code @Scheduled}, whether or not its schedule is stored. */
+    public boolean hasScheduledTasks() {
+        return parts.registry().get().all().stream().anyMatch(TaskDefinition::scheduled);
+    }
+
     // Operators
 
     /** @throws HaException while it is not running */
@@ -347,6 +356,43 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
      */
     public Changed retryAll(String task, Set<TaskState> states, int atMost) {
         return changeAll(task, states, atMost, record -> Optional.of(record.retried(store().now())));
+    }
+
+    /** Returns the unresolved failures of the last refresh, without reading the store. */
+    public List<TaskFailures> failures() {
+        return failures.failures();
+    }
+
+    /** Notes the outcome of a run that Spring's scheduler started. An error of null resolves an earlier failure. */
+    void fired(String task, @Nullable Throwable error) {
+        failures.note(task, error);
+    }
+
+    /**
+     * Dismisses the unresolved failure of one task or schedule.
+     *
+     * @return the task; empty if there is none, or it has no such failure
+     */
+    public Optional<TaskRecord> dismiss(String taskId) {
+        Optional<TaskRecord> dismissed = change(taskId, TaskRecord::dismissed);
+        failures.refresh(store());
+        return dismissed;
+    }
+
+    /** Dismisses the oldest unresolved failures of the tasks and schedules of this name. */
+    public Changed dismissAll(String task, int atMost) {
+        int dismissed = failures.note(task, null) ? 1 : 0;
+        if (!isRunning()) {
+            return new Changed(dismissed, false);
+        }
+        List<FailedRun> runs = store().failedRuns(atMost).stream()
+                .filter(run -> run.task().equals(task))
+                .toList();
+        for (FailedRun run : runs) {
+            dismissed += change(run.id(), TaskRecord::dismissed).isPresent() ? 1 : 0;
+        }
+        failures.refresh(store());
+        return new Changed(dismissed, runs.size() == atMost);
     }
 
     private Changed changeAll(
@@ -411,16 +457,18 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
         return store().counts();
     }
 
-    /** How durable tasks are, as far as that is known here without asking the store; null while it is not running. */
+    /** How durable tasks are, as far as that is known here without asking the store; null if it is not running and no run has failed. */
     public @Nullable DurableOutlook outlook() {
         Running current = running;
+        List<TaskFailures> failed = failures();
         return current == null
-                ? null
+                ? failed.isEmpty() ? null : new DurableOutlook(null, Map.of(), List.of(), List.of(), failed)
                 : new DurableOutlook(
                         current.watch().silence(),
                         current.waiting().paused(),
                         current.waiting().unrunnable(),
-                        current.longRuns().found());
+                        current.longRuns().found(),
+                        failed);
     }
 
     /** Tasks that wait and that no member of the cluster can execute, by name. */

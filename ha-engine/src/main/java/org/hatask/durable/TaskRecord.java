@@ -42,6 +42,8 @@ import org.jspecify.annotations.Nullable;
  * @param result as JSON; null before it succeeded
  * @param failure why it failed or was laid aside; null otherwise
  * @param endedAt when it became final; null before
+ * @param failedAt when a run failed for good or was parked; null if none did, a later run succeeded or an operator dismissed the
+ *     failure. Until then the failure is unresolved: the status reports it, and retention does not delete the task
  * @param recurrence what makes it a schedule, which waits for its next time instead of ending; null for any other task
  */
 public record TaskRecord(
@@ -68,6 +70,7 @@ public record TaskRecord(
         @Nullable String result,
         @Nullable TaskFailure failure,
         @Nullable Instant endedAt,
+        @Nullable Instant failedAt,
         @Nullable Recurrence recurrence) {
 
     /** Most attempts of which a record tells. */
@@ -88,6 +91,7 @@ public record TaskRecord(
         dueAt = Times.kept(dueAt);
         expiresAt = expiresAt == null ? null : Times.kept(expiresAt);
         endedAt = endedAt == null ? null : Times.kept(endedAt);
+        failedAt = failedAt == null ? null : Times.kept(failedAt);
         Objects.requireNonNull(arguments);
         // These texts come from a store and reach the log. Identifiers must stay exact, so they are rejected instead of cleaned.
         check(
@@ -137,6 +141,7 @@ public record TaskRecord(
                 null,
                 false,
                 List.of(),
+                null,
                 null,
                 null,
                 null,
@@ -408,6 +413,7 @@ public record TaskRecord(
                     && rerunsOnNodeLoss()) {
                 change.state = TaskState.PENDING;
                 change.failure = null;
+                change.failedAt = null;
             }
         });
     }
@@ -585,6 +591,26 @@ public record TaskRecord(
         });
     }
 
+    /** Resolves the failure on an operator's command. The state and the error stay. */
+    public TaskRecord dismissed() {
+        if (failedAt == null) {
+            throw new IllegalStateException("Task " + this + " has no unresolved failure");
+        }
+        return with(change -> change.failedAt = null);
+    }
+
+    /** Returns the message of the failure or, after a retry, of the last attempt that has one; null if there is none. */
+    @Nullable
+    String lastError() {
+        return failure != null
+                ? failure.message()
+                : attempts.stream()
+                        .map(TaskAttempt::error)
+                        .filter(Objects::nonNull)
+                        .reduce((earlier, later) -> later)
+                        .orElse(null);
+    }
+
     /** The record as the store has it after this change. */
     public TaskRecord withVersion(long newVersion) {
         return with(change -> change.version = newVersion);
@@ -619,6 +645,7 @@ public record TaskRecord(
                 null,
                 failure == null ? null : new TaskFailure(failure.kind(), failure.message(), null),
                 endedAt,
+                failedAt,
                 recurrence == null ? null : recurrence.withoutArguments());
     }
 
@@ -697,6 +724,7 @@ public record TaskRecord(
         private @Nullable String result;
         private @Nullable TaskFailure failure;
         private @Nullable Instant endedAt;
+        private @Nullable Instant failedAt;
         private @Nullable Recurrence recurrence;
 
         Change(TaskRecord before) {
@@ -717,6 +745,7 @@ public record TaskRecord(
             result = before.result;
             failure = before.failure;
             endedAt = before.endedAt;
+            failedAt = before.failedAt;
             recurrence = before.recurrence;
         }
 
@@ -735,6 +764,11 @@ public record TaskRecord(
         /** Nobody has it in hand any more. */
         void release(TaskState next, Instant at) {
             lease = null;
+            if (next == TaskState.FAILED || next == TaskState.PARKED) {
+                failedAt = at;
+            } else if (next == TaskState.SUCCEEDED || next == TaskState.CANCELLED && recurrence == null) {
+                failedAt = null;
+            }
             if (recurrence != null && !next.isOpen()) {
                 waitForNextTime(next, recurrence, at);
                 return;
@@ -820,6 +854,7 @@ public record TaskRecord(
                     result,
                     failure,
                     endedAt,
+                    failedAt,
                     recurrence);
         }
     }

@@ -143,8 +143,11 @@ public interface TaskStore extends AutoCloseable {
     /** Returns the {@linkplain TaskRecord#summary summaries} of the tasks that have a recurrence, the last submitted first. */
     List<TaskRecord> schedules(int atMost);
 
+    /** Returns the oldest {@linkplain TaskRecord#failedAt unresolved failures} of each task name, in no order. Polled by every node. */
+    List<FailedRun> failedRuns(int atMostPerName);
+
     /**
-     * Forgets final tasks that ended before this time.
+     * Deletes final tasks that ended before this time, except those with an unresolved failure.
      *
      * @return how many
      */

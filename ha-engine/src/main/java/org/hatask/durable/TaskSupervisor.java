@@ -279,15 +279,7 @@ final class TaskSupervisor implements ClusterListener {
                 TaskRecord task = before.get(i);
                 events.add(new TaskReassignedEvent(
                         task.task(), task.id(), nodeOf(task), after.get(i).state()));
-                // The failure may be that of an earlier run: whether this one is over tells the next planned time.
-                if (task.recurrence() != null && after.get(i).failure() != null && isRunOver(task, after.get(i))) {
-                    log.warn(
-                            "The run of {} for {} was lost with node {} and is not repeated: {}",
-                            task.task(),
-                            task.recurrence().next(),
-                            nodeOf(task),
-                            task.rerunsOnNodeLoss() ? "it has reached the poison limit" : "it has onNodeLoss = FAIL");
-                }
+                FailureLog.changed(task, after.get(i), null);
             }
         }
         Map<String, Map<TaskState, Long>> byNode = events.stream()

@@ -14,6 +14,7 @@ import java.util.function.Supplier;
 import org.hatask.TaskReassignedEvent;
 import org.hatask.TaskState;
 import org.hatask.durable.TaskCounts;
+import org.hatask.durable.TaskFailures;
 import org.hatask.durable.TaskManager;
 import org.hatask.execute.DaemonThreads;
 import org.jspecify.annotations.Nullable;
@@ -46,6 +47,13 @@ public final class DurableMeters implements SmartLifecycle, AutoCloseable {
     public void start() {
         if (manager.isRunning() && reassigned == null) {
             bindTo(registry.get());
+        }
+        if (manager.isRunning() || manager.hasScheduledTasks()) {
+            Gauge.builder("ha.durable.failures", () -> manager.failures().stream()
+                            .mapToInt(TaskFailures::count)
+                            .sum())
+                    .description("Failed, parked and lost runs that neither a later success nor an operator has resolved")
+                    .register(registry.get());
         }
         running = true;
     }

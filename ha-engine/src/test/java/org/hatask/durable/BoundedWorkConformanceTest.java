@@ -118,6 +118,7 @@ abstract class BoundedWorkConformanceTest {
         insert("ha_task", "live", 5, "PENDING", Map.of("task", "'stale'", "due_at", "" + (NOW - 1000)));
         insert("ha_task", "due", 20, "PENDING", Map.of("due_at", "" + (NOW - 1000)));
         insert("ha_task_history", "ended", BACKLOG, "SUCCEEDED", Map.of("ended_at", "n"));
+        insert("ha_task_history", "failed", BACKLOG, "FAILED", Map.of("task", "'other'", "ended_at", "0", "failed_at", "n"));
         // The rows of another cluster come first in every index.
         insert("ha_task", "foreign", BACKLOG, "PENDING", Map.of("cluster", "'bank'", "expires_at", "0"));
         insert("ha_task_history", "foreign", BACKLOG, "FAILED", Map.of("cluster", "'bank'", "ended_at", "0"));
@@ -131,6 +132,7 @@ abstract class BoundedWorkConformanceTest {
         measure("claimed tasks", 100, store -> assertThat(store.heldBy("w.2")).hasSize(10));
         measure("expiry", 500, store -> assertThat(store.outdated(8)).hasSize(8));
         measure("startup", 1000, store -> ((JdbcTaskStore) store).afterPropertiesSet());
+        measure("failures", 500, store -> assertThat(store.failedRuns(20)).hasSize(20));
         measure("tidy", 100, TaskStore::tidy);
         measure("prune", 500, store -> assertThat(store.prune(store.now(), 50)).isEqualTo(50));
         softly.assertAll();
@@ -160,13 +162,13 @@ abstract class BoundedWorkConformanceTest {
         measure("later page", 1500, store -> assertThat(store.list(new TaskQuery(null, Set.of(), middle, 20)))
                 .hasSize(20));
         measure("page of a rare state", 200, store -> assertThat(
-                        store.list(new TaskQuery(null, Set.of(TaskState.FAILED), null, 20)))
+                        store.list(new TaskQuery(null, Set.of(TaskState.CANCELLED), null, 20)))
                 .isEmpty());
         measure("page of a rare name", 200, store -> assertThat(store.list(new TaskQuery("none", Set.of(), null, 20)))
                 .isEmpty());
         measure("schedules", 300, store -> assertThat(store.schedules(50)).hasSize(1));
-        // Five large ranges each. MySQL counts a row again when it reads it from a derived table.
-        int capped = 5 * (TaskCounts.CAP + 500) * (database == Database.MYSQL ? 3 : 1);
+        // At most six large ranges. MySQL counts a row again when it reads it from a derived table.
+        int capped = 6 * (TaskCounts.CAP + 500) * (database == Database.MYSQL ? 3 : 1);
         measure("counts", capped, store -> assertThat(store.counts().byTask().get("mail"))
                 .containsEntry(TaskState.PENDING, (long) TaskCounts.CAP)
                 .containsEntry(TaskState.RUNNING, 30L));

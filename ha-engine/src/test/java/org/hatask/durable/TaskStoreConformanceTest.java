@@ -733,6 +733,30 @@ abstract class TaskStoreConformanceTest {
     }
 
     @Test
+    void anUnresolvedFailureIsListedAndOutlivesItsRetentionUntilItIsDismissed() {
+        Instant start = store.now().minusSeconds(60);
+        List<TaskRecord> mails = IntStream.range(0, 3)
+                .mapToObj(i -> change(submit(task("mail").build(store)).expired(start.plusSeconds(i))))
+                .toList();
+        TaskRecord parked = change(
+                submit(task("bill").build(store)).leasedTo(new Lease("w.1", "n1")).parked(start, "bad arguments"));
+        TaskRecord last = change(submit(task("zip").build(store)).expired(start));
+        change(submit(task("mail").build(store)).cancel(start));
+        store.tidy();
+
+        assertThat(store.failedRuns(2))
+                .extracting(FailedRun::id)
+                .containsExactlyInAnyOrder(parked.id(), mails.get(0).id(), mails.get(1).id(), last.id());
+        assertThat(store.prune(store.now(), 10)).isOne();
+
+        change(mails.get(0).dismissed());
+        change(parked.cancel(start));
+        assertThat(store.failedRuns(10))
+                .containsExactlyInAnyOrder(FailedRun.of(mails.get(1)), FailedRun.of(mails.get(2)), FailedRun.of(last));
+        assertThat(store.prune(store.now(), 10)).isEqualTo(2);
+    }
+
+    @Test
     void pruningIsBounded() {
         for (int i = 0; i < 5; i++) {
             change(submit(task("mail").build(store)).cancel(store.now()));

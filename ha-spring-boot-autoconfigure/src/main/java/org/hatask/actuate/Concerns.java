@@ -15,9 +15,11 @@ import org.hatask.actuate.HaReport.Level;
 import org.hatask.actuate.HaReport.Severity;
 import org.hatask.actuate.HaReport.Work;
 import org.hatask.cluster.Coordination;
+import org.hatask.cluster.OneLine;
 import org.hatask.durable.DurableOutlook;
 import org.hatask.durable.StoreSilence;
 import org.hatask.durable.TaskCounts;
+import org.hatask.durable.TaskFailures;
 import org.hatask.standby.StandbyStatus;
 import org.hatask.supervision.Supervisor;
 import org.jspecify.annotations.Nullable;
@@ -27,6 +29,9 @@ import org.jspecify.annotations.Nullable;
  * does: endpoint, console, health and metrics show what comes out of it.
  */
 final class Concerns {
+
+    /** How many characters of an error message a concern shows. */
+    private static final int ERROR_SHOWN = 200;
 
     private final Known known;
     private final Map<Work, Boolean> canRun = new EnumMap<>(Work.class);
@@ -245,6 +250,16 @@ final class Concerns {
                                 "The store of durable tasks does not answer: " + silence.problem(),
                                 silence.since(),
                                 "See to the database, or ZooKeeper, that keeps them; they wait and are not lost"));
+        durable.failures()
+                .forEach(failed -> warn(
+                        Runbook.TASKS_FAILED,
+                        null,
+                        "Task " + failed.task() + " has " + failed.count()
+                                + (failed.count() >= TaskFailures.CAP ? "+" : "") + " failed, parked or lost "
+                                + (failed.count() == 1 ? "run: " : "runs, such as: ")
+                                + OneLine.of(failed.error(), ERROR_SHOWN),
+                        failed.since(),
+                        "Fix the cause and run it again, or dismiss the failure"));
         durable.paused()
                 .forEach((task, waiting) -> warn(
                         Runbook.DURABLE_TASKS_PAUSED,

@@ -24,6 +24,7 @@ import org.hatask.durable.RequestQueue;
 import org.hatask.durable.StoreUnavailableException;
 import org.hatask.durable.TaskAttempt;
 import org.hatask.durable.TaskCounts;
+import org.hatask.durable.TaskFailures;
 import org.hatask.durable.TaskManager;
 import org.hatask.durable.TaskQuery;
 import org.hatask.durable.TaskRecord;
@@ -69,6 +70,7 @@ public final class DurableDesk {
      * @param oldestDue for how long the task has been due that waits longest; null when none waits
      * @param paused names of tasks that are not given out
      * @param unrunnable tasks that wait and that no member of the cluster can execute
+     * @param failures the unresolved failures, by task name
      * @param unreadable records that were set aside
      * @param superseded results of this node that came when the task was in other hands, and were dropped
      * @param tasks the page
@@ -82,6 +84,7 @@ public final class DurableDesk {
             @Nullable Duration oldestDue,
             Set<String> paused,
             List<UnrunnableTasks> unrunnable,
+            List<TaskFailures> failures,
             long unreadable,
             long superseded,
             List<Entry> tasks,
@@ -99,6 +102,7 @@ public final class DurableDesk {
             Instant dueAt,
             @Nullable Instant expiresAt,
             @Nullable Instant endedAt,
+            @Nullable Instant failedAt,
             @Nullable String node,
             int attempts,
             int maxAttempts,
@@ -162,6 +166,7 @@ public final class DurableDesk {
                     now.oldestDue(),
                     manager.paused(),
                     manager.unrunnable(),
+                    manager.failures(),
                     now.unreadable(),
                     manager.superseded(),
                     page.stream().map(DurableDesk::entry).toList(),
@@ -201,17 +206,25 @@ public final class DurableDesk {
      */
     WebEndpointResponse<Object> order(
             String by, @Nullable String action, @Nullable String id, @Nullable String task, @Nullable String state) {
+        // A scheduled run can fail on a node that has no task store.
+        if ("dismiss".equalsIgnoreCase(action) && id == null && state == null && task != null && !task.isBlank()) {
+            return response(whenTheStoreAnswers(() -> bulkCommands.run(new Object(), () -> dismissAll(by, task.strip()))));
+        }
         if (!manager.isRunning()) {
             return answer(404, manager.absence());
         }
         String what = action == null ? "" : action.toLowerCase(Locale.ROOT);
         return switch (what) {
             case "cancel", "retry" -> change(by, what, id, task, state);
+            case "dismiss" ->
+                id == null || id.isBlank() || task != null || state != null
+                        ? answer(400, "Give either 'id', to dismiss the failure of one task, or 'task', to dismiss all of this name.")
+                        : response(whenTheStoreAnswers(() -> dismiss(by, id.strip())));
             case "pause", "resume" ->
                 task == null || task.isBlank()
                         ? answer(400, "'task' must be the name of the task to " + what + ".")
                         : response(whenTheStoreAnswers(() -> hold(by, what, task.strip())));
-            default -> answer(400, "'action' must be one of cancel, retry, pause, resume.");
+            default -> answer(400, "'action' must be one of cancel, retry, dismiss, pause, resume.");
         };
     }
 
@@ -268,6 +281,10 @@ public final class DurableDesk {
                                 () -> manager.schedules().pause(task, schedule, what.equals("pause")),
                                 "This one is " + what + "d; the task's other schedules stay as they are.");
             case "run" -> run(by, task, schedule, time);
+            case "dismiss" ->
+                schedule.isEmpty()
+                        ? order(by, what, null, task, null)
+                        : answer(400, "Leave out 'id': dismiss applies to all schedules of the task.");
             case "change" -> {
                 Timing timing;
                 try {
@@ -295,7 +312,7 @@ public final class DurableDesk {
                         task,
                         () -> manager.schedules().order(task, schedule, null),
                         "It is due as the application says.");
-            default -> answer(400, "'action' must be one of run, pause, resume, change, restore.");
+            default -> answer(400, "'action' must be one of run, pause, resume, change, restore, dismiss.");
         };
     }
 
@@ -399,6 +416,27 @@ public final class DurableDesk {
                 entry(now));
     }
 
+    private Object dismiss(String by, String id) {
+        Optional<TaskRecord> dismissed = manager.dismiss(id);
+        if (dismissed.isEmpty()) {
+            return manager.summary(id).isEmpty()
+                    ? answer(404, "There is no task with this id.")
+                    : answer(409, "The task has no unresolved failure.");
+        }
+        log.info("The failure of task {} was dismissed by {}", dismissed.get(), shown(by));
+        return new Answer("The failure is dismissed.", entry(dismissed.get()));
+    }
+
+    private Object dismissAll(String by, String task) {
+        TaskManager.Changed result = manager.dismissAll(task, MOST_CHANGED);
+        log.info("{} failures of task '{}' were dismissed by {}", result.changed(), shown(task), shown(by));
+        return new Answer(
+                "Dismissed: " + result.changed() + "." + (result.more() ? " There may be more: repeat the command." : ""),
+                null,
+                result.changed(),
+                result.more());
+    }
+
     private Object hold(String by, String what, String task) {
         if (what.equals("pause")) {
             if (!manager.isKnown(task)) {
@@ -432,6 +470,7 @@ public final class DurableDesk {
                 task.dueAt(),
                 task.expiresAt(),
                 task.endedAt(),
+                task.failedAt(),
                 task.view().node(),
                 task.attempt(),
                 task.maxAttempts(),

@@ -173,7 +173,7 @@ public class HaEndpoint {
      * {@code durable}: a command about durable tasks, see {@link DurableDesk#order}. {@code schedules}: one about a
      * schedule, see {@link DurableDesk#orderSchedule}.
      *
-     * @param action {@code cancel} or {@code retry} of a task or of all of a name, {@code pause} or {@code resume} of all of a name; of a
+     * @param action {@code cancel}, {@code retry} or {@code dismiss} of a task or of all of a name, {@code pause} or {@code resume} of all of a name; of a
      *     schedule also {@code run}, {@code change} and {@code restore}
      * @param id id of the task, or of one of its schedules, which is left out for that of {@code @Scheduled}
      * @param task name of the tasks; without an id, {@code cancel} and {@code retry} are of all of them

@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -193,6 +194,8 @@ class ConsoleTest {
         for (int i = 0; i < 12; i++) {
             durable.submit("desk.confirm", (i % 6 == 5 ? "bad-" : "t-") + i);
         }
+        await().until(() -> durable.list("desk.confirm", Set.of(TaskState.FAILED), 10).size() == 2);
+        nodes.bean("n1", TaskManager.class).dismissAll("desk.confirm", 10);
         durable.submit("desk.report", "2026-11-28");
         callers = Executors.newScheduledThreadPool(3);
         Desk desk = nodes.bean("n1", Desk.class);
@@ -455,6 +458,10 @@ class ConsoleTest {
 
         order("retry", failed);
         await().until(() -> durable.find(failed).orElseThrow().attempts() > 1);
+        await().until(() -> durable.find(failed).orElseThrow().state() == TaskState.FAILED);
+        awaitLevel("DEGRADED");
+        order("dismiss", failed);
+        awaitLevel("OK");
         browser.click("[data-filter=RUNNING]");
         order("cancel", running);
         await().until(() -> durable.find(running).orElseThrow().state() == TaskState.CANCELLED);

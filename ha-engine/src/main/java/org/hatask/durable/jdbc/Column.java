@@ -44,6 +44,7 @@ record Column(String name, Kind kind, Function<TaskRecord, @Nullable Object> val
             new Column("cancel_requested", Kind.FLAG, TaskRecord::cancelRequested),
             text("last_node_id", TaskRecord::lastNode),
             number("ended_at", task -> millis(task.endedAt())),
+            number("failed_at", task -> millis(task.failedAt())),
             text(
                     "attempts",
                     task -> task.attempts().isEmpty() ? TaskRows.NO_ATTEMPTS : TaskJson.writeAttempts(task.attempts())),

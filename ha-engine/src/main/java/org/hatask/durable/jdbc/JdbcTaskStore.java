@@ -17,6 +17,7 @@ import javax.sql.DataSource;
 import org.hatask.TaskStoreException;
 import org.hatask.cluster.OneLine;
 import org.hatask.durable.ClaimRequest;
+import org.hatask.durable.FailedRun;
 import org.hatask.durable.PayloadLimit;
 import org.hatask.durable.ReservedAccess;
 import org.hatask.durable.StoreUnavailableException;
@@ -398,6 +399,11 @@ public final class JdbcTaskStore implements TaskStore, ReservedAccess, Initializ
     @Override
     public List<TaskRecord> schedules(int atMost) {
         return operators.schedules(atMost);
+    }
+
+    @Override
+    public List<FailedRun> failedRuns(int atMostPerName) {
+        return operators.failedRuns(atMostPerName);
     }
 
     @Override

@@ -15,6 +15,7 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.hatask.TaskState;
 import org.hatask.cluster.OneLine;
+import org.hatask.durable.FailedRun;
 import org.hatask.durable.TaskCounts;
 import org.hatask.durable.TaskQuery;
 import org.hatask.durable.TaskQuery.Position;
@@ -154,6 +155,26 @@ final class Operators {
                         row -> row.getString(1)))
                 .stream()
                 .findFirst();
+    }
+
+    /** Reads all names in one statement, unless the limit is reached. Then only the first name of a result is complete. */
+    List<FailedRun> failedRuns(int atMostPerName) {
+        List<FailedRun> all = new ArrayList<>();
+        List<FailedRun> next = failedRunsAfter("", atMostPerName);
+        while (next.size() == atMostPerName) {
+            String first = next.get(0).task();
+            next.stream().filter(run -> run.task().equals(first)).forEach(all::add);
+            next = failedRunsAfter(first, atMostPerName);
+        }
+        all.addAll(next);
+        return all;
+    }
+
+    private List<FailedRun> failedRunsAfter(String name, int atMost) {
+        return connections.once(statements -> statements.query(
+                statements.sql().failedRuns(atMost),
+                parameters -> Sql.bindNameAfter(Sql.bindNameAfter(parameters, name), name),
+                row -> new FailedRun(row.getString(1), row.getString(2), Instant.ofEpochMilli(row.getLong(3)))));
     }
 
     List<TaskRecord> list(TaskQuery query) {

@@ -51,6 +51,7 @@ final class Sql {
             "cancel_requested",
             "last_node_id",
             "ended_at",
+            "failed_at",
             "arguments",
             "attempts",
             "progress",
@@ -465,6 +466,16 @@ final class Sql {
                 + ") p ORDER BY submitted_at DESC, id DESC LIMIT " + atMost;
     }
 
+    /** Selects name, id and time of unresolved failures, ordered by name and time. Parameters: {@link #bindNameAfter}, twice. */
+    String failedRuns(int atMost) {
+        Stream<String> both = Stream.of(indexed(tasks, "_failed"), indexed(history, "_history_failed"))
+                .map(table -> first(
+                        "SELECT failed_task, id, failed_at FROM " + table + " WHERE " + ours
+                                + " AND failed_task >= ? AND failed_task > ?" + orderBy("failed_task, failed_at"),
+                        atMost));
+        return "SELECT * FROM (" + unionAll(both) + ") r ORDER BY failed_task, failed_at LIMIT " + atMost;
+    }
+
     /** Selects the next cluster that has open tasks. Parameter: the previous name with an exclamation mark appended. */
     String nextCluster() {
         return first(
@@ -492,12 +503,14 @@ final class Sql {
     }
 
     private String lockLongestEnded(String columns, boolean moved, String condition) {
+        // In the history, tasks with an unresolved failure are outside the index range.
+        String time = moved ? "retained_since" : "ended_at";
         String ordered = " FROM " + (moved ? indexed(history, "_history_ended") : indexed(tasks, "_ended"))
-                + " WHERE " + ours + " AND ended_at >= " + EARLIEST + condition + " AND " + database.seldomFalse(ENDED)
-                + orderBy("ended_at") + limit("?");
+                + " WHERE " + ours + " AND " + time + " >= " + EARLIEST + condition + " AND " + database.seldomFalse(ENDED)
+                + orderBy(time) + limit("?");
         // A statement that locks in H2 reads and sorts all matching rows, whatever its limit.
         String rows = database == Database.H2
-                ? " FROM " + (moved ? history : tasks) + " WHERE id IN (SELECT id" + ordered + ") AND " + ENDED
+                ? " FROM " + (moved ? history : tasks) + " WHERE id IN (SELECT id" + ordered + ") AND " + ENDED + (condition.isEmpty() ? "" : " AND failed_at IS NULL")
                 : ordered;
         return "SELECT " + columns + rows + " FOR UPDATE SKIP LOCKED";
     }
@@ -509,7 +522,7 @@ final class Sql {
 
     /** Time and how many. */
     String endedBefore(boolean moved) {
-        return lockLongestEnded("id, task, idempotency_key", moved, " AND ended_at < ?");
+        return lockLongestEnded("id, task, idempotency_key", moved, moved ? " AND retained_since < ?" : " AND ended_at < ? AND failed_at IS NULL");
     }
 
     /** New state, id, version, old state. */
@@ -530,9 +543,9 @@ final class Sql {
     /** Statements that fail unless the tables and their columns are there. */
     List<String> probes() {
         return List.of(
-                "SELECT " + ALL_COLUMNS + ", ready_at, outdated_at, signature_hash, state_group FROM " + tasks
+                "SELECT " + ALL_COLUMNS + ", ready_at, outdated_at, signature_hash, state_group, failed_task FROM " + tasks
                         + " WHERE 1 = 0",
-                "SELECT " + COLUMNS + ", state_group FROM " + history + " WHERE 1 = 0",
+                "SELECT " + COLUMNS + ", state_group, failed_task, retained_since FROM " + history + " WHERE 1 = 0",
                 "SELECT cluster, task, idempotency_key, id FROM " + keys + " WHERE 1 = 0",
                 "SELECT cluster, worker, lease_end FROM " + workers + " WHERE 1 = 0",
                 "SELECT cluster, task FROM " + paused + " WHERE 1 = 0");

@@ -152,6 +152,7 @@ final class TaskRows {
                 row.getString("result"),
                 failure == null ? null : require(TaskJson.readFailure(failure), "its failure"),
                 time(row, "ended_at"),
+                time(row, "failed_at"),
                 recurrence == null ? null : require(TaskJson.readRecurrence(recurrence), "when it is due again"));
     }
 

@@ -15,10 +15,12 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.zookeeper.data.Stat;
 import org.hatask.TaskState;
 import org.hatask.durable.ClaimRequest;
+import org.hatask.durable.FailedRun;
 import org.hatask.durable.TaskCounts;
 import org.hatask.durable.TaskRecord;
 import org.hatask.durable.WaitingTasks;
@@ -35,8 +37,10 @@ final class TaskMirror {
     private static final Comparator<TaskRecord> NEWEST = Comparator.comparing(TaskRecord::submittedAt)
             .thenComparing(TaskRecord::id)
             .reversed();
-    private static final Comparator<TaskRecord> LONGEST_ENDED =
-            Comparator.comparing(TaskMirror::endedAt).thenComparing(TaskRecord::id);
+
+    /** Tasks with an unresolved failure are deleted last. */
+    private static final Comparator<TaskRecord> FIRST_TO_DELETE = Comparator.comparing((TaskRecord task) -> task.failedAt() != null)
+            .thenComparing(TaskMirror::endedAt).thenComparing(TaskRecord::id);
 
     private final Map<String, TaskRecord> tasks = new HashMap<>();
     private final Map<TaskState, Integer> counts = new EnumMap<>(TaskState.class);
@@ -205,13 +209,24 @@ final class TaskMirror {
         int tooMany = Math.max(0, ended() - keptAtMost);
         List<TaskRecord> oldest = tasks.values().stream()
                 .filter(task -> task.state().isFinal())
-                .sorted(LONGEST_ENDED)
+                .sorted(FIRST_TO_DELETE)
                 .limit(atMost)
                 .toList();
         int old = (int) oldest.stream()
-                .takeWhile(task -> endedAt(task).isBefore(endedBefore))
+                .takeWhile(task -> task.failedAt() == null && endedAt(task).isBefore(endedBefore))
                 .count();
         return oldest.subList(0, Math.min(oldest.size(), Math.max(old, tooMany)));
+    }
+
+    synchronized List<FailedRun> failedRuns(int atMostPerName) {
+        return tasks.values().stream()
+                .filter(task -> task.failedAt() != null)
+                .map(FailedRun::of)
+                .collect(Collectors.groupingBy(FailedRun::task))
+                .values()
+                .stream()
+                .flatMap(runs -> runs.stream().sorted(FailedRun.OLDEST).limit(atMostPerName))
+                .toList();
     }
 
     private int ended() {

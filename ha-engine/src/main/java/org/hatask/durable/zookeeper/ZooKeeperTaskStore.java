@@ -20,6 +20,7 @@ import org.apache.zookeeper.KeeperException.Code;
 import org.apache.zookeeper.Op;
 import org.hatask.TaskStoreException;
 import org.hatask.durable.ClaimRequest;
+import org.hatask.durable.FailedRun;
 import org.hatask.durable.StoreUnavailableException;
 import org.hatask.durable.TaskCounts;
 import org.hatask.durable.TaskJson;
@@ -30,6 +31,8 @@ import org.hatask.durable.WaitingTasks;
 import org.hatask.zookeeper.Reply;
 import org.hatask.zookeeper.ZooKeeperAccess;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Keeps durable tasks in ZooKeeper, where the cluster is kept anyway: for small numbers, see {@code
@@ -39,6 +42,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Workers take what is due from that memory, each first what a hash says is its own, see {@link Claim}.
  */
 public final class ZooKeeperTaskStore implements TaskStore {
+
+    private static final Logger log = LoggerFactory.getLogger(ZooKeeperTaskStore.class);
 
     private static final long MAX_CLOCK_AGE_NANOS = TimeUnit.SECONDS.toNanos(60);
     private static final String OTHER_STORE = "Choose ha.task-store.type=jdbc for more.";
@@ -406,6 +411,12 @@ public final class ZooKeeperTaskStore implements TaskStore {
 
     /** Also forgets the oldest of those that are too many. */
     @Override
+    public List<FailedRun> failedRuns(int atMostPerName) {
+        awaitTruth("list the failed tasks");
+        return mirror.failedRuns(atMostPerName);
+    }
+
+    @Override
     public int prune(Instant endedBefore, int atMost) {
         Deadline deadline = new Deadline("forget old tasks");
         deadline.awaitTruth();
@@ -413,6 +424,7 @@ public final class ZooKeeperTaskStore implements TaskStore {
         List<CompletableFuture<Reply>> answers =
                 old.stream().map(task -> forget(task, layout.key(task))).toList();
         int forgotten = 0;
+        int unresolved = 0;
         for (int i = 0; i < answers.size(); i++) {
             Reply written = deadline.get(answers.get(i));
             if (written.code() == Code.NONODE && layout.key(old.get(i)) != null) {
@@ -421,7 +433,15 @@ public final class ZooKeeperTaskStore implements TaskStore {
             }
             if (written.isOk()) {
                 forgotten++;
+                unresolved += old.get(i).failedAt() == null ? 0 : 1;
             }
+        }
+        if (unresolved > 0) {
+            log.warn(
+                    "Deleted the {} oldest failed tasks although they were not dismissed, because the task store in ZooKeeper"
+                            + " keeps at most {} finished tasks. Retry or dismiss the others.",
+                    unresolved,
+                    limits.ended());
         }
         return forgotten;
     }

@@ -172,6 +172,7 @@ const MEANING = {
   resume: subject => `${subject} is no longer held back.`,
   cancel: () => 'If it runs, it is told to stop. It is not executed again.',
   retry: () => 'It is executed once more, with all its attempts.',
+  dismiss: () => 'The status stops reporting the failures so far. Nothing is run again.',
 };
 
 const MEANING_FOR_GROUP = {

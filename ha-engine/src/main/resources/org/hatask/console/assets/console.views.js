@@ -312,6 +312,7 @@ export function durable({ overview, filter, page, commands, now }) {
     byName(overview.byTask, overview.countCap),
     h('div', { class: 'chips', role: 'group', 'aria-label': 'Show durable tasks by state' }, chips.map(([state, name, count]) =>
       h('button', { type: 'button', 'data-key': `chip-${name}`, 'data-filter': state, 'aria-pressed': String(filter === state) }, name, h('b', null, count)))),
+    overview.failures.map(({ task }) => h('p', { class: 'held' }, h('b', null, task), ' has failed runs ', commands && button('dismiss', 'Dismiss all', { name: task }))),
     overview.paused.map(name => h('p', { class: 'held' }, h('b', null, name), ' is paused ', commands && button('resume', 'Resume', { name }))),
     rows.length === 0 ? h('p', { class: 'empty' }, 'None.')
       : table('Durable tasks', ['Task', 'State', 'Submitted', 'Node', '#Attempts', 'What it says', commands && 'Commands'], rows),
@@ -356,6 +357,7 @@ function taskActions(task) {
   return [
     !over && button('cancel', 'Cancel', { task: task.id, name: task.task }),
     ['FAILED', 'PARKED'].includes(task.state) && button('retry', 'Retry', { task: task.id, name: task.task }),
+    Boolean(task.failedAt) && button('dismiss', 'Dismiss', { task: task.id, name: task.task }),
   ];
 }
 

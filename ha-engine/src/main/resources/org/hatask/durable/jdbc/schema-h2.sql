@@ -19,6 +19,7 @@ CREATE TABLE IF NOT EXISTS ha_task (
     cancel_requested BOOLEAN NOT NULL,
     last_node_id     VARCHAR,
     ended_at         BIGINT,
+    failed_at        BIGINT,
     arguments        CLOB    NOT NULL,
     attempts         CLOB    NOT NULL,
     progress         CLOB,
@@ -31,6 +32,8 @@ CREATE TABLE IF NOT EXISTS ha_task (
     ready_at         BIGINT GENERATED ALWAYS AS (CASE WHEN state IN ('PENDING', 'RETRY_WAIT') THEN due_at END),
     outdated_at      BIGINT GENERATED ALWAYS AS (CASE WHEN state = 'RETRY_WAIT' OR (state = 'PENDING' AND last_node_id IS NULL) THEN expires_at END),
     signature_hash   BIGINT GENERATED ALWAYS AS (ORA_HASH(signature)),
+    failed_task      VARCHAR GENERATED ALWAYS AS (CASE
+        WHEN failed_at IS NOT NULL AND state NOT LIKE 'UNREADABLE:%' THEN task END),
     state_group      VARCHAR GENERATED ALWAYS AS (CASE
         WHEN state IN ('LEASED', 'RUNNING') THEN 'HELD'
         WHEN state = 'PENDING' AND recurrence IS NOT NULL THEN 'SCHEDULE_PENDING'
@@ -44,6 +47,7 @@ CREATE INDEX IF NOT EXISTS ha_task_newest ON ha_task (cluster, task, signature_h
 CREATE INDEX IF NOT EXISTS ha_task_expires ON ha_task (cluster, outdated_at);
 CREATE INDEX IF NOT EXISTS ha_task_held ON ha_task (cluster, worker);
 CREATE INDEX IF NOT EXISTS ha_task_ended ON ha_task (cluster, ended_at);
+CREATE INDEX IF NOT EXISTS ha_task_failed ON ha_task (cluster, failed_task, failed_at);
 CREATE INDEX IF NOT EXISTS ha_task_state ON ha_task (cluster, task, state_group, submitted_at DESC, id DESC);
 
 -- Tasks that have ended.
@@ -66,6 +70,7 @@ CREATE TABLE IF NOT EXISTS ha_task_history (
     cancel_requested BOOLEAN NOT NULL,
     last_node_id     VARCHAR,
     ended_at         BIGINT  NOT NULL,
+    failed_at        BIGINT,
     arguments        CLOB    NOT NULL,
     attempts         CLOB    NOT NULL,
     progress         CLOB,
@@ -73,10 +78,14 @@ CREATE TABLE IF NOT EXISTS ha_task_history (
     result           CLOB,
     failure          CLOB,
     recurrence       CLOB,
+    failed_task      VARCHAR GENERATED ALWAYS AS (CASE
+        WHEN failed_at IS NOT NULL AND state NOT LIKE 'UNREADABLE:%' THEN task END),
+    retained_since   BIGINT GENERATED ALWAYS AS (CASE WHEN failed_at IS NULL THEN ended_at END),
     state_group      VARCHAR GENERATED ALWAYS AS (CASE
         WHEN state IN ('SUCCEEDED', 'FAILED', 'CANCELLED') THEN state ELSE 'UNKNOWN' END)
 );
-CREATE INDEX IF NOT EXISTS ha_task_history_ended ON ha_task_history (cluster, ended_at);
+CREATE INDEX IF NOT EXISTS ha_task_history_ended ON ha_task_history (cluster, retained_since);
+CREATE INDEX IF NOT EXISTS ha_task_history_failed ON ha_task_history (cluster, failed_task, failed_at);
 CREATE INDEX IF NOT EXISTS ha_task_history_state ON ha_task_history (cluster, task, state_group, submitted_at DESC, id DESC);
 
 -- Idempotency keys of the tasks in both.

@@ -20,6 +20,7 @@ CREATE TABLE IF NOT EXISTS ha_task (
     cancel_requested BOOLEAN      NOT NULL,
     last_node_id     VARCHAR(255),
     ended_at         BIGINT,
+    failed_at        BIGINT,
     arguments        LONGTEXT     NOT NULL,
     attempts         LONGTEXT     NOT NULL,
     progress         TEXT,
@@ -32,6 +33,8 @@ CREATE TABLE IF NOT EXISTS ha_task (
     ready_at         BIGINT GENERATED ALWAYS AS (CASE WHEN state IN ('PENDING', 'RETRY_WAIT') THEN due_at END) STORED,
     outdated_at      BIGINT GENERATED ALWAYS AS (CASE WHEN state = 'RETRY_WAIT' OR (state = 'PENDING' AND last_node_id IS NULL) THEN expires_at END) STORED,
     signature_hash   BIGINT GENERATED ALWAYS AS (CRC32(signature)) STORED,
+    failed_task      VARCHAR(255) GENERATED ALWAYS AS (CASE
+        WHEN failed_at IS NOT NULL AND state NOT LIKE 'UNREADABLE:%' THEN task END) STORED,
     state_group      VARCHAR(100) GENERATED ALWAYS AS (CASE
         WHEN state IN ('LEASED', 'RUNNING') THEN 'HELD'
         WHEN state = 'PENDING' AND recurrence IS NOT NULL THEN 'SCHEDULE_PENDING'
@@ -42,6 +45,7 @@ CREATE TABLE IF NOT EXISTS ha_task (
     INDEX ha_task_expires (cluster, outdated_at),
     INDEX ha_task_held (cluster, worker),
     INDEX ha_task_ended (cluster, ended_at),
+    INDEX ha_task_failed (cluster, failed_task, failed_at),
     INDEX ha_task_state (cluster, task, state_group, submitted_at, id)
 ) ENGINE = InnoDB DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin;
 
@@ -65,6 +69,7 @@ CREATE TABLE IF NOT EXISTS ha_task_history (
     cancel_requested BOOLEAN      NOT NULL,
     last_node_id     VARCHAR(255),
     ended_at         BIGINT       NOT NULL,
+    failed_at        BIGINT,
     arguments        LONGTEXT     NOT NULL,
     attempts         LONGTEXT     NOT NULL,
     progress         TEXT,
@@ -72,9 +77,13 @@ CREATE TABLE IF NOT EXISTS ha_task_history (
     result           LONGTEXT,
     failure          LONGTEXT,
     recurrence       LONGTEXT,
+    failed_task      VARCHAR(255) GENERATED ALWAYS AS (CASE
+        WHEN failed_at IS NOT NULL AND state NOT LIKE 'UNREADABLE:%' THEN task END) STORED,
+    retained_since   BIGINT GENERATED ALWAYS AS (CASE WHEN failed_at IS NULL THEN ended_at END) STORED,
     state_group      VARCHAR(100) GENERATED ALWAYS AS (CASE
         WHEN state IN ('SUCCEEDED', 'FAILED', 'CANCELLED') THEN state ELSE 'UNKNOWN' END) STORED,
-    INDEX ha_task_history_ended (cluster, ended_at),
+    INDEX ha_task_history_ended (cluster, retained_since),
+    INDEX ha_task_history_failed (cluster, failed_task, failed_at),
     INDEX ha_task_history_state (cluster, task, state_group, submitted_at, id)
 ) ENGINE = InnoDB DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin;
 

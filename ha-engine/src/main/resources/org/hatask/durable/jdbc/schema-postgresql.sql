@@ -20,6 +20,7 @@ CREATE TABLE IF NOT EXISTS ha_task (
     cancel_requested BOOLEAN          NOT NULL,
     last_node_id     TEXT,
     ended_at         BIGINT,
+    failed_at        BIGINT,
     arguments        TEXT             NOT NULL,
     attempts         TEXT             NOT NULL,
     progress         TEXT,
@@ -32,6 +33,8 @@ CREATE TABLE IF NOT EXISTS ha_task (
     ready_at         BIGINT GENERATED ALWAYS AS (CASE WHEN state IN ('PENDING', 'RETRY_WAIT') THEN due_at END) STORED,
     outdated_at      BIGINT GENERATED ALWAYS AS (CASE WHEN state = 'RETRY_WAIT' OR (state = 'PENDING' AND last_node_id IS NULL) THEN expires_at END) STORED,
     signature_hash   INTEGER GENERATED ALWAYS AS (hashtext(signature)) STORED,
+    failed_task      TEXT COLLATE "C" GENERATED ALWAYS AS (CASE
+        WHEN failed_at IS NOT NULL AND state NOT LIKE 'UNREADABLE:%' THEN task END) STORED,
     state_group      TEXT COLLATE "C" GENERATED ALWAYS AS (CASE
         WHEN state IN ('LEASED', 'RUNNING') THEN 'HELD'
         WHEN state = 'PENDING' AND recurrence IS NOT NULL THEN 'SCHEDULE_PENDING'
@@ -44,6 +47,7 @@ CREATE INDEX IF NOT EXISTS ha_task_ready ON ha_task (cluster, task, signature_ha
 CREATE INDEX IF NOT EXISTS ha_task_expires ON ha_task (cluster, outdated_at) WHERE outdated_at IS NOT NULL;
 CREATE INDEX IF NOT EXISTS ha_task_held ON ha_task (cluster, worker) WHERE worker IS NOT NULL;
 CREATE INDEX IF NOT EXISTS ha_task_ended ON ha_task (cluster, ended_at) WHERE ended_at IS NOT NULL;
+CREATE INDEX IF NOT EXISTS ha_task_failed ON ha_task (cluster, failed_task, failed_at) WHERE failed_task IS NOT NULL;
 -- The condition is always true. It keeps the planner from choosing this index for a claim when statistics are stale.
 CREATE INDEX IF NOT EXISTS ha_task_state ON ha_task (cluster, task, state_group, submitted_at, id) WHERE state_group IS NOT NULL;
 
@@ -67,6 +71,7 @@ CREATE TABLE IF NOT EXISTS ha_task_history (
     cancel_requested BOOLEAN          NOT NULL,
     last_node_id     TEXT,
     ended_at         BIGINT           NOT NULL,
+    failed_at        BIGINT,
     arguments        TEXT             NOT NULL,
     attempts         TEXT             NOT NULL,
     progress         TEXT,
@@ -74,11 +79,15 @@ CREATE TABLE IF NOT EXISTS ha_task_history (
     result           TEXT,
     failure          TEXT,
     recurrence       TEXT,
+    failed_task      TEXT COLLATE "C" GENERATED ALWAYS AS (CASE
+        WHEN failed_at IS NOT NULL AND state NOT LIKE 'UNREADABLE:%' THEN task END) STORED,
+    retained_since   BIGINT GENERATED ALWAYS AS (CASE WHEN failed_at IS NULL THEN ended_at END) STORED,
     state_group      TEXT COLLATE "C" GENERATED ALWAYS AS (CASE
         WHEN state IN ('SUCCEEDED', 'FAILED', 'CANCELLED') THEN state ELSE 'UNKNOWN' END) STORED
 );
--- Both conditions are always true. They keep the planner from choosing an index only because it starts with the cluster.
-CREATE INDEX IF NOT EXISTS ha_task_history_ended ON ha_task_history (cluster, ended_at) WHERE ended_at IS NOT NULL;
+-- The conditions keep the planner from choosing an index only because it starts with the cluster.
+CREATE INDEX IF NOT EXISTS ha_task_history_ended ON ha_task_history (cluster, retained_since) WHERE retained_since IS NOT NULL;
+CREATE INDEX IF NOT EXISTS ha_task_history_failed ON ha_task_history (cluster, failed_task, failed_at) WHERE failed_task IS NOT NULL;
 CREATE INDEX IF NOT EXISTS ha_task_history_state ON ha_task_history (cluster, task, state_group, submitted_at, id)
     WHERE state_group IS NOT NULL;
 

@@ -1,0 +1,17 @@
+package org.hatask.durable;
+
+import java.time.Instant;
+
+/**
+ * The unresolved failures of one task name.
+ *
+ * @param task name of the task
+ * @param count how many tasks and schedules of this name have one; {@value #CAP} means "at least this many"
+ * @param since when the oldest of them failed
+ * @param error the message of the newest one that was counted
+ */
+public record TaskFailures(String task, int count, Instant since, String error) {
+
+    /** The count at which counting stops. */
+    public static final int CAP = 1000;
+}
