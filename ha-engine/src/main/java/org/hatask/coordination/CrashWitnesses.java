@@ -18,16 +18,16 @@ import org.jspecify.annotations.Nullable;
  * Decides that the process of a member is gone before its session ends, so that its durable tasks can restart elsewhere.
  *
  * <p>A node whose connection to a member is refused writes the record {@code /refused/<member>~<witness>}, with the incarnations of
- * both. Every node reads these records, and two witnesses prove a death. A member that is alive answers with the record
- * {@code <member>~<member>}, which lists the witnesses that no longer count. A single witness is enough only if no other node is left to
- * confirm it, and only after the member has had time to answer.
+ * both. A member that is alive, for example behind a firewall, answers with the record {@code <member>~<member>}, which lists the
+ * witnesses that no longer count. Every node reads these records. A member is dead if it does not answer two witnesses in time, or one
+ * witness if no other node is left to confirm it.
  *
  * <p>The loop owns all state. The public methods can be called on any thread.
  */
 public final class CrashWitnesses {
 
-    /** How long the last remaining node waits for an answer. */
-    static final Duration ANSWER_TIME = Duration.ofMillis(750);
+    /** How long a member has to answer its witnesses. */
+    static final Duration ANSWER_TIME = Duration.ofMillis(500);
 
     private static final int ENOUGH = 2;
     private static final String SEPARATOR = "~";
@@ -44,7 +44,7 @@ public final class CrashWitnesses {
     /** The incarnations that refused this node's last connection. */
     private final Set<String> refusing = new HashSet<>();
 
-    /** When this node first read each of its own unanswered records from the store, in nanoseconds. */
+    /** Since when each incarnation has had enough unanswered witnesses, in nanoseconds. */
     private final Map<String, Long> unansweredSince = new HashMap<>();
 
     private final Set<String> reported = new HashSet<>();
@@ -106,7 +106,7 @@ public final class CrashWitnesses {
         if (!records.isEmpty()) {
             evaluate();
             // A deposed master leaves the members at once, possibly before the other nodes have counted its witnesses.
-            loop.schedule(ANSWER_TIME.multipliedBy(4), this::removeObsoleteRecords);
+            loop.schedule(ANSWER_TIME.multipliedBy(6), this::removeObsoleteRecords);
         }
     }
 
@@ -124,12 +124,23 @@ public final class CrashWitnesses {
         witnesses.forEach((member, all) -> copy.get(path(member, member))
                 .ifPresent(answer -> all.removeAll(List.of(new String(answer.value(), StandardCharsets.UTF_8).split(SEPARATOR)))));
 
-        Set<String> gone = provenAlone(witnesses, members);
-        witnesses.forEach((member, all) -> {
-            if (all.size() >= ENOUGH) {
+        boolean alone = members.stream()
+                .allMatch(member -> member.equals(self())
+                        || witnesses.getOrDefault(member, Set.of()).contains(self()));
+        witnesses.values().removeIf(all -> all.size() < ENOUGH && !(alone && all.contains(self())));
+
+        long now = loop.nanoTime();
+        // Without a session, an answer could not arrive.
+        unansweredSince.keySet().retainAll(store.session() == null ? Set.of() : witnesses.keySet());
+        Set<String> gone = new HashSet<>();
+        for (String member : witnesses.keySet()) {
+            Long since = unansweredSince.putIfAbsent(member, now);
+            if (since == null) {
+                loop.schedule(ANSWER_TIME, this::evaluate);
+            } else if (now - since >= ANSWER_TIME.toNanos()) {
                 gone.add(member);
             }
-        });
+        }
         reported.retainAll(gone);
         gone.stream().filter(reported::add).forEach(dead);
     }
@@ -153,21 +164,5 @@ public final class CrashWitnesses {
         } else if (records.containsKey(self())) {
             record(self()).want(null);
         }
-    }
-
-    /** Returns the incarnations that refuse this node, if all other members do and none has answered in time. */
-    private Set<String> provenAlone(Map<String, Set<String>> witnesses, Set<String> members) {
-        long now = loop.nanoTime();
-        Set<String> unanswered = new HashSet<>(refusing);
-        unanswered.removeIf(member -> !witnesses.getOrDefault(member, Set.of()).contains(self()));
-        unansweredSince.keySet().retainAll(unanswered);
-        for (String member : unanswered) {
-            if (unansweredSince.putIfAbsent(member, now) == null) {
-                loop.schedule(ANSWER_TIME, this::evaluate);
-            }
-        }
-        unanswered.removeIf(member -> now - unansweredSince.getOrDefault(member, now) < ANSWER_TIME.toNanos());
-        boolean alone = members.stream().allMatch(member -> member.equals(self()) || unanswered.contains(member));
-        return alone && store.session() != null ? unanswered : new HashSet<>();
     }
 }

@@ -256,7 +256,8 @@ final class DeclaredSchedules {
     /** Handles a record that is not the schedule of a task that this node declares. */
     private void retire(TaskRecord found) {
         String movedTo = declarations(found).movedTo();
-        boolean leadsNowhere = movedTo != null && current(movedTo) == null;
+        TaskRecord target = movedTo == null ? null : current(movedTo);
+        boolean leadsNowhere = movedTo != null && target == null;
         // A node that only dispatches may run while all workers are stopped.
         boolean mayEnd = cluster.view().self().acceptsTasks();
         TaskRecord after = update(found, (record, living) -> {
@@ -269,6 +270,9 @@ final class DeclaredSchedules {
                 boolean obsolete = stored.declarations().movedTo() == null
                         ? hasExpired(stored, now) && stored.declared() == null
                         : leadsNowhere;
+                if (record.failedAt() != null && target != null && !target.isDormant()) {
+                    return record.dismissed(); // The failure has moved to the new name with the rest of the state.
+                }
                 return obsolete ? record.recurringNoMore(now) : record.dormant();
             }
             Declarations declarations = stored.declarations().retaining(living, now);

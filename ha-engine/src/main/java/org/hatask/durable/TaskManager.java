@@ -131,7 +131,10 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
                 registry,
                 schedules::insteadOfRunning,
                 System::nanoTime,
-                results::tell);
+                task -> {
+                    results.tell(task);
+                    resolveEarlierRuns(task);
+                });
         TaskSupervisor supervisor =
                 new TaskSupervisor(reserved, worker.lease(), System::nanoTime, parts.events()::accept, this::wake);
         // The cluster may have changed before anybody listened, but then nothing of it was this node's concern.
@@ -368,6 +371,19 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
         failures.note(task, error);
     }
 
+    /** Without a stored schedule, each run of a durable {@code @Scheduled} task is a task of its own. A success resolves the earlier ones. */
+    private void resolveEarlierRuns(TaskRecord ended) {
+        if (ended.state() != TaskState.SUCCEEDED || ended.scheduledTime().isEmpty()) {
+            return;
+        }
+        if (failures().stream().anyMatch(failed -> failed.task().equals(ended.task()))) {
+            parts.callbacks().execute(() -> store().failedRuns(TaskFailures.CAP).stream()
+                    .filter(run -> run.task().equals(ended.task()) && !run.failedAt().isAfter(ended.startedAt()))
+                    .filter(run -> summary(run.id()).flatMap(TaskRecord::scheduledTime).isPresent())
+                    .forEach(run -> change(run.id(), TaskRecord::dismissed)));
+        }
+    }
+
     /**
      * Dismisses the unresolved failure of one task or schedule.
      *
@@ -386,13 +402,13 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
             return new Changed(dismissed, false);
         }
         List<FailedRun> runs = store().failedRuns(atMost).stream()
-                .filter(run -> run.task().equals(task))
+                .filter(run -> namesOf(task).contains(run.task()))
                 .toList();
         for (FailedRun run : runs) {
             dismissed += change(run.id(), TaskRecord::dismissed).isPresent() ? 1 : 0;
         }
         failures.refresh(store());
-        return new Changed(dismissed, runs.size() == atMost);
+        return new Changed(dismissed, runs.size() >= atMost);
     }
 
     private Changed changeAll(

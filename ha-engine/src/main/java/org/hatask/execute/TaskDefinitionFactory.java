@@ -278,7 +278,7 @@ public final class TaskDefinitionFactory {
         if (result == Mono.class && !schedules(method).isEmpty()) {
             throw new InvalidTaskException(
                     where + " is annotated with @HaTask and with @Scheduled but returns a Mono.",
-                    "Let a scheduled task return void, or a CompletableFuture such as mono.toFuture().");
+                    "Let a scheduled task return void, and call mono.block() in it.");
         }
     }
 

@@ -64,6 +64,17 @@ class CrashWitnessesTest {
     }
 
     @Test
+    void aLivingNodeRefutesTwoWitnesses() {
+        CrashWitnesses first = start(0, 3);
+        CrashWitnesses second = start(1, 3);
+        start(2, 3);
+        first.report(nodes.get(2), true);
+        second.report(nodes.get(2), true);
+        awaitRecords(3);
+        assertNoDeath();
+    }
+
+    @Test
     void theLastRemainingNodeNeedsNoSecondWitness() {
         CrashWitnesses last = start(0, 3);
         last.report(nodes.get(1), true);

@@ -421,7 +421,7 @@ class TaskDefinitionFactoryTest {
                 Arguments.of(DurableWithValue.class, "returns java.lang.String", "void or a CompletableFuture"),
                 Arguments.of(BadRetry.class, "retry.max-attempts = 0", "at least 1"),
                 Arguments.of(FluxOfValues.class, "reactor.core.publisher.Flux, a stream", "flux.collectList()"),
-                Arguments.of(ScheduledMono.class, "@Scheduled but returns a Mono", "mono.toFuture()"),
+                Arguments.of(ScheduledMono.class, "@Scheduled but returns a Mono", "mono.block()"),
                 Arguments.of(DurableMono.class, "returns reactor.core.publisher.Mono", "CompletableFuture"),
                 Arguments.of(AlsoAsync.class, "@Async", "CompletableFuture"));
     }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.hatask.cluster.NodeBuilder.aNode;
 
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 import org.hatask.Balance;
@@ -525,6 +526,16 @@ class HaAutoConfigurationTest {
                 .withPropertyValues("ha.cluster=", "spring.application.name=")
                 .run(context -> assertThat(context.getBean(ClusterName.class).value())
                         .isEqualTo("org.hatask.autoconfigure.HaAutoConfigurationTest-Shop"));
+    }
+
+    @Test
+    void applicationsWithNonLatinNamesHaveDifferentClusters() {
+        List<String> names = new ArrayList<>();
+        for (String application : List.of("заказ", "склад")) {
+            runner.withPropertyValues("ha.cluster=", "spring.application.name=" + application)
+                    .run(context -> names.add(context.getBean(ClusterName.class).value()));
+        }
+        assertThat(names).hasSize(2).doesNotHaveDuplicates();
     }
 
     @Test

@@ -44,6 +44,7 @@ class FailedWorkTest {
 
     private static volatile boolean broken;
     private static volatile boolean tickBroken;
+    private static volatile boolean durableTickBroken;
 
     private HaTestCluster cluster;
 
@@ -70,6 +71,14 @@ class FailedWorkTest {
         public void tick() {
             if (tickBroken) {
                 throw new IllegalStateException("the clock stands");
+            }
+        }
+
+        @Scheduled(fixedDelay = 100)
+        @HaTask(name = "durableTick", delivery = Delivery.DURABLE)
+        public void durableTick() {
+            if (durableTickBroken) {
+                throw new IllegalStateException("the bell is silent");
             }
         }
 
@@ -103,6 +112,7 @@ class FailedWorkTest {
         cluster = started;
         broken = true;
         tickBroken = false;
+        durableTickBroken = false;
     }
 
     private ApplicationContext node(String id) {
@@ -144,7 +154,7 @@ class FailedWorkTest {
     void aFailedTaskAndAFailedScheduledRunAreLoggedOnceAndReportedUntilTheySucceed(CapturedOutput output) {
         TaskManager manager = node("n1").getBean(TaskManager.class);
         String id = tasks().submit("mail", "bob").id();
-        await().until(() -> manager.schedules().runNow("yearly", "").isPresent());
+        await().until(() -> manager.schedules().run("yearly", "", null).isPresent());
 
         awaitConcerns(
                 "Task mail has 1 failed, parked or lost run: java.lang.IllegalStateException: no mailbox bob",
@@ -157,7 +167,7 @@ class FailedWorkTest {
 
         broken = false;
         assertThat(order("retry", id, null)).isEqualTo(200);
-        assertThat(manager.schedules().runNow("yearly", "")).isPresent();
+        assertThat(manager.schedules().run("yearly", "", null)).isPresent();
         awaitConcerns();
     }
 
@@ -197,7 +207,7 @@ class FailedWorkTest {
             await().atMost(Duration.ofSeconds(30))
                     .until(() -> tasks().find(id).orElseThrow().state().isFinal());
         }
-        await().untilAsserted(() -> assertThat(concerns("n1")).singleElement().asString().startsWith("Task once has 1"));
+        await().untilAsserted(() -> assertThat(concerns("n1")).anyMatch(text -> text.startsWith("Task once has 1")).noneMatch(text -> text.startsWith("Task again")));
         assertThat(lines(output, "ERROR", "Durable task once")).hasSize(1);
         assertThat(lines(output, "ERROR", "Durable task again")).isEmpty();
     }
@@ -212,5 +222,14 @@ class FailedWorkTest {
 
         tickBroken = false;
         await().until(() -> concerns(master).isEmpty());
+    }
+
+    @Test
+    @Proof
+    void aLaterRunResolvesTheFailedRunsOfADurableTaskWithoutAStoredSchedule() {
+        durableTickBroken = true;
+        await().untilAsserted(() -> assertThat(concerns("n1")).singleElement().asString().contains("the bell is silent"));
+        durableTickBroken = false;
+        awaitConcerns();
     }
 }

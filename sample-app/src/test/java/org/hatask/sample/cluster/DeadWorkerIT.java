@@ -32,6 +32,7 @@ class DeadWorkerIT extends ProcessTest {
 
     private final ProofClient client = new ProofClient();
     private Path runs;
+    private String task;
     private int number;
 
     @Test
@@ -49,6 +50,12 @@ class DeadWorkerIT extends ProcessTest {
                 "--ha.coordination.type=jdbc",
                 "--ha.jdbc.initialize-schema=always");
         killWorkers();
+
+        NodeProcess worker = startTask("once");
+        NodeProcess master = cluster.node(awaitAgreement().master());
+        NodeProcess second = worker != master ? master : cluster.nodes().stream().filter(node -> node != master).findFirst().orElseThrow();
+        Runnable killBoth = () -> List.of(worker, second).forEach(NodeProcess::kill9);
+        assertThat(timeToRestart("kill -9, together with the master,", worker, killBoth)).isLessThan(BOUND);
     }
 
     private void start(Database database, String... properties) throws Exception {
@@ -62,18 +69,18 @@ class DeadWorkerIT extends ProcessTest {
     }
 
     private void killWorkers() throws Exception {
-        NodeProcess worker = startTask();
+        NodeProcess worker = startTask("repeatable");
         assertThat(timeToRestart("kill -9", worker, worker::kill9)).isLessThan(BOUND);
         restartAll();
 
-        NodeProcess draining = startTask();
+        NodeProcess draining = startTask("repeatable");
         draining.terminate();
         draining.await("drained", PATIENCE, () -> read(draining.log()).contains("Node " + draining.id() + " drains"));
         assertThat(timeToRestart("kill -9 while draining", draining, draining::kill9))
                 .isLessThan(BOUND);
         restartAll();
 
-        NodeProcess frozen = startTask();
+        NodeProcess frozen = startTask("repeatable");
         assertThat(timeToRestart("kill -STOP", frozen, frozen::pause)).isGreaterThan(BOUND);
         frozen.resume();
     }
@@ -83,11 +90,12 @@ class DeadWorkerIT extends ProcessTest {
     }
 
     /** Starts a task that outlasts the test, and returns its node. */
-    private NodeProcess startTask() throws Exception {
+    private NodeProcess startTask(String name) throws Exception {
+        task = name;
         awaitAgreement();
         // A node can only witness the death of a process that it has reached, and no status shows that it has.
         Waiting.pause(Duration.ofSeconds(3));
-        client.submit(cluster.nodes().get(0), "repeatable", ++number, 900_000);
+        client.submit(cluster.nodes().get(0), task, ++number, 900_000);
         return awaitStart(null);
     }
 
@@ -103,7 +111,7 @@ class DeadWorkerIT extends ProcessTest {
     private NodeProcess awaitStart(NodeProcess except) {
         Supplier<Optional<NodeProcess>> found = () -> cluster.nodes().stream()
                 .filter(node -> node != except)
-                .filter(node -> read(runs.resolve(node.id() + ".runs")).contains("begin repeatable " + number + " "))
+                .filter(node -> read(runs.resolve(node.id() + ".runs")).contains("begin " + task + " " + number + " "))
                 .findFirst();
         assertThat(Waiting.until(PATIENCE, () -> found.get().isPresent())).isTrue();
         return found.get().orElseThrow();
