@@ -12,6 +12,8 @@ import org.jspecify.annotations.Nullable;
  * @param unrunnable tasks that no node can execute, as the master found them; empty on other nodes
  * @param longRuns durable tasks and scheduled runs that take unusually long, on any node
  * @param failures the unresolved failures, by task name
+ * @param withoutKey how many open tasks this node has no encryption key for, at least
  */
 public record DurableOutlook(
-        @Nullable StoreSilence silence, Map<String, Long> paused, List<UnrunnableTasks> unrunnable, List<LongRuns.LongRun> longRuns, List<TaskFailures> failures) {}
+        @Nullable StoreSilence silence, Map<String, Long> paused, List<UnrunnableTasks> unrunnable, List<LongRuns.LongRun> longRuns, List<TaskFailures> failures,
+        long withoutKey) {}

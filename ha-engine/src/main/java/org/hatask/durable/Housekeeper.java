@@ -42,7 +42,8 @@ final class Housekeeper {
                 new Job(
                         Duration.ofMinutes(1),
                         () -> store.prune(store.now().minus(retention), PRUNED_PER_ROUND) == PRUNED_PER_ROUND),
-                new Job(Duration.ofMinutes(1), store::tidy));
+                new Job(Duration.ofMinutes(1), store::tidy),
+                new Job(Duration.ZERO, store::checkKeys));
     }
 
     /** Runs rounds until the scheduler is shut down. */

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param byTask by name and state, without zeros; without the schedules that are {@link TaskRecord#waitsForItsNextRun between two runs}
  * @param oldestDue for how long the task has been due that waits for a node longest; null when none does
- * @param unreadable records that cannot be read and were set aside
+ * @param unreadable records that were quarantined, and open tasks that this node has no key for
  */
 public record TaskCounts(
         Map<String, Map<TaskState, Long>> byTask, @Nullable Duration oldestDue, long unreadable) {

@@ -478,13 +478,14 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
         Running current = running;
         List<TaskFailures> failed = failures();
         return current == null
-                ? failed.isEmpty() ? null : new DurableOutlook(null, Map.of(), List.of(), List.of(), failed)
+                ? failed.isEmpty() ? null : new DurableOutlook(null, Map.of(), List.of(), List.of(), failed, 0)
                 : new DurableOutlook(
                         current.watch().silence(),
                         current.waiting().paused(),
                         current.waiting().unrunnable(),
                         current.longRuns().found(),
-                        failed);
+                        failed,
+                        current.waiting().withoutKey());
     }
 
     /** Tasks that wait and that no member of the cluster can execute, by name. */

@@ -26,6 +26,11 @@ public interface TaskStore extends AutoCloseable {
         return true;
     }
 
+    /** Returns whether the store encrypts the values of tasks, as {@code ha.task-store.encrypt} requires. */
+    default boolean encrypts() {
+        return false;
+    }
+
     /** Whether the record is small enough to be kept. */
     boolean fits(TaskRecord task);
 
@@ -160,6 +165,21 @@ public interface TaskStore extends AutoCloseable {
      */
     default boolean tidy() {
         return false;
+    }
+
+    /**
+     * Does a bounded part of the work of finding tasks that this node has no key for, and of encrypting tasks with the current key. Every
+     * node calls it about once a second.
+     *
+     * @return whether more work is due at once
+     */
+    default boolean checkKeys() {
+        return false;
+    }
+
+    /** Returns, without blocking, how many open tasks {@link #checkKeys} has found that this node has no key for. */
+    default long withoutKey() {
+        return 0;
     }
 
     /** Leaves alone what it was given from outside, such as a data source. */

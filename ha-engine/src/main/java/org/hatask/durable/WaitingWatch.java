@@ -26,6 +26,7 @@ final class WaitingWatch {
     private volatile Set<String> pausedNames = Set.of();
     private volatile Map<String, Long> paused = Map.of();
     private volatile List<UnrunnableTasks> unrunnable = List.of();
+    private volatile long withoutKey;
     private volatile Set<String> names = Set.of();
 
     private record Kind(String task, String signature) {
@@ -61,7 +62,13 @@ final class WaitingWatch {
         return names;
     }
 
+    /** Returns how many open tasks this node has no encryption key for. */
+    long withoutKey() {
+        return withoutKey;
+    }
+
     synchronized void look() {
+        withoutKey = store.withoutKey();
         boolean leads = mastership.isHeld();
         Set<String> held = store.paused();
         pausedNames = held;

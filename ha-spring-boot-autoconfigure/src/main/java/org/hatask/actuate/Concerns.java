@@ -282,6 +282,15 @@ final class Concerns {
                                 + tasks.why(),
                         null,
                         "Start a node that has the task as it was, or cancel them"));
+        if (durable.withoutKey() > 0) {
+            warn(
+                    Runbook.DURABLE_TASKS_WITHOUT_KEY,
+                    null,
+                    "At least " + durable.withoutKey() + " durable tasks are not encrypted with a key of this node",
+                    null,
+                    "Add their key to ha.security.accepted-keys, or set ha.task-store.accept-unencrypted=true if your"
+                            + " application stored them unencrypted");
+        }
     }
 
     private boolean isMaster(HaReport.Member node) {

@@ -311,7 +311,7 @@ public class HaAutoConfiguration {
             ClusterEvents events,
             NodeLifecycle node) {
         TaskManager manager = new TaskManager(
-                SingletonSupplier.of(() -> store(beans)),
+                SingletonSupplier.of(() -> store(properties, beans)),
                 () -> workerSettings(properties.durable(), executor, registrar.registry(), beans),
                 new TaskManager.Parts(
                         cluster,
@@ -334,13 +334,18 @@ public class HaAutoConfiguration {
     }
 
     /** The store is made late, but must not be closed before the manager has written its last. */
-    private static TaskStore store(ConfigurableListableBeanFactory beans) {
+    private static TaskStore store(HaProperties properties, ConfigurableListableBeanFactory beans) {
         TaskStore store = beans.getBeanProvider(TaskStore.class).getIfAvailable(() -> {
             throw new InvalidTaskException(
                     "The application has durable tasks but no store to keep them in.",
                     "Set ha.task-store.type to zookeeper, jdbc, or memory for tests and a single node, or define a bean of"
                             + " type TaskStore.");
         });
+        if (properties.enabled() && properties.taskStore().encrypt() && !store.encrypts()) {
+            throw new InvalidTaskException(
+                    "ha.task-store.encrypt is true, but the task store " + store.getClass().getName() + " does not encrypt.",
+                    "Remove the property, or remove the TaskStore bean and set ha.task-store.type=jdbc.");
+        }
         for (String name : beans.getBeanNamesForType(TaskStore.class, true, false)) {
             beans.registerDependentBean(name, "haTaskManager");
         }

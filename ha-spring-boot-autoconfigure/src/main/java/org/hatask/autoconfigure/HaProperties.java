@@ -10,11 +10,13 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.hatask.Balance;
 import org.hatask.Role;
 import org.hatask.cluster.Partition;
 import org.hatask.coordination.jdbc.JdbcCoordinationSettings;
 import org.hatask.durable.WorkerSettings;
+import org.hatask.durable.jdbc.Encryption;
 import org.hatask.execute.TaskOverride;
 import org.hatask.failure.FailureSettings;
 import org.hatask.jdbc.TableName;
@@ -90,6 +92,18 @@ public record HaProperties(
                 "ha.standby",
                 name(standby),
                 "left out unless ha.topology=primary-backup: only there nodes stand by");
+        // A node with ha.enabled=false stores nothing.
+        if (enabled && taskStore.encrypt()) {
+            require(
+                    taskStore.type() != TaskStore.Type.MEMORY,
+                    "ha.task-store.encrypt",
+                    true,
+                    "left out with ha.task-store.type=memory, which writes nothing to a database");
+            if (security.key() == null) {
+                throw new IllegalArgumentException("ha.task-store.encrypt needs a key that is the same on all nodes and"
+                        + " survives restarts. Set ha.security.key, for example from: openssl rand -base64 32");
+            }
+        }
         groups = Map.copyOf(groups);
         groups.forEach((name, group) -> require(
                 group.partitions() >= 1 && group.partitions() <= Partition.MOST,
@@ -97,6 +111,17 @@ public record HaProperties(
                 group.partitions(),
                 "between 1 and " + Partition.MOST));
         tasks = Map.copyOf(tasks);
+    }
+
+    /** Returns the encryption of the JDBC task store. A generated development key is never used for it. */
+    Encryption taskEncryption() {
+        Encryption.Mode mode = !taskStore.encrypt()
+                ? Encryption.Mode.OFF
+                : taskStore.acceptUnencrypted() ? Encryption.Mode.ACCEPT_UNENCRYPTED : Encryption.Mode.ON;
+        byte[] key = security.keyBytes();
+        return key == null
+                ? Encryption.NONE
+                : new Encryption(mode, Stream.concat(Stream.of(key), security.acceptedKeyBytes().stream()).toList());
     }
 
     /** While one develops and tests, unless it is said. */
@@ -660,13 +685,19 @@ public record HaProperties(
      * @param maxPayload most characters of the arguments of a task, of its result and of its checkpoint, one counted as a byte;
      *     for jdbc and memory
      * @param statementTimeout how long one statement may take, for jdbc
+     * @param encrypt whether to encrypt and authenticate the values of tasks in the database with ha.security.key. The store
+     *     zookeeper always does
+     * @param acceptUnencrypted whether a node that encrypts also runs and encrypts unencrypted tasks. Set it only while
+     *     encryption is turned on or off, because anyone who can write to the tables can submit such a task
      */
     public record TaskStore(
             @DefaultValue("zookeeper") Type type,
             @Nullable String dataSource,
             @DefaultValue("ha_task") String table,
             @DefaultValue("1MB") DataSize maxPayload,
-            @DefaultValue("10s") Duration statementTimeout) {
+            @DefaultValue("10s") Duration statementTimeout,
+            boolean encrypt,
+            boolean acceptUnencrypted) {
 
         /** Which store. */
         public enum Type {

@@ -94,7 +94,8 @@ public class HaTaskStoreAutoConfiguration {
                             ClusterName.of(properties, environment, beans).value(),
                             settings.maxCharacters(),
                             settings.statementTimeout(),
-                            properties.jdbc().createsTables()));
+                            properties.jdbc().createsTables(),
+                            properties.taskEncryption()));
         }
     }
 

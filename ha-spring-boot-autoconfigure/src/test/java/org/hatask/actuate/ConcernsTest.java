@@ -41,7 +41,7 @@ class ConcernsTest {
     private HaReport.FailureDetection failureDetection = new HaReport.FailureDetection(false, List.of());
     private String connection = "CONNECTED";
     private String meetingPlace = "zk:2181";
-    private DurableOutlook durable = new DurableOutlook(null, Map.of(), List.of(), List.of(), List.of());
+    private DurableOutlook durable = new DurableOutlook(null, Map.of(), List.of(), List.of(), List.of(), 0);
 
     private Map<String, Integer> leads = Map.of();
 
@@ -229,7 +229,7 @@ class ConcernsTest {
 
     @Test
     void aStoreOfDurableTasksThatDoesNotAnswerKeepsThemFromRunning() {
-        durable = new DurableOutlook(new StoreSilence(NOON, "connection refused"), Map.of(), List.of(), List.of(), List.of());
+        durable = new DurableOutlook(new StoreSilence(NOON, "connection refused"), Map.of(), List.of(), List.of(), List.of(), 0);
 
         HaReport.Status status = judge(member("n1", "a", "UP", WELL));
 
@@ -246,7 +246,7 @@ class ConcernsTest {
         durable = new DurableOutlook(
                 null,
                 Map.of("desk.confirm", 300L),
-                List.of(new UnrunnableTasks("desk.old", "void()", 2, "no node has a task of this name")), List.of(), List.of());
+                List.of(new UnrunnableTasks("desk.old", "void()", 2, "no node has a task of this name")), List.of(), List.of(), 0);
 
         HaReport.Status status = judge(member("n1", "a", "UP", WELL));
 
@@ -315,7 +315,7 @@ class ConcernsTest {
         for (int time = 0; time < 2; time++) {
             Instant begin = now;
             for (long waiting = 9; waiting < 12; waiting++) {
-                durable = new DurableOutlook(null, Map.of("mail", waiting), List.of(), List.of(), List.of());
+                durable = new DurableOutlook(null, Map.of("mail", waiting), List.of(), List.of(), List.of(), 0);
                 assertThat(judge(n1).since()).isEqualTo(begin);
                 now = now.plusSeconds(5);
             }

@@ -9,6 +9,7 @@ import java.util.Set;
 import javax.sql.DataSource;
 import org.h2.jdbcx.JdbcDataSource;
 import org.hatask.Boot;
+import org.hatask.TestNodes;
 import org.hatask.durable.MemoryTaskStore;
 import org.hatask.durable.TaskQuery;
 import org.hatask.durable.TaskStore;
@@ -105,6 +106,17 @@ class HaTaskStoreAutoConfigurationTest {
             assertThat(store).isInstanceOf(JdbcTaskStore.class);
             assertThat(store.list(new TaskQuery(null, Set.of(), null, 10))).isEmpty();
         });
+    }
+
+    @Test
+    void encryptionNeedsAConfiguredKeyAndAStoreThatPersists() {
+        withDatabase.withPropertyValues("ha.task-store.encrypt=true").run(context -> assertThat(context)
+                .getFailure()
+                .hasStackTraceContaining("survives restarts. Set ha.security.key"));
+        bare.withPropertyValues("ha.task-store.encrypt=true", "ha.task-store.type=memory", TestNodes.KEY)
+                .run(context -> assertThat(context)
+                        .getFailure()
+                        .hasStackTraceContaining("left out with ha.task-store.type=memory"));
     }
 
     @Test

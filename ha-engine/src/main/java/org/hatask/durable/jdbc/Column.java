@@ -28,7 +28,8 @@ record Column(String name, Kind kind, Function<TaskRecord, @Nullable Object> val
             number("submitted_at", task -> millis(task.submittedAt())),
             text("submitted_by", TaskRecord::submittedBy),
             text("idempotency_key", TaskRecord::key),
-            text("arguments", TaskRecord::arguments));
+            text("arguments", TaskRecord::arguments),
+            text(SealedColumns.ARGUMENTS_KEY, task -> null));
 
     /** Those that change while a task goes its way. The version becomes one more. */
     static final List<Column> CHANGING = List.of(
@@ -53,6 +54,7 @@ record Column(String name, Kind kind, Function<TaskRecord, @Nullable Object> val
             text("result", TaskRecord::result),
             text("failure", task -> TaskJson.writeFailure(task.failure())),
             text("recurrence", task -> TaskJson.writeRecurrence(task.recurrence())),
+            text(SealedColumns.UPDATE_KEY, task -> null),
             text("worker", task -> worker(task.lease())),
             text("node_id", task -> nodeId(task.lease())));
 
@@ -98,11 +100,15 @@ record Column(String name, Kind kind, Function<TaskRecord, @Nullable Object> val
     }
 
     /** Names of those in which these tasks differ, as new ones do in few; always with those in which they are expected to. */
-    static Set<String> varying(List<TaskRecord> tasks) {
+    static Set<String> varying(List<TaskRecord> tasks, SealedColumns sealed) {
         Set<String> names = new HashSet<>(List.of("id", "arguments"));
         for (Column column : ALL) {
-            Object first = column.value.apply(tasks.get(0));
-            if (tasks.stream().anyMatch(task -> !Objects.equals(first, column.value.apply(task)))) {
+            if (names.contains(column.name)) {
+                continue;
+            }
+            // Compares the stored values, because equal values differ once they are encrypted.
+            Object first = sealed.write(column, tasks.get(0));
+            if (tasks.stream().anyMatch(task -> !Objects.equals(first, sealed.write(column, task)))) {
                 names.add(column.name);
             }
         }
@@ -115,7 +121,7 @@ record Column(String name, Kind kind, Function<TaskRecord, @Nullable Object> val
     }
 
     void bind(Parameters parameters, TaskRecord task) throws SQLException {
-        Object column = value.apply(task);
+        Object column = parameters.stored(this, task);
         switch (kind) {
             case TEXT -> parameters.text((String) column);
             case NUMBER -> parameters.number((Long) column);

@@ -142,8 +142,16 @@ final class Connections implements AutoCloseable {
     }
 
     Database database() {
+        return sql().database;
+    }
+
+    SealedColumns columns() {
+        return sql().sealed;
+    }
+
+    private Sql sql() {
         Sql known = sql;
-        return (known != null ? known : once(Statements::sql)).database;
+        return known != null ? known : once(Statements::sql);
     }
 
     /** Returns the store's statements on a connection of the application. */

@@ -61,7 +61,7 @@ final class Insertion {
             statements.insert(sql.insert, parameters -> TaskRows.bindInsert(parameters, fresh.get(0)));
         } else if (sql.database.takesArrays()) {
             for (List<TaskRecord> some : Lists.parts(fresh, Sql.MAX_LIST)) {
-                Set<String> varying = Column.varying(some);
+                Set<String> varying = Column.varying(some, sql.sealed);
                 statements.insert(
                         sql.insertAll(varying), parameters -> TaskRows.bindInserts(parameters, some, varying));
             }
@@ -94,7 +94,7 @@ final class Insertion {
             if (attempt == TRIES) {
                 throw new TaskStoreException(
                         "There is a task with the idempotency key of one that was submitted, but it cannot be read: one of "
-                                + others + ". Mend it, or delete it and its row in " + statements.sql().keys + ".",
+                                + others + ". Check the log for a missing encryption key. Otherwise fix the task, or delete it and its row in " + statements.sql().keys + ".",
                         null);
             }
         }

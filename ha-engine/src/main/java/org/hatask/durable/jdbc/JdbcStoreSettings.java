@@ -13,9 +13,10 @@ import org.hatask.jdbc.Schema;
  * @param maxPayload most characters of arguments, of a result and of a checkpoint
  * @param statementTimeout how long one statement may take
  * @param createTables whether to create missing tables; H2 always gets them
+ * @param encryption whether values are encrypted, and with which keys
  */
 public record JdbcStoreSettings(
-        String dataSourceName, String table, String cluster, int maxPayload, Duration statementTimeout, boolean createTables) {
+        String dataSourceName, String table, String cluster, int maxPayload, Duration statementTimeout, boolean createTables, Encryption encryption) {
 
     /** Name of the table, unless configured. */
     public static final String DEFAULT_TABLE = "ha_task";
@@ -26,6 +27,11 @@ public record JdbcStoreSettings(
             throw new IllegalArgumentException("The cluster name '" + cluster
                     + "' cannot be stored with tasks. Set ha.cluster to at most 255 letters, digits, '.', ':', '_' or '-'.");
         }
+    }
+
+    /** Creates settings without encryption. */
+    public JdbcStoreSettings(String dataSourceName, String table, String cluster, int maxPayload, Duration statementTimeout, boolean createTables) {
+        this(dataSourceName, table, cluster, maxPayload, statementTimeout, createTables, Encryption.NONE);
     }
 
     /** Returns the schema of the task tables. */

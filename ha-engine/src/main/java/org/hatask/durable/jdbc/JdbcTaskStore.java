@@ -68,6 +68,7 @@ public final class JdbcTaskStore implements TaskStore, ReservedAccess, Initializ
     private final History history;
     private final Operators operators;
     private final SetAside setAside;
+    private final KeyScan keyScan;
     private final GroupCommit groupCommit = new GroupCommit(this::insert);
 
     /** @param dataSource of the transactions in which tasks are submitted */
@@ -103,6 +104,7 @@ public final class JdbcTaskStore implements TaskStore, ReservedAccess, Initializ
                 : reserved.clock;
         history = new History(connections);
         changes = new Changes(connections, history);
+        keyScan = forWorker ? new KeyScan(pools.requests(), System::nanoTime) : reserved.keyScan;
         setAside = new SetAside(connections, settings);
         operators = new Operators(connections, setAside);
     }
@@ -335,6 +337,21 @@ public final class JdbcTaskStore implements TaskStore, ReservedAccess, Initializ
         return history.moveEnded();
     }
 
+    @Override
+    public boolean encrypts() {
+        return connections.settings().encryption().mode() != Encryption.Mode.OFF;
+    }
+
+    @Override
+    public boolean checkKeys() {
+        return keyScan.runBatch();
+    }
+
+    @Override
+    public long withoutKey() {
+        return keyScan.withoutKey();
+    }
+
     /** Loads the tasks whose ids and payload sizes the statement selects, up to {@link #BATCH_BYTES}. */
     private List<TaskRecord> batch(Function<Sql, String> statement) {
         record Sized(String id, long bytes) {}
@@ -383,7 +400,7 @@ public final class JdbcTaskStore implements TaskStore, ReservedAccess, Initializ
 
     @Override
     public TaskCounts counts() {
-        return operators.counts();
+        return operators.counts(withoutKey());
     }
 
     @Override

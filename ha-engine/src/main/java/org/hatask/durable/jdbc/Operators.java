@@ -35,6 +35,9 @@ final class Operators {
 
     private static final Logger log = LoggerFactory.getLogger(Operators.class);
 
+    /** Limits the work for a list in a table whose rows this node has no key for. */
+    private static final int MAX_SKIPPED = 1000;
+
     private static final int MAX_CLUSTERS_LOGGED = 20;
 
     private static final Comparator<Position> NEWEST = Comparator.comparing(Position::submittedAt)
@@ -63,10 +66,10 @@ final class Operators {
         connections.once(statements -> statements.update(statements.sql().resume, parameters -> parameters.text(task)));
     }
 
-    TaskCounts counts() {
+    TaskCounts counts(long withoutKey) {
         record Count(String state, long tasks) {}
         Map<String, Map<TaskState, Long>> byTask = new HashMap<>();
-        long unreadable = 0;
+        long unreadable = withoutKey;
         for (String task : names()) {
             List<Count> counts = connections.once(statements -> statements.query(
                     statements.sql().counts(StateRange.COUNTED),
@@ -197,9 +200,10 @@ final class Operators {
         Position after = start;
         // The caller treats a short page as the last page.
         // So further tasks replace those that are corrupt or have changed meanwhile.
-        while (page.size() < atMost) {
+        for (int read = 0; page.size() < atMost && read - page.size() < MAX_SKIPPED; ) {
             int size = Math.min(atMost - page.size(), TaskQuery.MAX);
             List<Position> positions = positions(names, ranges, after, size);
+            read += positions.size();
             List<String> ids = positions.stream().map(Position::id).toList();
             TaskRows rows = connections.once(statements -> TaskRows.summaries(statements, ids));
             setAside.mark(rows.unreadable());

@@ -5,16 +5,25 @@ import java.sql.SQLException;
 import java.sql.Types;
 import java.time.Instant;
 import java.util.stream.Stream;
+import org.hatask.durable.TaskRecord;
 import org.jspecify.annotations.Nullable;
 
 /** Sets the parameters of a statement one after the other. */
 final class Parameters {
 
     private final PreparedStatement statement;
+    private final SealedColumns sealed;
     private int last;
 
-    Parameters(PreparedStatement statement) {
+    Parameters(PreparedStatement statement, SealedColumns sealed) {
         this.statement = statement;
+        this.sealed = sealed;
+    }
+
+    /** Returns the value to store in a column of the task, encrypted if necessary. */
+    @Nullable
+    Object stored(Column column, TaskRecord task) {
+        return sealed.write(column, task);
     }
 
     /** PostgreSQL has no character NUL; what people wrote into a report of progress must not keep a task from ending. */

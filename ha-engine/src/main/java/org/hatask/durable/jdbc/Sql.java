@@ -58,7 +58,9 @@ final class Sql {
             "checkpoint",
             "result",
             "failure",
-            "recurrence");
+            "recurrence",
+            SealedColumns.ARGUMENTS_KEY,
+            SealedColumns.UPDATE_KEY);
 
     private static final String COLUMNS = String.join(", ", COMMON);
     private static final String ALL_COLUMNS = COLUMNS + ", worker, node_id";
@@ -87,6 +89,7 @@ final class Sql {
             .collect(Collectors.joining(" + "));
 
     final Database database;
+    final SealedColumns sealed;
     final String tasks;
     final String history;
     final String keys;
@@ -145,10 +148,11 @@ final class Sql {
                     "Use PostgreSQL from 12, MariaDB from 10.6, MySQL from 8.0 or H2 from 2.2 on, or another ha.task-store.type.",
                     null);
         }
-        return new Sql(found, settings.table(), settings.cluster());
+        return new Sql(found, settings.table(), settings.cluster(), new SealedColumns(settings));
     }
 
-    private Sql(Database database, String table, String clusterName) {
+    private Sql(Database database, String table, String clusterName, SealedColumns sealed) {
+        this.sealed = sealed;
         cluster = "'" + clusterName + "'";
         ours = "cluster = " + cluster;
         this.database = database;
@@ -277,7 +281,7 @@ final class Sql {
         String unregistered = HELD + " AND worker NOT IN (SELECT w.worker FROM " + workers + " w WHERE w." + ours + ")";
         return first(
                 "SELECT id, " + PAYLOAD_SIZE + " FROM " + indexed(tasks, "_held") + " WHERE " + ours + " AND worker >= '' AND "
-                        + database.seldomFalse(unregistered) + orderBy("worker"),
+                        + database.seldomFalse(unregistered + " AND " + sealed.condition()) + orderBy("worker"),
                 atMost);
     }
 
@@ -285,7 +289,7 @@ final class Sql {
     String outdated(int atMost) {
         return first(
                 "SELECT id, " + PAYLOAD_SIZE + " FROM " + indexed(tasks, "_expires") + " WHERE " + ours + " AND outdated_at BETWEEN "
-                        + EARLIEST + " AND " + database.now() + orderBy("outdated_at"),
+                        + EARLIEST + " AND " + database.now() + " AND " + database.seldomFalse(sealed.condition()) + orderBy("outdated_at"),
                 atMost);
     }
 
@@ -297,7 +301,7 @@ final class Sql {
 
     /** Takes the id of the claiming node as a parameter. */
     private String isClaimable(String leftToOthersMillis, String signature) {
-        return "ready_at <= " + database.now() + " AND " + isNotOutdated()
+        return "ready_at <= " + database.now() + " AND " + isNotOutdated() + " AND " + sealed.condition()
                 + " AND (last_node_id IS NULL OR last_node_id <> ? OR due_at <= " + database.now() + " - "
                 + leftToOthersMillis + ") AND signature = " + signature;
     }
@@ -490,6 +494,26 @@ final class Sql {
     }
 
     // Housekeeping
+
+    /** Selects cluster, id and key ids of the rows after an id. Includes other clusters, so that it reads no more than the limit. */
+    String keysAfter(boolean inHistory, int atMost) {
+        return first(
+                "SELECT cluster, id, arguments_key, update_key FROM " + (inHistory ? history : tasks)
+                        + database.keptTo("PRIMARY") + " WHERE id > ? ORDER BY id",
+                atMost);
+    }
+
+    /** Selects the encrypted columns of a row that this node can read. Parameter: id. */
+    String sealedValues(boolean inHistory) {
+        return "SELECT id, task, idempotency_key, version, arguments_key, update_key, " + String.join(", ", SealedColumns.NAMES) + " FROM "
+                + (inHistory ? history : tasks) + " WHERE id = ? AND " + sealed.condition();
+    }
+
+    /** Parameters: the encrypted columns; key id, twice; id, version. */
+    String reseal(boolean inHistory) {
+        return "UPDATE " + (inHistory ? history : tasks) + " SET " + String.join(" = ?, ", SealedColumns.NAMES)
+                + " = ?, arguments_key = ?, update_key = ? WHERE id = ? AND version = ?";
+    }
 
     /** How many. */
     String moveAndCount() {

@@ -42,14 +42,14 @@ final class Statements {
 
     private int execute(String statement, Binder binder) throws SQLException {
         try (PreparedStatement prepared = prepare(statement)) {
-            binder.bind(new Parameters(prepared));
+            binder.bind(new Parameters(prepared, sql.sealed));
             return prepared.executeUpdate();
         }
     }
 
     <R> List<R> query(String statement, Binder binder, Row<R> row) throws SQLException {
         try (PreparedStatement prepared = prepare(sql.planned(statement))) {
-            binder.bind(new Parameters(prepared));
+            binder.bind(new Parameters(prepared, sql.sealed));
             List<R> rows = new ArrayList<>();
             try (ResultSet results = prepared.executeQuery()) {
                 while (results.next()) {
@@ -68,7 +68,7 @@ final class Statements {
                 sql.database.setTimeout(prepared, timeoutSeconds);
             }
             for (V value : values) {
-                binder.bind(new Parameters(prepared), value);
+                binder.bind(new Parameters(prepared, sql.sealed), value);
                 prepared.addBatch();
             }
             return prepared.executeBatch();

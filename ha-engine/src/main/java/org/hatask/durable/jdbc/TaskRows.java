@@ -36,7 +36,7 @@ final class TaskRows {
     /** Runs the statement, which selects all columns in the order of {@link Sql}. */
     static TaskRows of(Statements statements, String statement, Statements.Binder binder) throws SQLException {
         TaskRows rows = new TaskRows();
-        statements.query(statement, binder, row -> rows.add(row, true));
+        statements.query(statement, binder, row -> rows.add(row, true, statements.sql().sealed));
         return rows;
     }
 
@@ -53,7 +53,7 @@ final class TaskRows {
     /** Runs a statement that selects the columns of summaries. */
     static TaskRows summaries(Statements statements, String statement, Statements.Binder binder) throws SQLException {
         TaskRows rows = new TaskRows();
-        statements.query(statement, binder, row -> rows.add(row, false));
+        statements.query(statement, binder, row -> rows.add(row, false, statements.sql().sealed));
         List<Unreadable> doubtful = List.copyOf(rows.unreadable);
         rows.unreadable.clear();
         for (Unreadable row : doubtful) {
@@ -101,13 +101,14 @@ final class TaskRows {
         unreadable.addAll(others.unreadable);
     }
 
-    private boolean add(ResultSet row, boolean payloads) throws SQLException {
+    private boolean add(ResultSet row, boolean payloads, SealedColumns sealed) throws SQLException {
         String state = row.getString("state");
-        if (state.startsWith(SET_ASIDE)) {
+        // A row without an accepted key is not corrupt, so it is not quarantined. KeyScan reports it.
+        if (state.startsWith(SET_ASIDE) || !sealed.accepts(row)) {
             return false;
         }
         try {
-            return tasks.add(read(row, payloads));
+            return tasks.add(read(row, payloads, sealed));
         } catch (IllegalArgumentException e) {
             return unreadable.add(new Unreadable(
                     row.getString("id"),
@@ -118,22 +119,18 @@ final class TaskRows {
         }
     }
 
-    private static TaskRecord read(ResultSet row, boolean payloads) throws SQLException {
+    private static TaskRecord read(ResultSet row, boolean payloads, SealedColumns sealed) throws SQLException {
         TaskState state =
                 state(row.getString("state")).orElseThrow(() -> new IllegalArgumentException("its state is unknown"));
-        List<TaskAttempt> attempts = attempts(row.getString("attempts"));
-        String failure = row.getString("failure");
-        String recurrence = row.getString("recurrence");
-        if (!payloads) {
-            failure = failure == null ? null : TaskJson.failureWithoutError(failure);
-            recurrence = recurrence == null ? null : TaskJson.recurrenceWithoutArguments(recurrence);
-        }
+        List<TaskAttempt> attempts = attempts(Objects.requireNonNull(sealed.read(row, "attempts", payloads)));
+        String failure = sealed.read(row, "failure", payloads);
+        String recurrence = sealed.read(row, "recurrence", payloads);
         return new TaskRecord(
                 row.getString("id"),
                 row.getLong("version"),
                 row.getString("task"),
                 row.getString("signature"),
-                row.getString("arguments"),
+                Objects.requireNonNull(sealed.read(row, "arguments", payloads)),
                 state,
                 Objects.requireNonNull(time(row, "submitted_at")),
                 row.getString("submitted_by"),
@@ -147,9 +144,9 @@ final class TaskRows {
                 lease(row),
                 row.getBoolean("cancel_requested"),
                 attempts,
-                row.getString("progress"),
-                row.getString("checkpoint"),
-                row.getString("result"),
+                sealed.read(row, "progress", payloads),
+                sealed.read(row, "checkpoint", payloads),
+                sealed.read(row, "result", payloads),
                 failure == null ? null : require(TaskJson.readFailure(failure), "its failure"),
                 time(row, "ended_at"),
                 time(row, "failed_at"),
@@ -186,7 +183,7 @@ final class TaskRows {
     static void bindInserts(Parameters parameters, List<TaskRecord> tasks, Set<String> varying) throws SQLException {
         for (Column column : Column.ALL) {
             if (varying.contains(column.name())) {
-                parameters.array(column.kind(), tasks.stream().map(column.value()));
+                parameters.array(column.kind(), tasks.stream().map(task -> parameters.stored(column, task)));
             } else {
                 column.bind(parameters, tasks.get(0));
             }
@@ -208,9 +205,9 @@ final class TaskRows {
                 .array(Column.Kind.NUMBER, tasks.stream().map(TaskRecord::version));
         for (Column column : Column.CHANGING) {
             // Half of the columns are empty, and unnest fills short arrays up with nulls.
-            boolean isEmpty = tasks.stream().map(column.value()).allMatch(Objects::isNull);
-            parameters.array(
-                    column.kind(), isEmpty ? Stream.empty() : tasks.stream().map(column.value()));
+            List<@Nullable Object> values = new ArrayList<>();
+            tasks.forEach(task -> values.add(parameters.stored(column, task)));
+            parameters.array(column.kind(), values.stream().allMatch(Objects::isNull) ? Stream.empty() : values.stream());
         }
     }
 }

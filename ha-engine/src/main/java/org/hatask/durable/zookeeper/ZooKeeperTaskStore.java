@@ -93,6 +93,11 @@ public final class ZooKeeperTaskStore implements TaskStore {
      * once it is submitted, what the engine adds.
      */
     @Override
+    public boolean encrypts() {
+        return true;
+    }
+
+    @Override
     public boolean fits(TaskRecord task) {
         return sizeOf(task) <= limits.recordBytes() + (task.version() == 0 ? 0 : StoreLimits.ADDED_BYTES);
     }

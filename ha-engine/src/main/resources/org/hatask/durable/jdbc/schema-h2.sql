@@ -27,6 +27,8 @@ CREATE TABLE IF NOT EXISTS ha_task (
     result           CLOB,
     failure          CLOB,
     recurrence       CLOB,
+    arguments_key    VARCHAR,
+    update_key       VARCHAR,
     worker           VARCHAR,
     node_id          VARCHAR,
     ready_at         BIGINT GENERATED ALWAYS AS (CASE WHEN state IN ('PENDING', 'RETRY_WAIT') THEN due_at END),
@@ -78,6 +80,8 @@ CREATE TABLE IF NOT EXISTS ha_task_history (
     result           CLOB,
     failure          CLOB,
     recurrence       CLOB,
+    arguments_key    VARCHAR,
+    update_key       VARCHAR,
     failed_task      VARCHAR GENERATED ALWAYS AS (CASE
         WHEN failed_at IS NOT NULL AND state NOT LIKE 'UNREADABLE:%' THEN task END),
     retained_since   BIGINT GENERATED ALWAYS AS (CASE WHEN failed_at IS NULL THEN ended_at END),

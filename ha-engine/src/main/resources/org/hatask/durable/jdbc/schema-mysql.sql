@@ -28,6 +28,8 @@ CREATE TABLE IF NOT EXISTS ha_task (
     result           LONGTEXT,
     failure          LONGTEXT,
     recurrence       LONGTEXT,
+    arguments_key    VARCHAR(16) CHARACTER SET ascii COLLATE ascii_bin,
+    update_key       VARCHAR(16) CHARACTER SET ascii COLLATE ascii_bin,
     worker           VARCHAR(255),
     node_id          VARCHAR(255),
     ready_at         BIGINT GENERATED ALWAYS AS (CASE WHEN state IN ('PENDING', 'RETRY_WAIT') THEN due_at END) STORED,
@@ -77,6 +79,8 @@ CREATE TABLE IF NOT EXISTS ha_task_history (
     result           LONGTEXT,
     failure          LONGTEXT,
     recurrence       LONGTEXT,
+    arguments_key    VARCHAR(16) CHARACTER SET ascii COLLATE ascii_bin,
+    update_key       VARCHAR(16) CHARACTER SET ascii COLLATE ascii_bin,
     failed_task      VARCHAR(255) GENERATED ALWAYS AS (CASE
         WHEN failed_at IS NOT NULL AND state NOT LIKE 'UNREADABLE:%' THEN task END) STORED,
     retained_since   BIGINT GENERATED ALWAYS AS (CASE WHEN failed_at IS NULL THEN ended_at END) STORED,

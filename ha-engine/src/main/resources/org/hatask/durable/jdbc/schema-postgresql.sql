@@ -28,6 +28,8 @@ CREATE TABLE IF NOT EXISTS ha_task (
     result           TEXT,
     failure          TEXT,
     recurrence       TEXT,
+    arguments_key    TEXT,
+    update_key       TEXT,
     worker           TEXT COLLATE "C",
     node_id          TEXT,
     ready_at         BIGINT GENERATED ALWAYS AS (CASE WHEN state IN ('PENDING', 'RETRY_WAIT') THEN due_at END) STORED,
@@ -79,6 +81,8 @@ CREATE TABLE IF NOT EXISTS ha_task_history (
     result           TEXT,
     failure          TEXT,
     recurrence       TEXT,
+    arguments_key    TEXT,
+    update_key       TEXT,
     failed_task      TEXT COLLATE "C" GENERATED ALWAYS AS (CASE
         WHEN failed_at IS NOT NULL AND state NOT LIKE 'UNREADABLE:%' THEN task END) STORED,
     retained_since   BIGINT GENERATED ALWAYS AS (CASE WHEN failed_at IS NULL THEN ended_at END) STORED,
