@@ -15,7 +15,7 @@ public interface Mastership {
         return partition.isCluster() ? heldEpoch() : 0;
     }
 
-    /** Whether this node does not hand that partition over, if it is a group's. */
+    /** Returns whether tasks of that partition of a group may start: its gain was announced and it is not given away yet. */
     default boolean keeps(Partition partition) {
         return true;
     }

@@ -12,9 +12,9 @@ public interface MastershipListener {
     void lost(long epoch, String cause);
 
     /**
-     * This node is about to hand its mastership over in order. It still is master; nothing new may begin.
+     * Starts an orderly hand-over. This node stays master until the returned future completes.
      *
-     * @return completes, with whatever, when no task of the master runs any more
+     * @return completes, with whatever, when no task of the master runs or can start any more
      */
     default CompletableFuture<?> handingOver(long epoch, String cause) {
         return CompletableFuture.completedFuture(null);

@@ -10,7 +10,10 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.hatask.HaException;
 import org.hatask.OffRole;
 import org.hatask.TaskArgumentException;
@@ -18,6 +21,7 @@ import org.hatask.TaskContext;
 import org.hatask.TaskRejectedException;
 import org.hatask.cluster.ClusterState;
 import org.hatask.cluster.Node;
+import org.hatask.cluster.NodeState;
 import org.hatask.execute.Attempt;
 import org.hatask.execute.ByValue;
 import org.hatask.execute.Nesting;
@@ -48,6 +52,10 @@ public final class Dispatcher implements AutoCloseable {
     private final TaskIds taskIds;
     private final Explainer explainer;
     private final CompletableFuture<Void> stopped = new CompletableFuture<>();
+    private volatile @Nullable Long lastStop;
+
+    /** Counts the unfinished calls. {@link #awaitCalls} replaces the counter, so that later calls are not waited for. */
+    private volatile AtomicInteger openCalls = new AtomicInteger();
 
     /** What is kept of a task: by name, in one place, so that a call looks it up once. */
     private record Memory(RetryPolicy retry, TaskStatistics statistics, DecisionLog decisions) {}
@@ -85,6 +93,12 @@ public final class Dispatcher implements AutoCloseable {
         this.taskIds = new TaskIds(cluster.view().self().incarnation());
         Predicate<Node> gone = node -> !isSelf(node) && transport.isGone(node);
         this.explainer = new Explainer(chooser, fitness, budget, System::nanoTime, Clock.systemUTC());
+        cluster.addListener((before, after) -> {
+            if (Stream.concat(before.members().stream(), after.members().stream())
+                    .anyMatch(node -> node.state() == NodeState.DRAINING)) {
+                lastStop = System.nanoTime();
+            }
+        });
         this.environment = new Execution.Environment(
                 cluster::view,
                 chooser,
@@ -92,6 +106,7 @@ public final class Dispatcher implements AutoCloseable {
                 operated ? MasterOutlook.operated(gone) : MasterOutlook.ELECTED,
                 stopped::isDone,
                 electionWait,
+                () -> lastStop,
                 System::nanoTime,
                 budget,
                 observer);
@@ -107,12 +122,33 @@ public final class Dispatcher implements AutoCloseable {
         ByValue.Arguments written = byValue.arguments(task, arguments);
         Memory memory = memory(task);
         Execution execution = newExecution(task, memory, arguments, depth);
-        Runnable finished = executor.registerCall();
+        Runnable finished = register();
         try {
             return call(execution, task, memory, written);
         } finally {
             finished.run();
             execution.abandon();
+        }
+    }
+
+    /** Registers a call, and returns the action to run when it has finished. */
+    private Runnable register() {
+        Runnable finished = executor.registerCall();
+        AtomicInteger counter = openCalls;
+        counter.incrementAndGet();
+        return () -> {
+            counter.decrementAndGet();
+            finished.run();
+        };
+    }
+
+    /** Blocks until the calls that this node has made so far have finished, or the time is over. */
+    public void awaitCalls(Duration atMost) {
+        AtomicInteger counter = openCalls;
+        openCalls = new AtomicInteger();
+        long end = System.nanoTime() + atMost.toNanos();
+        while (counter.get() > 0 && end - System.nanoTime() > 0) {
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(2));
         }
     }
 
@@ -227,7 +263,7 @@ public final class Dispatcher implements AutoCloseable {
         }
         Memory memory = memory(task);
         AsyncCall call = new AsyncCall(memory, written, newExecution(task, memory, arguments, depth), depth);
-        Runnable finished = executor.registerCall();
+        Runnable finished = register();
         call.result.whenComplete((value, error) -> finished.run());
         call.goOn();
         return call.result;

@@ -75,6 +75,9 @@ final class Execution {
     /** How many interruptions of one call use up no attempt. Later ones do, so that a call ends while masters change in a loop. */
     static final int MAX_RERUNS = 10;
 
+    /** How many times {@code ha.election.wait} a node gets to come back after an orderly stop. */
+    private static final int RESTART_WAITS = 4;
+
     private final TaskDefinition task;
     private final int depth;
     private final String taskId;
@@ -146,6 +149,7 @@ final class Execution {
      * @param outlook whether a master is worth waiting for
      * @param stopped whether this node has left and can neither send nor execute any more
      * @param electionWait how long a call waits for somebody who can take it
+     * @param lastStop when a member was last seen stopping in order, on the monotonic clock; null if never
      * @param nanoTime monotonic clock
      * @param budget pays for what is executed again
      * @param observer told of everything that is done
@@ -157,6 +161,7 @@ final class Execution {
             MasterOutlook outlook,
             BooleanSupplier stopped,
             Duration electionWait,
+            Supplier<@Nullable Long> lastStop,
             LongSupplier nanoTime,
             RetryBudget budget,
             TaskObserver observer) {}
@@ -271,15 +276,16 @@ final class Execution {
     }
 
     private List<Node> candidates(ClusterView view) {
-        List<Node> all = RoleRouter.candidates(view, task.role(), partition(view));
-        List<Node> allowed =
-                onlyHere ? all.stream().filter(view.self()::isSameProcessAs).toList() : all;
-        return allowed.isEmpty() && isLastResort(view.self()) ? List.of(view.self()) : allowed;
+        List<Node> regular = allowed(view, RoleRouter.candidates(view, task.role(), partition(view)));
+        if (task.role() == Role.MASTER || !RoleRouter.able(regular, task).isEmpty()) {
+            return regular;
+        }
+        List<Node> draining = allowed(view, RoleRouter.lastResort(view, task, depth > 0));
+        return draining.isEmpty() ? regular : draining;
     }
 
-    /** The last node that stops still serves requests for a while, and nobody else could execute their tasks. */
-    private boolean isLastResort(Node self) {
-        return self.state() == NodeState.DRAINING && self.acceptsTasks() && task.role() != Role.MASTER;
+    private List<Node> allowed(ClusterView view, List<Node> nodes) {
+        return onlyHere ? nodes.stream().filter(view.self()::isSameProcessAs).toList() : nodes;
     }
 
     /** Whose master executes it, if it is for one: a group's keys may be divided anew. */
@@ -378,8 +384,11 @@ final class Execution {
 
     /** Nobody takes it at the moment: waits for the cluster to change, or a little, and begins a new round. */
     private Step waitForNode(ClusterView view, List<Node> able) {
-        Optional<String> hopeless =
-                task.role() == Role.MASTER ? environment.outlook().hopeless(view) : Optional.empty();
+        // The shutdown interrupts the parent, which then runs again. An exception from this call would fail it instead.
+        boolean untilInterrupted = depth > 0 && view.self().state() == NodeState.DRAINING && view.isJoined();
+        Optional<String> hopeless = task.role() == Role.MASTER && !untilInterrupted
+                ? environment.outlook().hopeless(view)
+                : Optional.empty();
         if (hopeless.isPresent()) {
             return finish(
                     new NoMasterException("Task " + task + " (" + taskId + ") was not executed. " + hopeless.get()));
@@ -389,8 +398,9 @@ final class Execution {
             onlyBusy = false;
         }
         // A full queue empties while time allows; whatever else is wrong has the time of an election to mend itself.
-        long patience = unplacedSince + (onlyBusy ? NESTED_MAX_WAIT : environment.electionWait()).toNanos();
-        long until = onlyBusy && depth == 0 || attemptDeadline - patience < 0 ? attemptDeadline : patience;
+        long patience = onlyBusy ? unplacedSince + NESTED_MAX_WAIT.toNanos() : endOfWaitForNode(view);
+        boolean unlimited = onlyBusy ? depth == 0 : untilInterrupted;
+        long until = unlimited || attemptDeadline - patience < 0 ? attemptDeadline : patience;
         if (until - now <= 0) {
             return finish(nobodyTookIt(view, nobody, Duration.ofNanos(now - unplacedSince)));
         }
@@ -411,6 +421,16 @@ final class Execution {
                 unplacedSince,
                 () -> refusal != null ? refusal : RoleRouter.whyNone(view, task.role(), partition(view)));
         return new Step.Wait(view.changed(), min(pause, Duration.ofNanos(until - now)), obstacle);
+    }
+
+    /** Waits longer while a node restarts: the only worker of a two-node cluster may need more time than an election. */
+    private long endOfWaitForNode(ClusterView view) {
+        long wait = environment.electionWait().toNanos();
+        Long stop = environment.lastStop().get();
+        if (stop == null || task.role() == Role.MASTER || view.self().state() == NodeState.DRAINING) {
+            return unplacedSince + wait;
+        }
+        return unplacedSince + Math.max(wait, stop + RESTART_WAITS * wait - unplacedSince);
     }
 
     private Duration roundPause() {

@@ -16,6 +16,7 @@ interface MasterOutlook {
     MasterOutlook ELECTED = view -> {
         Node self = view.self();
         boolean last = self.state() == NodeState.DRAINING
+                && view.masterNode().isEmpty()
                 && view.members().stream().noneMatch(node -> node.mayLead() && !node.isSameProcessAs(self));
         return last ? Optional.of("This node is about to stop, and no other node could be master.") : Optional.empty();
     };
@@ -51,7 +52,8 @@ interface MasterOutlook {
                 return Optional.of("The appointed master " + appointed + " could not take it up: "
                         + appointment.problem() + "." + cure(view, ""));
             }
-            if (node != null && !gone.test(node)) {
+            boolean resigned = node != null && master == null && node.state() == NodeState.DRAINING;
+            if (node != null && !resigned && !gone.test(node)) {
                 return Optional.empty();
             }
             Master last = master != null ? master : view.formerMaster();

@@ -20,7 +20,34 @@ public final class RoleRouter {
 
     /** The candidates, ordered by id; empty when there is none at the moment. */
     static List<Node> candidates(ClusterView view, Role role, Partition partition) {
-        return keep(view.members(), node -> node.takesTasks() && hasRole(view, node, role, partition));
+        return keep(view.members(), node -> takesCalls(node, role) && hasRole(view, node, role, partition));
+    }
+
+    /** A draining master serves {@code MASTER} calls until it has handed over. */
+    private static boolean takesCalls(Node node, Role role) {
+        return role == Role.MASTER ? node.acceptsTasks() : node.takesTasks();
+    }
+
+    /**
+     * Returns the draining nodes that may execute a call for which there is no other node. The task is not a {@code MASTER} task.
+     *
+     * @param nested whether a task makes the call; a node that an operator has drained takes only such calls
+     */
+    static List<Node> lastResort(ClusterView view, TaskDefinition task, boolean nested) {
+        List<Node> draining = able(view.members(), task).stream()
+                .filter(node -> node.state() == NodeState.DRAINING || nested && node.state() == NodeState.DRAINED)
+                .filter(node -> node.acceptsTasks() && hasRole(view, node, task.role(), Partition.CLUSTER))
+                .toList();
+        // A stopping node that has no other choice executes its own calls, even after it has left the cluster.
+        Node self = view.self();
+        boolean stopping = self.state() == NodeState.DRAINING && self.acceptsTasks();
+        return draining.isEmpty() && stopping ? List.of(self) : draining;
+    }
+
+    /** Returns whether a node other than this one is up and can execute the task. Ignores the partitions of keys. */
+    public static boolean anotherNodeCanExecute(ClusterView view, TaskDefinition task) {
+        return able(candidates(view, task.role(), view.partition(task.group(), null)), task).stream()
+                .anyMatch(node -> !node.isSameProcessAs(view.self()));
     }
 
     /**
@@ -41,7 +68,7 @@ public final class RoleRouter {
         if (!node.acceptsTasks()) {
             return "it executes no tasks (ha.node.accepts-tasks=false, or no link can come in: its log says why)";
         }
-        if (node.state() != NodeState.UP) {
+        if (!takesCalls(node, task.role())) {
             return "its state is " + node.state();
         }
         String wrongRole =

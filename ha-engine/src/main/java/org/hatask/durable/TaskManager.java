@@ -34,8 +34,8 @@ import org.springframework.scheduling.concurrent.CustomizableThreadFactory;
 
 /**
  * The task manager of this node: starts what durable tasks need once the node is about to join, if it has any, and ends it in
- * order. Started after the node's own life cycle, on which it depends, and so stopped before: then nothing new is taken, and
- * what runs ends with all other tasks. What is left is interrupted by {@link #finish()}, before the node leaves.
+ * order. During a shutdown the executor's drains decide which tasks are still claimed, and when running tasks are interrupted.
+ * {@link #finish()} releases the unfinished tasks before the node leaves.
  */
 public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervised {
 
@@ -166,6 +166,7 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
         new Recurring(() -> failures.refresh(store), scheduler, watch).every(REFRESH_FAILURES);
         WaitingParents parents = new WaitingParents(store, parts, task -> worker.hasSlot(registry.currentName(task)), System::nanoTime);
         new Recurring(parents::check, scheduler, watch).every(SUPERVISE);
+        new Recurring(() -> parents.admitChildren(worker::wake), scheduler, watch).every(LOOK);
         running = new Running(
                 watch, worker, results, parents, schedules, declared, waiting, longRuns, takeOver, List.of(scheduler, takeover, housekeeping, reconciling));
         worker.start();
@@ -199,9 +200,20 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
         return current == null || !storesSchedules() || current.declared().hasReconciled();
     }
 
-    /** Takes nothing more and gives back what has not begun. */
+    /** Does nothing: a running task may still need a durable child while the node drains. */
     @Override
-    public void stop() {
+    public void stop() {}
+
+    /** Fails the futures that wait for results of durable tasks. The tasks stay stored. */
+    public void failResultWaits() {
+        Running current = running;
+        if (current != null) {
+            current.results().close();
+        }
+    }
+
+    /** Stops claiming tasks, and releases the claimed tasks that have not started. */
+    public void stopClaiming() {
         Running current = running;
         if (current != null) {
             current.worker().drain();

@@ -13,6 +13,10 @@ import java.util.stream.Collectors;
 import org.hatask.TaskContext;
 import org.hatask.TaskRejectedException;
 import org.hatask.TaskState;
+import org.hatask.cluster.ClusterView;
+import org.hatask.cluster.NodeState;
+import org.hatask.dispatch.RoleRouter;
+import org.hatask.execute.TaskDefinition;
 import org.hatask.execute.TaskExecutor;
 
 /**
@@ -32,6 +36,7 @@ final class WaitingParents {
 
     private final Map<CompletableFuture<?>, Wait> waits = new ConcurrentHashMap<>();
     private final TaskStore store;
+    private final TaskManager.Parts parts;
     private final TaskExecutor executor;
     private final Executor callbacks;
     private final Predicate<String> hasSlot;
@@ -42,6 +47,7 @@ final class WaitingParents {
     /** @param hasSlot whether a task of this name could start on this node now */
     WaitingParents(TaskStore store, TaskManager.Parts parts, Predicate<String> hasSlot, LongSupplier nanoTime) {
         this.store = store;
+        this.parts = parts;
         this.executor = parts.executor();
         this.callbacks = parts.callbacks();
         this.hasSlot = hasSlot;
@@ -55,6 +61,31 @@ final class WaitingParents {
             result.whenComplete((value, error) -> waits.remove(result));
         });
         return result;
+    }
+
+    /**
+     * Lets a draining node start the durable tasks that its running tasks wait for, if no other node can execute them.
+     *
+     * @param wake wakes the poller
+     */
+    void admitChildren(Runnable wake) {
+        ClusterView view = parts.cluster().view();
+        boolean draining = executor.drains().isActive() || view.self().state() == NodeState.DRAINED;
+        Set<String> names = Set.of();
+        if (draining && !waits.isEmpty()) {
+            List<String> ids =
+                    waits.values().stream().map(Wait::childId).limit(MAX_LOOKUPS).toList();
+            names = store.summaries(ids).stream()
+                    .filter(child -> !child.state().isFinal())
+                    .flatMap(child -> parts.registry().get().find(child.task()).stream())
+                    .filter(task -> !RoleRouter.anotherNodeCanExecute(view, task))
+                    .map(TaskDefinition::name)
+                    .collect(Collectors.toSet());
+        }
+        executor.drains().setAwaitedTasks(names);
+        if (!names.isEmpty()) {
+            wake.run();
+        }
     }
 
     void check() {

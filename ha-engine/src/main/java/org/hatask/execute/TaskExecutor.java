@@ -26,7 +26,6 @@ import org.hatask.Role;
 import org.hatask.TaskContext;
 import org.hatask.cluster.Mastership;
 import org.hatask.cluster.Node;
-import org.hatask.cluster.NodeState;
 import org.hatask.cluster.Partition;
 import org.hatask.supervision.Heap;
 import org.jspecify.annotations.Nullable;
@@ -45,11 +44,8 @@ public final class TaskExecutor implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(TaskExecutor.class);
     private static final long WATCH_MILLIS = 50;
-    private static final long IDLE_POLL_MILLIS = 2;
+    private static final long DRAIN_POLL_MILLIS = 2;
     private static final int RUNS_KEPT = 64;
-
-    /** How long an attempt that was told to stop may take to do so before nobody waits for it any more. */
-    private static final Duration DEAF_AFTER = Duration.ofSeconds(2);
 
     private final Mastership mastership;
     private final MasterAdmission masterTasks;
@@ -61,7 +57,7 @@ public final class TaskExecutor implements AutoCloseable {
     private final ThreadState threadState;
     private final DeadlockDetector deadlocks;
     private final Thread watchdog;
-    private final Set<IdleWait> idleWaits = ConcurrentHashMap.newKeySet();
+    private final Drains drains;
     private final CallerContext callerContext;
 
     /**
@@ -81,7 +77,6 @@ public final class TaskExecutor implements AutoCloseable {
     private final Map<String, Pace> paces = new ConcurrentHashMap<>();
     private final Map<String, LastDurations> runs = new ConcurrentHashMap<>();
     private final TaskObserver observer;
-    private volatile boolean draining;
     private volatile boolean closed;
     private volatile @Nullable String suspicion;
 
@@ -92,9 +87,6 @@ public final class TaskExecutor implements AutoCloseable {
      * @param abandoned attempts of this node that still run although their callers have stopped waiting
      */
     private record Pace(LongAdder completed, BusyEstimate busy, AtomicInteger abandoned) {}
-
-    /** A wait until no matching attempt runs. */
-    private record IdleWait(Predicate<RunningAttempt> which, CompletableFuture<Boolean> done) {}
 
     /** Wraps the call of a task's method. */
     public interface Decorator {
@@ -130,6 +122,7 @@ public final class TaskExecutor implements AutoCloseable {
                 new Shares((int) Math.min((long) settings.threads() + settings.queueCapacity(), Integer.MAX_VALUE));
         this.threads = new TaskThreads(settings);
         this.deadlocks = new DeadlockDetector(settings.virtualThreads());
+        this.drains = new Drains(running, runs::get, nanoTime);
         this.watchdog = new DaemonThreads("ha-watchdog-").newThread(this::watchUntilClosed);
         this.watchdog.start();
     }
@@ -272,7 +265,7 @@ public final class TaskExecutor implements AutoCloseable {
         int waiting = Math.max(0, others - threads);
         String what = "node " + self.get().id() + " runs " + Math.min(others, threads) + " calls of it and " + waiting
                 + " more wait";
-        return draining
+        return drains.isShuttingDown()
                 ? new Outcome.Refused(Refusal.DRAINING, what)
                 : new Outcome.Refused(
                         Refusal.BUSY,
@@ -287,7 +280,7 @@ public final class TaskExecutor implements AutoCloseable {
         long now = nanoTime.getAsLong();
         RunningAttempt entry = new RunningAttempt(attempt, mastership, nanoTime, journal, now);
         running.add(entry);
-        Outcome.Refused refused = admit(attempt, now);
+        Outcome.Refused refused = admit(attempt, entry.isDurable(), now);
         if (refused != null) {
             endUncalled(entry, refused);
         }
@@ -312,7 +305,7 @@ public final class TaskExecutor implements AutoCloseable {
 
     private void readAndRun(RunningAttempt entry, Supplier<@Nullable Object[]> arguments, Decorator decorator) {
         long now = nanoTime.getAsLong();
-        Outcome.Refused refused = admit(entry.details(), now);
+        Outcome.Refused refused = admit(entry.details(), entry.isDurable(), now);
         if (refused != null || !entry.begin(now)) {
             endUncalled(entry, refused != null ? refused : notStarted(entry));
             return;
@@ -328,7 +321,7 @@ public final class TaskExecutor implements AutoCloseable {
         }
         // That may have taken long, and what was allowed before it is not any more.
         now = nanoTime.getAsLong();
-        refused = admit(entry.details(), now);
+        refused = admit(entry.details(), entry.isDurable(), now);
         if (refused != null || entry.stopped() != null) {
             threadState.clear();
             endUncalled(entry, refused != null ? refused : notStarted(entry));
@@ -475,7 +468,7 @@ public final class TaskExecutor implements AutoCloseable {
     }
 
     /** Whether this node may start the attempt now; null when it may. */
-    private Outcome.@Nullable Refused admit(Attempt attempt, long now) {
+    private Outcome.@Nullable Refused admit(Attempt attempt, boolean stored, long now) {
         Node node = self.get();
         if (!node.acceptsTasks()) {
             return new Outcome.Refused(Refusal.NOT_ACCEPTING, "node " + node.id() + " executes no tasks");
@@ -485,12 +478,9 @@ public final class TaskExecutor implements AutoCloseable {
                     Refusal.NOT_ACCEPTING,
                     "node " + node.id() + " is out of the cluster, because it declares tasks differently; see its log");
         }
-        if (node.state() == NodeState.DRAINED) {
-            return new Outcome.Refused(Refusal.DRAINING, "node " + node.id() + " was drained by an operator");
-        }
-        // Requests that are still served here may have nobody else to turn to.
-        if (draining && !attempt.callerNode().equals(node.id())) {
-            return new Outcome.Refused(Refusal.DRAINING, "node " + node.id() + " is about to stop");
+        Outcome.Refused drained = drains.refusal(node, attempt, stored, now);
+        if (drained != null) {
+            return drained;
         }
         String suspected = suspicion;
         if (suspected != null) {
@@ -505,27 +495,16 @@ public final class TaskExecutor implements AutoCloseable {
     }
 
     /**
-     * Whether this node would begin an attempt of the task now, as far as it is concerned itself.
+     * Returns whether this node would start a stored attempt of the task now.
      *
      * @param partition whose master executes it
      */
     public boolean admits(TaskDefinition task, Partition partition) {
         long now = nanoTime.getAsLong();
         long deadline = now + TimeUnit.MILLISECONDS.toNanos(WATCH_MILLIS);
-        return !draining
-                && admit(
-                                new Attempt(
-                                        task,
-                                        "",
-                                        1,
-                                        partition,
-                                        mastership.heldEpoch(partition),
-                                        deadline,
-                                        self.get().id(),
-                                        "",
-                                        Trace.NONE),
-                                now)
-                        == null;
+        Attempt probe = new Attempt(
+                task, "", 1, partition, mastership.heldEpoch(partition), deadline, self.get().id(), "", Trace.NONE);
+        return admit(probe, true, now) == null;
     }
 
     /** What tasks know of their caller beside the arguments. */
@@ -614,14 +593,14 @@ public final class TaskExecutor implements AutoCloseable {
         while (!closed) {
             try {
                 LockSupport.parkNanos(
-                        TimeUnit.MILLISECONDS.toNanos(idleWaits.isEmpty() ? WATCH_MILLIS : IDLE_POLL_MILLIS));
+                        TimeUnit.MILLISECONDS.toNanos(drains.isActive() ? DRAIN_POLL_MILLIS : WATCH_MILLIS));
                 Thread.interrupted();
                 if (unreported != null) {
                     Throwable error = unreported;
                     unreported = null;
                     log.error("The watchdog of running tasks failed; it continues", error);
                 }
-                idleWaits.forEach(this::completeIfIdle);
+                drains.advance(nanoTime.getAsLong());
                 long now = System.nanoTime();
                 if (now - watched >= TimeUnit.MILLISECONDS.toNanos(WATCH_MILLIS)) {
                     watched = now;
@@ -748,18 +727,15 @@ public final class TaskExecutor implements AutoCloseable {
         return masterTasks;
     }
 
-    /**
-     * Completes when no attempt for the master of this partition runs any more, or when time is over; with whether none runs. One that was told
-     * to stop a while ago and goes on all the same is not waited for: the mastership would never be handed over because of it.
-     */
-    public CompletableFuture<Boolean> masterTasksEnded(Partition partition, Duration atMost) {
-        return ended(entry -> entry.isForMasterOf(partition) && !entry.isDeaf(DEAF_AFTER), atMost);
+    /** Returns the drains, which end running attempts before a hand-over or a shutdown. */
+    public Drains drains() {
+        return drains;
     }
 
     /** Whether an attempt for the master of this partition runs that has taken longer than this, or usually does. */
     public boolean runsLongMasterTask(Partition partition, Duration limit) {
         return running.stream()
-                .filter(entry -> entry.isForMasterOf(partition) && !entry.isDeaf(DEAF_AFTER))
+                .filter(entry -> entry.isForMasterOf(partition) && !entry.isDeaf(Drain.STOP_WAIT))
                 .anyMatch(entry -> {
                     Duration usual = usualDuration(entry.taskName());
                     return entry.age().compareTo(limit) >= 0 || usual != null && usual.compareTo(limit) >= 0;
@@ -768,6 +744,7 @@ public final class TaskExecutor implements AutoCloseable {
 
     /** The mastership of this epoch is over: stops the tasks that run under it. */
     public void stopMasterTasks(Partition partition, long epoch) {
+        drains.forget(partition, epoch);
         for (RunningAttempt entry : running) {
             if (entry.isForMasterOf(partition) && entry.details().epoch() == epoch) {
                 log.warn(
@@ -777,39 +754,6 @@ public final class TaskExecutor implements AutoCloseable {
                         epoch);
                 entry.stop(RunningAttempt.Stop.MASTERSHIP_LOST);
             }
-        }
-    }
-
-    /** From now on refuses what other nodes send; what of it only waits for a thread is refused, too. */
-    public void drain() {
-        draining = true;
-    }
-
-    /** Waits until nothing runs, or time is over; whether nothing runs. */
-    public boolean awaitIdle(Duration atMost) {
-        return ended(entry -> true, atMost).join();
-    }
-
-    /** Without a thread of its own: the watchdog looks every now and then. */
-    private CompletableFuture<Boolean> ended(Predicate<RunningAttempt> which, Duration atMost) {
-        IdleWait wait = new IdleWait(which, new CompletableFuture<>());
-        CompletableFuture<Boolean> done = wait.done();
-        completeIfIdle(wait);
-        if (closed) {
-            done.complete(false);
-        }
-        if (!done.isDone()) {
-            idleWaits.add(wait);
-            done.completeOnTimeout(false, Math.max(0, atMost.toMillis()), TimeUnit.MILLISECONDS);
-            done.whenComplete((ended, error) -> idleWaits.remove(wait));
-            LockSupport.unpark(watchdog);
-        }
-        return done;
-    }
-
-    private void completeIfIdle(IdleWait wait) {
-        if (running.stream().noneMatch(wait.which())) {
-            wait.done().complete(true);
         }
     }
 
@@ -868,7 +812,7 @@ public final class TaskExecutor implements AutoCloseable {
     /** Stops what still runs and refuses what still waits. */
     @Override
     public void close() {
-        draining = true;
+        drains.close();
         running.forEach(entry -> entry.stop(RunningAttempt.Stop.SHUTDOWN));
         threads.close().forEach(Runnable::run);
         closed = true;

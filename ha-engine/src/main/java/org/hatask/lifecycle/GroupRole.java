@@ -1,6 +1,5 @@
 package org.hatask.lifecycle;
 
-import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
@@ -8,9 +7,8 @@ import java.util.stream.Collectors;
 import org.hatask.cluster.ClusterState;
 import org.hatask.cluster.Partition;
 import org.hatask.coordination.groups.GroupListener;
+import org.hatask.execute.Drains;
 import org.hatask.execute.TaskExecutor;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * What follows for tasks when this node becomes master of parts of groups, and is it no more. Whether a task may begin the executor asks
@@ -18,15 +16,10 @@ import org.slf4j.LoggerFactory;
  */
 public final class GroupRole implements GroupListener {
 
-    private static final Logger log = LoggerFactory.getLogger(GroupRole.class);
-
     private final Supplier<TaskExecutor> executor;
     private final Audience audience;
     private final ClusterState cluster;
-    private final Duration drainTimeout;
-
-    /** How long calls may be held up only to spread the work. */
-    private final Duration patience;
+    private final Drains.Limits limits;
 
     /** Told when it has happened. */
     public interface Audience {
@@ -41,20 +34,16 @@ public final class GroupRole implements GroupListener {
     /**
      * @param executor looked up late, as it knows the mastership
      * @param audience told of what was gained and lost
-     * @param drainTimeout how long running tasks may take to end before a hand-over
-     * @param electionWait how long calls wait for a master
      */
     public GroupRole(
             Supplier<TaskExecutor> executor,
             Audience audience,
             ClusterState cluster,
-            Duration drainTimeout,
-            Duration electionWait) {
+            Drains.Limits limits) {
         this.executor = executor;
         this.audience = audience;
         this.cluster = cluster;
-        this.drainTimeout = drainTimeout;
-        this.patience = electionWait.dividedBy(3);
+        this.limits = limits;
     }
 
     @Override
@@ -75,24 +64,16 @@ public final class GroupRole implements GroupListener {
 
     @Override
     public CompletableFuture<?> handingOver(Partition partition, long epoch) {
-        return executor.get().masterTasksEnded(partition, drainTimeout).thenAccept(ended -> {
-            if (!ended) {
-                log.warn(
-                        "Tasks for the master of {} still run after {} and are interrupted: it is handed over",
-                        partition,
-                        drainTimeout);
-                executor.get().stopMasterTasks(partition, epoch);
-            }
-        });
+        return executor.get().drains().handOver(partition, epoch, limits);
     }
 
     @Override
     public boolean isBusy(Partition partition) {
-        return executor.get().runsLongMasterTask(partition, patience);
+        return executor.get().runsLongMasterTask(partition, limits.rebalancingHold());
     }
 
     @Override
     public CompletableFuture<Boolean> rebalancing(Partition partition, long epoch) {
-        return executor.get().masterTasksEnded(partition, patience);
+        return executor.get().drains().rebalance(partition, epoch, limits);
     }
 }

@@ -11,6 +11,7 @@ import org.hatask.cluster.MasterElection;
 import org.hatask.cluster.MastershipListener;
 import org.hatask.cluster.Operations;
 import org.hatask.cluster.Partition;
+import org.hatask.execute.Drains;
 import org.hatask.execute.TaskExecutor;
 import org.hatask.supervision.FirstError;
 import org.hatask.supervision.Supervised;
@@ -33,7 +34,7 @@ public final class MasterRole implements MastershipListener, Supervised {
     private final Supplier<Parts> parts;
     private final MastershipListener audience;
     private final Executor duties;
-    private final Duration drainTimeout;
+    private final Drains.Limits limits;
     private final FirstError errors = new FirstError("a promotion or demotion of this node");
 
     /** Belongs to the thread of the duties. */
@@ -102,9 +103,8 @@ public final class MasterRole implements MastershipListener, Supervised {
      * @param audience told when all is done, on the thread of the duties; of a hand-over when it begins, on the election's, and
      *     not waited for then
      * @param duties one thread
-     * @param drainTimeout how long running tasks may take to end before a hand-over
      */
-    public MasterRole(Supplier<Parts> parts, MastershipListener audience, Executor duties, Duration drainTimeout) {
+    public MasterRole(Supplier<Parts> parts, MastershipListener audience, Executor duties, Drains.Limits limits) {
         this.parts = parts;
         this.audience = audience;
         this.duties = step -> duties.execute(() -> {
@@ -114,7 +114,7 @@ public final class MasterRole implements MastershipListener, Supervised {
                 errors.report(e);
             }
         });
-        this.drainTimeout = drainTimeout;
+        this.limits = limits;
     }
 
     /** Fails if an {@link Error} left the node half promoted or half demoted. */
@@ -229,24 +229,18 @@ public final class MasterRole implements MastershipListener, Supervised {
 
     @Override
     public CompletableFuture<?> handingOver(long epoch, String cause) {
-        Gain gain = end();
+        // Admission stays open: the drain decides which calls are still served.
+        Gain gain = current;
+        if (gain != null) {
+            gain.over();
+        }
+        active = false;
         audience.handingOver(epoch, cause);
         CompletableFuture<Void> laidDown = parts.get()
                 .executor()
-                .masterTasksEnded(Partition.CLUSTER, drainTimeout)
-                .thenAcceptAsync(
-                        ended -> {
-                            if (!ended) {
-                                log.warn(
-                                        "Tasks of the master still run after {} and are interrupted: the mastership of"
-                                                + " epoch {} is handed over",
-                                        drainTimeout,
-                                        epoch);
-                                parts.get().executor().stopMasterTasks(Partition.CLUSTER, epoch);
-                            }
-                            layDown(gain);
-                        },
-                        duties);
+                .drains()
+                .handOver(Partition.CLUSTER, epoch, limits)
+                .thenRunAsync(() -> layDown(gain), duties);
         laidDown.whenComplete((done, error) -> errors.report(error));
         warnWhenLate(laidDown, epoch);
         return laidDown;
@@ -254,15 +248,16 @@ public final class MasterRole implements MastershipListener, Supervised {
 
     /** Two nodes with the beans of a primary would be worse than none: the hand-over waits, and says so. */
     private void warnWhenLate(CompletableFuture<Void> laidDown, long epoch) {
+        Duration late = limits.total().multipliedBy(2);
         laidDown.copy()
-                .orTimeout(drainTimeout.multipliedBy(2).toMillis(), TimeUnit.MILLISECONDS)
+                .orTimeout(late.toMillis(), TimeUnit.MILLISECONDS)
                 .whenComplete((done, error) -> {
                     if (error instanceof TimeoutException) {
                         log.error(
-                                "The duties of the master of epoch {} are still being laid down after {}, and the mastership"
+                                "The duties of the master of epoch {} are still being laid down after {}s, and the mastership"
                                         + " is not handed over before: a bean does not stop. To end it, end this process",
                                 epoch,
-                                drainTimeout.multipliedBy(2));
+                                late.toSeconds());
                     }
                 });
     }

@@ -5,14 +5,21 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.hatask.cluster.ClusterState;
+import org.hatask.cluster.ClusterView;
 import org.hatask.cluster.Coordination;
 import org.hatask.cluster.MasterElection;
 import org.hatask.cluster.Membership;
 import org.hatask.cluster.Node;
 import org.hatask.cluster.NodeState;
+import org.hatask.cluster.Orders;
 import org.hatask.coordination.groups.StoreGroups;
+import org.hatask.dispatch.Dispatcher;
+import org.hatask.dispatch.RoleRouter;
+import org.hatask.execute.Drains;
+import org.hatask.execute.TaskDefinition;
 import org.hatask.execute.TaskExecutor;
 import org.hatask.link.LinkTransport;
+import org.hatask.supervision.EngineThreads;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.context.SmartLifecycle;
@@ -21,17 +28,19 @@ import org.springframework.context.SmartLifecycle;
  * How this node joins the cluster and leaves it. Started last, when the web server answers already, and stopped first, while
  * it still answers: the phase lies above that of Spring Boot's graceful shutdown.
  *
- * <p>The order of leaving makes an orderly stop invisible. First nobody sends new work here: the member record says so, the
- * links say so, and what still arrives is refused, which moves it elsewhere. Then the tasks of the master end, and only then
- * the mastership goes, so that no two masters' tasks overlap. Then everything else ends, and last the record goes, since the
- * links to a member that answers must stay, and what a node has that is gone is taken from it.
+ * <p>The order of the steps makes an orderly stop invisible to callers. The member record first shows {@code DRAINING}, which keeps new
+ * work away. The running tasks then finish, and each mastership is handed over after its own tasks; see {@link Drains}. The record is
+ * removed last, because other nodes take over the tasks of a node that is not a member. All steps share one deadline.
  */
 public final class NodeLifecycle implements SmartLifecycle {
 
     private static final Logger log = LoggerFactory.getLogger(NodeLifecycle.class);
 
-    /** For the transaction that releases the mastership, after the tasks have ended. */
-    private static final Duration HAND_OVER = Duration.ofSeconds(4);
+    /** The time after the drain for releasing the masterships and the unfinished tasks. */
+    private static final Duration RELEASE = Duration.ofSeconds(1);
+
+    /** The time that removing the member record gets even after the deadline. */
+    private static final Duration SHORTEST_LEAVE = Duration.ofMillis(500);
 
     private final String clusterName;
     private final ClusterState cluster;
@@ -43,14 +52,16 @@ public final class NodeLifecycle implements SmartLifecycle {
     private final StoreGroups groups;
     private final TaskExecutor executor;
     private final LinkTransport transport;
-    private final Duration drainTimeout;
+    private final Dispatcher dispatcher;
+    private final Drains.Limits limits;
+    private final boolean operated;
     private volatile Runnable beforeLeaving = () -> {};
     private volatile boolean running;
 
     /**
      * @param self describes this node; asked at the start, when the port is known
      * @param admission waits until this node may join, and fails the startup if it may not
-     * @param drainTimeout how long running tasks may take to end at a stop
+     * @param operated whether the operator alone decides who is master
      */
     public NodeLifecycle(
             String clusterName,
@@ -63,7 +74,9 @@ public final class NodeLifecycle implements SmartLifecycle {
             StoreGroups groups,
             TaskExecutor executor,
             LinkTransport transport,
-            Duration drainTimeout) {
+            Dispatcher dispatcher,
+            Drains.Limits limits,
+            boolean operated) {
         this.clusterName = clusterName;
         this.cluster = cluster;
         this.self = self;
@@ -74,7 +87,9 @@ public final class NodeLifecycle implements SmartLifecycle {
         this.groups = groups;
         this.executor = executor;
         this.transport = transport;
-        this.drainTimeout = drainTimeout;
+        this.dispatcher = dispatcher;
+        this.limits = limits;
+        this.operated = operated;
     }
 
     /**
@@ -104,30 +119,23 @@ public final class NodeLifecycle implements SmartLifecycle {
         Node node = cluster.view().self().withState(NodeState.DRAINING);
         long start = System.nanoTime();
         log.info("Node {} drains: {} tasks run", node.id(), executor.inFlight());
+        long drainEnd = start + limits.timeout().toNanos();
+        long end = start + limits.total().plus(RELEASE).toNanos();
+
+        // Before the state changes, which starts the hand-overs: they share the deadline of the shutdown.
+        CompletableFuture<Boolean> drained = executor.drains().shutDown(node.id(), limits, new Peers());
         cluster.setSelf(node);
-        executor.drain();
-        transport.goAway();
         membership.selfChanged();
-        Duration atMost = drainTimeout.plus(HAND_OVER);
-        CompletableFuture<Void> groupsHandedOver =
-                groups.resign().completeOnTimeout(null, atMost.toMillis(), TimeUnit.MILLISECONDS);
-        election.resign("shutdown of " + node.id(), atMost);
-        groupsHandedOver.join();
+        CompletableFuture<Void> groupsHandedOver = groups.resign();
+        election.resign("shutdown of " + node.id(), until(end));
+        await(groupsHandedOver, until(end));
         long handedOver = System.nanoTime();
-        Duration left = drainTimeout.minusNanos(handedOver - start);
-        if (!executor.awaitIdle(left.isNegative() ? Duration.ZERO : left)) {
-            log.warn(
-                    "{} tasks still run after {} ms and will be interrupted: {}",
-                    executor.inFlight(),
-                    TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start),
-                    executor.running());
-        }
-        try {
-            beforeLeaving.run();
-        } catch (RuntimeException e) {
-            log.error("What was to end before this node leaves has failed. It leaves all the same", e);
-        }
-        membership.leave();
+        await(drained, until(end));
+        transport.goAway();
+        dispatcher.awaitCalls(until(drainEnd));
+
+        await(inBackground(beforeLeaving), until(end));
+        await(inBackground(membership::leave), until(end).plus(SHORTEST_LEAVE));
         running = false;
         log.info(
                 "Node {} has left cluster '{}': mastership handed over after {} ms, drained after {} ms",
@@ -135,6 +143,51 @@ public final class NodeLifecycle implements SmartLifecycle {
                 clusterName,
                 (handedOver - start) / 1_000_000,
                 (System.nanoTime() - start) / 1_000_000);
+    }
+
+    private static Duration until(long deadline) {
+        return Duration.ofNanos(Math.max(0, deadline - System.nanoTime()));
+    }
+
+    /** Runs a step that may block on an unreachable store. */
+    private static CompletableFuture<Void> inBackground(Runnable step) {
+        return CompletableFuture.runAsync(
+                step, work -> EngineThreads.create("ha-leave", work).start());
+    }
+
+    private static void await(CompletableFuture<?> step, Duration atMost) {
+        step.<Boolean>handle((result, error) -> {
+                    if (error != null) {
+                        log.error("A step of the shutdown failed. The node leaves the cluster anyway", error);
+                    }
+                    return true;
+                })
+                .completeOnTimeout(false, atMost.toMillis(), TimeUnit.MILLISECONDS)
+                .join();
+    }
+
+    private final class Peers implements Drains.Peers {
+
+        @Override
+        public boolean canExecute(TaskDefinition task) {
+            return RoleRouter.anotherNodeCanExecute(cluster.view(), task);
+        }
+
+        @Override
+        public boolean hasSuccessor() {
+            ClusterView view = cluster.view();
+            Orders.Appointment appointment = view.orders().appointment();
+            return view.members().stream()
+                    .filter(node -> node.mayLead() && !node.isSameProcessAs(view.self()))
+                    .anyMatch(node -> !operated || appointment != null && appointment.appoints(node));
+        }
+
+        @Override
+        public boolean areStopping() {
+            ClusterView view = cluster.view();
+            return view.members().stream()
+                    .anyMatch(node -> node.state() == NodeState.DRAINING && !node.isSameProcessAs(view.self()));
+        }
     }
 
     @Override

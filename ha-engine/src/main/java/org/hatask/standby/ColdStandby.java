@@ -15,6 +15,7 @@ import org.hatask.HaException;
 import org.hatask.cluster.MasterDuties;
 import org.hatask.standby.PrimaryScope.Phase;
 import org.hatask.standby.StandbyStatus.State;
+import org.hatask.supervision.EngineThreads;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -287,6 +288,20 @@ public final class ColdStandby
         } finally {
             scope.work().unlock();
         }
+    }
+
+    /** Stops on another thread, so that a bean that does not stop cannot delay the shutdown beyond Spring's timeout. */
+    @Override
+    public void stop(Runnable callback) {
+        Thread thread = EngineThreads.create("ha-standby-stop", () -> {
+            try {
+                stop();
+            } finally {
+                callback.run();
+            }
+        });
+        thread.setContextClassLoader(context.getClassLoader());
+        thread.start();
     }
 
     @Override

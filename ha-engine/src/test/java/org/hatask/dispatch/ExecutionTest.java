@@ -101,6 +101,8 @@ class ExecutionTest {
                 node("n1"), List.of(members), master, null, null, 7, Orders.NONE, new CompletableFuture<>());
     }
 
+    private @Nullable Long lastStop;
+
     private Execution execution(String method) {
         return execution(method, false, null);
     }
@@ -128,6 +130,7 @@ class ExecutionTest {
                         MasterOutlook.ELECTED,
                         () -> stopped,
                         ELECTION_WAIT,
+                        () -> lastStop,
                         () -> nanos,
                         budget,
                         recorder));

@@ -755,16 +755,14 @@ class TaskExecutorTest {
                 })
                 .join());
         entered.await();
-        assertThat(executor.masterTasksEnded(Partition.CLUSTER, Duration.ofMillis(50))
-                        .join())
-                .isFalse();
+        CompletableFuture<Boolean> handedOver =
+                executor.drains().handOver(Partition.CLUSTER, 4, new Drains.Limits(LONG, LONG));
+        assertThat(handedOver).isNotDone();
 
         executor.cancel("t1", 1, "test");
         pass(Duration.ofSeconds(2));
 
-        assertThat(executor.masterTasksEnded(Partition.CLUSTER, LONG))
-                .succeedsWithin(LONG)
-                .isEqualTo(true);
+        assertThat(handedOver).succeedsWithin(LONG).isEqualTo(true);
         assertThat(deaf).isNotDone();
         leave.countDown();
         assertThat(deaf).succeedsWithin(LONG);
@@ -776,16 +774,30 @@ class TaskExecutorTest {
         desk.entered.await();
         CompletableFuture<Outcome> waiting = executor.submit(attempt("hold"), () -> new Object[] {"b"});
 
-        executor.drain();
+        Drains.Peers peers = new Drains.Peers() {
+            @Override
+            public boolean canExecute(TaskDefinition task) {
+                return true;
+            }
 
-        assertThat(executor.awaitIdle(Duration.ofMillis(20))).isFalse();
-        assertThat(executor.masterTasksEnded(Partition.CLUSTER, Duration.ZERO).join())
-                .isTrue();
+            @Override
+            public boolean hasSuccessor() {
+                return true;
+            }
+
+            @Override
+            public boolean areStopping() {
+                return false;
+            }
+        };
+        CompletableFuture<Boolean> drained = executor.drains().shutDown("n1", new Drains.Limits(LONG, LONG), peers);
+
+        assertThat(drained).isNotDone();
         assertRefused(executor.submit(attempt("hold"), () -> new Object[] {"c"}), Refusal.DRAINING);
         desk.leave.countDown();
         assertThat(running).succeedsWithin(LONG).isEqualTo(new Outcome.Succeeded("a"));
         assertRefused(waiting, Refusal.DRAINING);
-        assertThat(executor.awaitIdle(LONG)).isTrue();
+        assertThat(drained).succeedsWithin(LONG).isEqualTo(true);
     }
 
     @Test

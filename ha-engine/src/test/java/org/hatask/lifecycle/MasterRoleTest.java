@@ -25,6 +25,7 @@ import org.hatask.cluster.Operations;
 import org.hatask.cluster.OperatorAction;
 import org.hatask.execute.Attempt;
 import org.hatask.execute.CallerContext;
+import org.hatask.execute.Drains;
 import org.hatask.execute.ExecutorSettings;
 import org.hatask.execute.Outcome;
 import org.hatask.execute.Refusal;
@@ -60,6 +61,8 @@ class MasterRoleTest {
             .values()
             .iterator()
             .next();
+
+    private static final Drains.Limits LIMITS = new Drains.Limits(Duration.ofSeconds(20), Duration.ofSeconds(30));
 
     private final List<String> happened = new ArrayList<>();
     private final Queue<Runnable> dutiesThread = new ConcurrentLinkedQueue<>();
@@ -164,7 +167,7 @@ class MasterRoleTest {
                 () -> new MasterRole.Parts(executor, election, operations, which),
                 audience,
                 dutiesThread::add,
-                Duration.ofSeconds(20));
+                LIMITS);
     }
 
     private void runDuties() {
@@ -380,7 +383,7 @@ class MasterRoleTest {
     }
 
     @Test
-    void aHandOverWaitsForWhatRunsAndAdmitsNothingNew() throws Exception {
+    void aHandOverServesCallsWhileItWaitsForARunningCallAndNoneAfterwards() throws Exception {
         MasterRole role = role(duties);
         held.set(3);
         role.gained(3);
@@ -397,7 +400,7 @@ class MasterRoleTest {
 
         CompletableFuture<?> quiet = role.handingOver(3, "promotion of n2");
 
-        assertThat(attempt()).isInstanceOf(Outcome.Refused.class);
+        assertThat(attempt()).isInstanceOf(Outcome.Succeeded.class);
         assertThat(quiet).isNotDone();
         leave.countDown();
         assertThat(running).succeedsWithin(Duration.ofSeconds(20)).isInstanceOf(Outcome.Succeeded.class);
@@ -405,6 +408,7 @@ class MasterRoleTest {
         runDuties();
         assertThat(quiet).succeedsWithin(Duration.ofSeconds(20));
         assertThat(happened).endsWith("lay down 3");
+        assertThat(attempt()).isInstanceOf(Outcome.Refused.class);
     }
 
     @Test
@@ -428,7 +432,7 @@ class MasterRoleTest {
                 () -> new MasterRole.Parts(executor, election, operations, MasterDuties.NONE),
                 watching,
                 dutiesThread::add,
-                Duration.ofSeconds(20));
+                LIMITS);
         held.set(3);
         role[0].gained(3);
         runDuties();

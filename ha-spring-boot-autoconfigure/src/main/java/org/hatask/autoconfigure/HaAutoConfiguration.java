@@ -73,6 +73,7 @@ import org.springframework.cloud.client.loadbalancer.reactive.ReactiveLoadBalanc
 import org.springframework.cloud.loadbalancer.annotation.LoadBalancerClientSpecification;
 import org.springframework.cloud.loadbalancer.core.ReactorServiceInstanceLoadBalancer;
 import org.springframework.cloud.loadbalancer.support.LoadBalancerClientFactory;
+import org.springframework.context.ApplicationContext;
 import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
@@ -415,6 +416,8 @@ public class HaAutoConfiguration {
             StoreGroups groups,
             TaskExecutor executor,
             LinkTransport transport,
+            Dispatcher dispatcher,
+            HaProperties properties,
             Environment environment) {
         cluster.addListener((before, after) -> transport.retainOnly(after.members()));
         return new NodeLifecycle(
@@ -429,6 +432,13 @@ public class HaAutoConfiguration {
                 groups,
                 executor,
                 transport,
-                HaCoordinationAutoConfiguration.drainTimeout(environment));
+                dispatcher,
+                HaCoordinationAutoConfiguration.drainLimits(properties, environment),
+                properties.strategy() == HaProperties.Strategy.MANUAL);
+    }
+
+    @Bean
+    static ShutdownDeadline haShutdownDeadline(ApplicationContext context) {
+        return new ShutdownDeadline(context);
     }
 }

@@ -1,7 +1,6 @@
 package org.hatask.autoconfigure;
 
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -26,6 +25,7 @@ import org.hatask.coordination.jdbc.JdbcCoordinationSettings;
 import org.hatask.coordination.jdbc.JdbcStore;
 import org.hatask.coordination.memory.MemoryServer;
 import org.hatask.coordination.memory.MemoryStore;
+import org.hatask.execute.Drains;
 import org.hatask.execute.TaskExecutor;
 import org.hatask.lifecycle.ClusterEvents;
 import org.hatask.lifecycle.GroupRole;
@@ -253,8 +253,7 @@ public class HaCoordinationAutoConfiguration {
                         SingletonSupplier.of(() -> beans.getBean(TaskExecutor.class)),
                         events,
                         cluster,
-                        drainTimeout(environment),
-                        properties.election().waitTime()));
+                        drainLimits(properties, environment)));
     }
 
     @Bean
@@ -279,6 +278,7 @@ public class HaCoordinationAutoConfiguration {
             ClusterEvents events,
             ObjectProvider<RoleReadiness> readiness,
             ObjectProvider<MasterDuties> duties,
+            HaProperties properties,
             Environment environment) {
         return new MasterRole(
                 SingletonSupplier.of(() -> new MasterRole.Parts(
@@ -288,7 +288,7 @@ public class HaCoordinationAutoConfiguration {
                         duties.getIfAvailable(() -> MasterDuties.NONE))),
                 new Audience(threads.events(), events, SingletonSupplier.of(readiness::getObject)),
                 threads.duties(),
-                drainTimeout(environment));
+                drainLimits(properties, environment));
     }
 
     @Bean
@@ -296,10 +296,9 @@ public class HaCoordinationAutoConfiguration {
         return role::prepare;
     }
 
-    /** How long running tasks may take to end before a stop or a hand-over. */
-    static Duration drainTimeout(Environment environment) {
-        return environment.getProperty(
-                "spring.lifecycle.timeout-per-shutdown-phase", Duration.class, Duration.ofSeconds(30));
+    static Drains.Limits drainLimits(HaProperties properties, Environment environment) {
+        return new Drains.Limits(
+                ShutdownDeadline.drainTimeout(environment), properties.election().waitTime());
     }
 
     /** Listeners of the application are told on the thread that tells them everything. */

@@ -45,7 +45,7 @@ public class HaStandbyAutoConfiguration {
         return new ColdStandby(
                 context,
                 marked,
-                HaCoordinationAutoConfiguration.drainTimeout(environment),
+                ShutdownDeadline.drainTimeout(environment),
                 Clock.systemUTC(),
                 System::nanoTime);
     }

@@ -22,9 +22,9 @@ public interface GroupListener {
     void lost(Map<Partition, Long> epochs, String cause);
 
     /**
-     * It is about to hand this one over. It still is its master; nothing new may begin.
+     * Starts the hand-over of a partition. This node stays its master until the returned future completes.
      *
-     * @return completes, with whatever, when no task of this partition runs any more
+     * @return completes, with whatever, when no task of this partition runs or can start any more
      */
     CompletableFuture<?> handingOver(Partition partition, long epoch);
 

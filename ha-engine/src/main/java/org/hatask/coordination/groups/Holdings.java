@@ -36,7 +36,7 @@ final class Holdings {
 
     enum Phase {
         LEADING,
-        /** Still master, but nothing new begins. Ends when what runs has ended, or goes back where the move can wait. */
+        /** Still master, while the listener ends the running tasks. Goes back to LEADING if a move that can wait does not succeed. */
         ENDING,
         /** Master no more: nothing runs, and who is the next is being written. */
         ENDED
@@ -80,7 +80,7 @@ final class Holdings {
 
     boolean keeps(Partition partition) {
         Held known = snapshot.held().get(partition);
-        return known != null && known.told && known.phase == Phase.LEADING;
+        return known != null && known.told && known.phase != Phase.ENDED;
     }
 
     /** Whether a move waits for a task, so that the assignment is to be followed again in a while. */
