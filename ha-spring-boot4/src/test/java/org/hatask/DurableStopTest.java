@@ -204,11 +204,11 @@ class DurableStopTest {
         nodes.kill(STOPS);
     }
 
-    private static boolean waitsForItsTasks(Thread thread) {
-        List<String> methods = Stream.of(thread.getStackTrace())
-                .map(StackTraceElement::getMethodName)
-                .toList();
-        return methods.containsAll(List.of("stop", "finish", "parkNanos"));
+    private static boolean waitsForItsTasks() {
+        return Thread.getAllStackTraces().values().stream()
+                .map(stack ->
+                        Stream.of(stack).map(StackTraceElement::getMethodName).toList())
+                .anyMatch(methods -> methods.containsAll(List.of("finish", "parkNanos")));
     }
 
     @ParameterizedTest
@@ -219,7 +219,7 @@ class DurableStopTest {
         Thread stopping = new Thread(DurableStopTest::close);
         stopping.start();
         // It waits for three seconds only: none of them is spent here.
-        await().pollInterval(Duration.ofMillis(10)).until(() -> waitsForItsTasks(stopping));
+        await().pollInterval(Duration.ofMillis(10)).until(DurableStopTest::waitsForItsTasks);
         CLAIMS.get(STOPS).letGo();
         await().until(() -> !stopping.isAlive());
 

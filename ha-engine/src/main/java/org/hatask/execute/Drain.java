@@ -251,9 +251,11 @@ final class Drain {
         }
     }
 
-    /** Interrupts the restartable attempts once nothing but them and nested calls is left. */
+    /** Interrupts the restartable attempts once only they, nested calls and quick calls are left. */
     private void restartElsewhere(List<RunningAttempt> open, Stop stop) {
-        if (open.stream().filter(entry -> entry.details().depth() == 0).allMatch(rules.restartable())) {
+        if (open.stream()
+                .filter(entry -> entry.details().depth() == 0 && !isQuick(entry.taskName()))
+                .allMatch(rules.restartable())) {
             interrupted.addAll(open);
             for (RunningAttempt entry : open) {
                 if (rules.restartable().test(entry) && !entry.isCancelled()) {

@@ -56,6 +56,9 @@ class ExecutionTest {
         @HaTask(timeout = "10s", role = Role.WORKER)
         public void worker() {}
 
+        @HaTask(timeout = "10m", role = Role.WORKER)
+        public void patientWorker() {}
+
         @HaTask(timeout = "10m", role = Role.MASTER)
         public void master() {}
 
@@ -961,6 +964,28 @@ class ExecutionTest {
         assertThat(thrown(execution("master").next()))
                 .isInstanceOf(NoMasterException.class)
                 .hasMessageContaining("This node is about to stop");
+    }
+
+    @Test
+    void aCallWaitsLongerForAWorkerThatRestarts() {
+        view = view(new Master("n1", "n1-a", 7, Instant.EPOCH, "elected"), n1);
+        lastStop = nanos;
+        Execution execution = execution("patientWorker");
+
+        nanos += ELECTION_WAIT.multipliedBy(3).toNanos();
+        assertThat(execution.next()).isInstanceOf(Step.Wait.class);
+        nanos += ELECTION_WAIT.toNanos();
+        assertThat(thrown(execution.next())).isInstanceOf(NoNodeAvailableException.class);
+    }
+
+    @Test
+    void aNestedCallOnAStoppingNodeWaitsForTheInterruptOfItsParentInsteadOfFailing() {
+        Node stopping = n1.withState(NodeState.DRAINING);
+        view = new ClusterView(
+                stopping, List.of(stopping), null, null, null, 7, Orders.NONE, new CompletableFuture<>());
+        depth = 1;
+
+        assertThat(execution("master").next()).isInstanceOf(Step.Wait.class);
     }
 
     @Test
