@@ -56,6 +56,7 @@ final class AttemptRunner {
     private final ChangeWriter starts;
     private final ChangeWriter writer;
     private final LongAdder superseded = new LongAdder();
+    private volatile boolean shuttingDown;
     /** An error between two steps of a task would leave the task claimed forever, under a lease that is still renewed. */
     private final FirstError errors = new FirstError("the bookkeeping of a durable task");
 
@@ -192,6 +193,9 @@ final class AttemptRunner {
             end(held, now -> now.givenBack(store.now()));
             return;
         }
+        if (shuttingDown) {
+            writer.change(held, stored -> stored.excused(record.attempt()));
+        }
         CompletableFuture<Outcome> outcome;
         try {
             outcome = executor.submit(
@@ -295,6 +299,7 @@ final class AttemptRunner {
      * not count towards the poison limit, even if no other node saw the shutdown.
      */
     void recordShutdown() {
+        shuttingDown = true;
         for (TaskInHand held : hand.all()) {
             Attempt attempt = held.attempt();
             // A task that has called System.exit is the cause of the shutdown, and would stop one node after the other.

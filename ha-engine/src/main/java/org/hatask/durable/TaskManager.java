@@ -200,9 +200,14 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
         return current == null || !storesSchedules() || current.declared().hasReconciled();
     }
 
-    /** Does nothing: a running task may still need a durable child while the node drains. */
+    /** Records the shutdown in the running attempts. Claiming continues, because a running task may still need a durable child. */
     @Override
-    public void stop() {}
+    public void stop() {
+        Running current = running;
+        if (current != null) {
+            current.worker().recordShutdown();
+        }
+    }
 
     /** Fails the futures that wait for results of durable tasks. The tasks stay stored. */
     public void failResultWaits() {

@@ -173,6 +173,11 @@ final class TaskWorker {
         runner.recordShutdown();
     }
 
+    /** See {@link AttemptRunner#recordShutdown}. */
+    void recordShutdown() {
+        runner.recordShutdown();
+    }
+
     /** Returns whether a task of this name could start on this node now. */
     boolean hasSlot(String task) {
         return hand.places(List.of(task)).getOrDefault(task, 0) > 0;

@@ -18,6 +18,7 @@ import org.hatask.cluster.NodeState;
 import org.hatask.dispatch.RoleRouter;
 import org.hatask.execute.TaskDefinition;
 import org.hatask.execute.TaskExecutor;
+import org.hatask.execute.TaskRegistry;
 
 /**
  * Ends the deadlock in which every durable task on this node waits for the result of another durable task, and that task has no slot to start
@@ -75,9 +76,10 @@ final class WaitingParents {
         if (draining && !waits.isEmpty()) {
             List<String> ids =
                     waits.values().stream().map(Wait::childId).limit(MAX_LOOKUPS).toList();
+            TaskRegistry registry = parts.registry().get();
             names = store.summaries(ids).stream()
                     .filter(child -> !child.state().isFinal())
-                    .flatMap(child -> parts.registry().get().find(child.task()).stream())
+                    .flatMap(child -> registry.find(registry.currentName(child.task())).stream())
                     .filter(task -> !RoleRouter.anotherNodeCanExecute(view, task))
                     .map(TaskDefinition::name)
                     .collect(Collectors.toSet());

@@ -59,6 +59,9 @@ public final class Drains {
 
         /** Returns whether another node is stopping too, so that its tasks may still call the master. */
         boolean areStopping();
+
+        /** Returns whether another node is stopping too, and has reported running tasks in its last heartbeat. */
+        boolean areStoppingWithTasks();
     }
 
     private record HandOver(long epoch, Drain drain) {}
@@ -160,9 +163,14 @@ public final class Drains {
     /** Without a successor, the tasks that still run in the cluster have no other master for their nested calls. */
     private boolean isLastMasterNeeded(Partition partition) {
         Shutdown current = shutdown;
-        return current != null
-                && !current.peers().hasSuccessor()
-                && (hasWork(current) || partition.isCluster() && current.peers().areStopping());
+        if (current == null || current.peers().hasSuccessor()) {
+            return false;
+        }
+        // Only the master of the cluster waits until the others have left. Masters of groups would wait for each other.
+        return hasWork(current)
+                || (partition.isCluster()
+                        ? current.peers().areStopping()
+                        : current.peers().areStoppingWithTasks());
     }
 
     private static boolean isRestartable(TaskDefinition task) {

@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.hatask.cluster.ClusterState;
 import org.hatask.cluster.ClusterView;
 import org.hatask.cluster.Coordination;
@@ -18,6 +19,7 @@ import org.hatask.dispatch.RoleRouter;
 import org.hatask.execute.Drains;
 import org.hatask.execute.TaskDefinition;
 import org.hatask.execute.TaskExecutor;
+import org.hatask.link.LinkInfo;
 import org.hatask.link.LinkTransport;
 import org.hatask.supervision.EngineThreads;
 import org.slf4j.Logger;
@@ -184,9 +186,21 @@ public final class NodeLifecycle implements SmartLifecycle {
 
         @Override
         public boolean areStopping() {
+            return stopping().findAny().isPresent();
+        }
+
+        @Override
+        public boolean areStoppingWithTasks() {
+            return stopping().anyMatch(node -> transport.links().stream()
+                    .filter(link -> link.incarnation().equals(node.incarnation()))
+                    .map(LinkInfo::report)
+                    .anyMatch(report -> report != null && report.inFlight() > 0));
+        }
+
+        private Stream<Node> stopping() {
             ClusterView view = cluster.view();
             return view.members().stream()
-                    .anyMatch(node -> node.state() == NodeState.DRAINING && !node.isSameProcessAs(view.self()));
+                    .filter(node -> node.state() == NodeState.DRAINING && !node.isSameProcessAs(view.self()));
         }
     }
 

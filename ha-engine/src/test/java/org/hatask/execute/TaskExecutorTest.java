@@ -789,6 +789,11 @@ class TaskExecutorTest {
             public boolean areStopping() {
                 return false;
             }
+
+            @Override
+            public boolean areStoppingWithTasks() {
+                return false;
+            }
         };
         CompletableFuture<Boolean> drained = executor.drains().shutDown("n1", new Drains.Limits(LONG, LONG), peers);
 
