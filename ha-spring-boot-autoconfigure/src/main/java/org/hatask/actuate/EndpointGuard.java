@@ -29,7 +29,8 @@ public final class EndpointGuard {
     private final Set<String> names;
 
     /**
-     * @param onlyThisMachine whether others find nothing here
+     * @param onlyThisMachine whether to hide the endpoint from requests that seem to come from elsewhere. This is a guess, which a
+     *     proxy can defeat
      * @param names by which this node is addressed, besides {@code localhost} and any IP address
      */
     public EndpointGuard(boolean onlyThisMachine, Stream<String> names) {

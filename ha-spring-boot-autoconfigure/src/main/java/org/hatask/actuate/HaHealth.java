@@ -28,18 +28,24 @@ public final class HaHealth {
     private final Coordination coordination;
     private final Supplier<@Nullable StandbyStatus> standby;
     private final HaReporter reporter;
+    private final boolean detailed;
 
+    /**
+     * @param detailed whether the application exposes the full report. Otherwise the details have no concerns, errors or addresses
+     */
     public HaHealth(
             ClusterState cluster,
             Mastership mastership,
             Coordination coordination,
             Supplier<@Nullable StandbyStatus> standby,
-            HaReporter reporter) {
+            HaReporter reporter,
+            boolean detailed) {
         this.cluster = cluster;
         this.mastership = mastership;
         this.coordination = coordination;
         this.standby = standby;
         this.reporter = reporter;
+        this.detailed = detailed;
     }
 
     /** How it is now. Thread-safe. */
@@ -48,31 +54,30 @@ public final class HaHealth {
         Coordination.Status status = coordination.status();
         Master master = view.master();
         Map<String, Object> details = new LinkedHashMap<>();
-        if (!view.isJoined()) {
-            details.put(
-                    "reason",
-                    "this node has not joined the cluster; its coordination at " + status.connectString() + " is "
-                            + status.state());
-        }
         details.put("node", view.self().id());
         details.put("role", mastership.isHeld() ? "MASTER" : "WORKER");
         details.put("master", master == null ? "none" : master.nodeId());
         details.put("epoch", view.lastEpoch());
         details.put("members", view.members().size());
         details.put("coordination", status.state());
-        if (status.problem() != null) {
+        HaReport.Status judged = reporter.status();
+        details.put("status", detailed ? judged : HaOverview.Status.of(judged));
+        Supervisor.Failure failure = reporter.engineFailure();
+        if (failure != null) {
+            details.put("reason", "the engine has failed" + (detailed ? ": " + failure.reason() : ""));
+        } else if (!view.isJoined()) {
+            details.put(
+                    "reason",
+                    "this node has not joined the cluster; its coordination"
+                            + (detailed ? " at " + status.connectString() : "") + " is " + status.state());
+        }
+        if (detailed && status.problem() != null) {
             details.put("problem", status.problem());
         }
         StandbyStatus beans = standby.get();
-        if (beans != null) {
+        if (detailed && beans != null) {
             details.put("standby", beans);
         }
-        details.put("status", reporter.status());
-        Supervisor.Failure failure = reporter.engineFailure();
-        if (failure != null) {
-            details.put("reason", "the engine has failed: " + failure.reason());
-            return new Report("DOWN", details);
-        }
-        return new Report(view.isJoined() ? "UP" : "OUT_OF_SERVICE", details);
+        return new Report(failure != null ? "DOWN" : view.isJoined() ? "UP" : "OUT_OF_SERVICE", details);
     }
 }

@@ -12,16 +12,19 @@ import org.springframework.boot.context.event.ApplicationEnvironmentPreparedEven
 import org.springframework.boot.context.logging.LoggingApplicationListener;
 import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.context.properties.source.ConfigurationPropertySource;
+import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
 import org.springframework.context.ApplicationListener;
 import org.springframework.core.Ordered;
 import org.springframework.core.env.ConfigurableEnvironment;
+import org.springframework.core.env.Environment;
 import org.springframework.core.env.MapPropertySource;
 import org.springframework.core.env.PropertySource;
 import org.springframework.util.ClassUtils;
 
 /**
  * Defaults that depend on where the application runs, each of which gives way to whatever it says: with the development
- * server, {@code /actuator/ha} is exposed beside {@code /actuator/health}, though to this machine alone; no endpoint opens only
+ * server, {@code /actuator/ha} is exposed beside {@code /actuator/health}, as {@link EndpointExposure} describes; no endpoint opens only
  * because the starter brings its library; libraries that the starter brings along are quiet where the engine says the same
  * in its own words; and a test joins no cluster.
  */
@@ -86,7 +89,7 @@ final class HaDefaults implements ApplicationListener<ApplicationEnvironmentPrep
                     .addAfter(OF_TESTS, new MapPropertySource("ha-test", Map.of(ENABLED, "false")));
         }
         Map<String, Object> defaults = new HashMap<>(LOG_LEVELS);
-        if (!isSet(environment, INCLUDE) && isForDevelopment(environment) && canTellWhoAsks()) {
+        if (!isSet(environment, INCLUDE) && isForDevelopment(environment)) {
             defaults.put(INCLUDE, "health,ha");
         }
         if (!hasOtherModulesOfSpringCloud()) {
@@ -103,10 +106,15 @@ final class HaDefaults implements ApplicationListener<ApplicationEnvironmentPrep
         return "false".equalsIgnoreCase(environment.getProperty(ENABLED));
     }
 
-    /** Whether it is by our default that the endpoint can be reached, so that only this machine shall reach it. */
-    static boolean hasExposedTheEndpoint(ConfigurableEnvironment environment) {
-        PropertySource<?> defaults = environment.getPropertySources().get(SOURCE);
-        return defaults != null && defaults.containsProperty(INCLUDE);
+    /** Returns whether the exposure list in effect is the default from this class. A source that was added later can override it. */
+    static boolean hasExposedTheEndpoint(Environment environment) {
+        for (ConfigurationPropertySource source : ConfigurationPropertySources.get(environment)) {
+            if (new Binder(source).bind(INCLUDE, Bindable.listOf(String.class)).isBound()) {
+                return source.getUnderlyingSource() instanceof PropertySource<?> named
+                        && named.getName().equals(SOURCE);
+            }
+        }
+        return false;
     }
 
     /** On the development server, and behind no proxy, whose requests would all come from this machine. */
@@ -121,14 +129,6 @@ final class HaDefaults implements ApplicationListener<ApplicationEnvironmentPrep
                         .noneMatch(property -> isSet(environment, property))
                 && !"jdbc".equalsIgnoreCase(environment.getProperty("ha.coordination.type"))
                 && CloudPlatform.getActive(environment) == null;
-    }
-
-    /** {@link HaEndpointGuardConfiguration} knows these two. */
-    private static boolean canTellWhoAsks() {
-        return Stream.of(
-                        "org.springframework.web.servlet.DispatcherServlet",
-                        "org.springframework.web.reactive.DispatcherHandler")
-                .anyMatch(type -> ClassUtils.isPresent(type, HaDefaults.class.getClassLoader()));
     }
 
     private static boolean isSet(ConfigurableEnvironment environment, String property) {

@@ -6,6 +6,7 @@ import java.util.function.Supplier;
 import org.hatask.actuate.DurableDesk;
 import org.hatask.actuate.HaEndpoint;
 import org.hatask.actuate.HaHealth;
+import org.hatask.actuate.HaOverviewExtension;
 import org.hatask.actuate.HaReport;
 import org.hatask.actuate.HaReporter;
 import org.hatask.actuate.OutageLog;
@@ -27,11 +28,17 @@ import org.hatask.supervision.Supervisor;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.actuate.autoconfigure.endpoint.condition.ConditionalOnAvailableEndpoint;
+import org.springframework.boot.actuate.endpoint.OperationFilter;
+import org.springframework.boot.actuate.endpoint.web.WebOperation;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.core.env.Environment;
+import org.springframework.util.ClassUtils;
 
 /** What operators see, where Spring Boot's actuator is there. */
 @AutoConfiguration(after = {HaAutoConfiguration.class, HaStandbyAutoConfiguration.class})
@@ -47,6 +54,41 @@ public class HaEndpointAutoConfiguration {
     @ConditionalOnAvailableEndpoint
     HaEndpoint haEndpoint(HaReporter reporter, Operations operations, GroupOperations groups, TaskManager durable) {
         return new HaEndpoint(reporter, operations, groups, new DurableDesk(durable));
+    }
+
+    @Bean
+    @ConditionalOnAvailableEndpoint
+    @Conditional(EndpointExposure.OnOverview.class)
+    HaOverviewExtension haOverviewExtension(HaReporter reporter) {
+        return new HaOverviewExtension(reporter);
+    }
+
+    /** Operations that are filtered out get no mapping in any web stack, so no request can reach them. */
+    @Bean
+    OperationFilter<WebOperation> haWebOperationFilter(ApplicationContext context) {
+        return (operation, endpoint, defaultAccess) -> {
+            Environment environment = context.getEnvironment();
+            if (!endpoint.equals(EndpointExposure.ID) || !HaDefaults.hasExposedTheEndpoint(environment)) {
+                return true;
+            }
+            return hasGuard(context)
+                    && (EndpointExposure.of(environment) == EndpointExposure.FULL
+                            || context.containsBean("haOverviewExtension") && HaOverviewExtension.isOverview(operation));
+        };
+    }
+
+    /**
+     * Returns whether {@link HaEndpointGuardConfiguration} covers the stack that serves the endpoints. In a servlet application without a
+     * {@code DispatcherServlet} bean that stack is Jersey, whatever else is on the class path.
+     */
+    private static boolean hasGuard(ApplicationContext context) {
+        if (!context.containsBean("servletContext")) {
+            return true;
+        }
+        String mvc = "org.springframework.web.servlet.DispatcherServlet";
+        ClassLoader loader = context.getClassLoader();
+        return ClassUtils.isPresent(mvc, loader)
+                && context.getBeanNamesForType(ClassUtils.resolveClassName(mvc, loader), false, false).length > 0;
     }
 
     @Bean
@@ -108,8 +150,11 @@ public class HaEndpointAutoConfiguration {
             MasterElection election,
             Coordination coordination,
             ObjectProvider<ColdStandby> standby,
-            HaReporter reporter) {
-        return new HaHealth(cluster, election.mastership(), coordination, status(standby), reporter);
+            HaReporter reporter,
+            ObjectProvider<HaEndpoint> endpoint,
+            Environment environment) {
+        boolean detailed = endpoint.getIfAvailable() != null && EndpointExposure.of(environment) == EndpointExposure.FULL;
+        return new HaHealth(cluster, election.mastership(), coordination, status(standby), reporter, detailed);
     }
 
     @Bean

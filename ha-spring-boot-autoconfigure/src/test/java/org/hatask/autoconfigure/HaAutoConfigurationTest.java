@@ -104,7 +104,9 @@ class HaAutoConfigurationTest {
                     .isEqualTo(ReadinessState.REFUSING_TRAFFIC);
             assertThat(context.getBean(HaHealth.class).report()).satisfies(health -> {
                 assertThat(health.status()).isEqualTo("OUT_OF_SERVICE");
-                assertThat(health.details().get("reason").toString()).contains("127.0.0.1:1");
+                assertThat(health.details().get("reason").toString())
+                        .contains("has not joined", "CONNECTING")
+                        .doesNotContain("127.0.0.1:1");
             });
             assertThat(context.getBean(Coordination.class).status().state()).isEqualTo(Coordination.State.CONNECTING);
             HaCluster cluster = context.getBean(HaCluster.class);
