@@ -182,7 +182,7 @@ public class HaEndpoint {
      * @param time the past time for which to {@code run} a schedule, such as {@code 2026-03-01T02:00:00Z}
      */
     @WriteOperation
-    public WebEndpointResponse<Object> order(
+    public WebEndpointResponse<Object> orderInSection(
             SecurityContext caller,
             @Selector String section,
             @org.springframework.lang.Nullable String action,
