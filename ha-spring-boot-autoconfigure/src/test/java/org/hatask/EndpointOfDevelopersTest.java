@@ -102,7 +102,8 @@ class EndpointOfDevelopersTest {
     }
 
     private static int port(ConfigurableApplicationContext node) {
-        return Integer.parseInt(node.getEnvironment().resolveRequiredPlaceholders("${local.management.port:${local.server.port}}"));
+        return Integer.parseInt(
+                node.getEnvironment().resolveRequiredPlaceholders("${local.management.port:${local.server.port}}"));
     }
 
     /** Sends what nginx on this machine passes on with {@code proxy_http_version 1.1}: nothing in it shows the proxy. */
@@ -111,7 +112,9 @@ class EndpointOfDevelopersTest {
                 .version(HttpClient.Version.HTTP_1_1)
                 .build();
         return new ObjectMapper()
-                .readTree(HttpClient.newHttpClient().send(request, BodyHandlers.ofString()).body());
+                .readTree(HttpClient.newHttpClient()
+                        .send(request, BodyHandlers.ofString())
+                        .body());
     }
 
     private static void collectLeaves(String path, JsonNode json, Set<String> leaves) {
@@ -126,15 +129,30 @@ class EndpointOfDevelopersTest {
 
     private static void assertShowsOnlyTheOverview(ConfigurableApplicationContext node) throws Exception {
         await().atMost(Duration.ofSeconds(60))
-                .until(() -> throughNginx(node, "/actuator/ha"), ha -> ha.hasNonNull("master") && !ha.path("members").isEmpty());
+                .until(
+                        () -> throughNginx(node, "/actuator/ha"),
+                        ha -> ha.hasNonNull("master") && !ha.path("members").isEmpty());
         Set<String> leaves = new HashSet<>();
         collectLeaves("", throughNginx(node, "/actuator/ha"), leaves);
         assertThat(leaves)
                 .containsExactlyInAnyOrder(
-                        "/status/level", "/status/canRun", "/node/id", "/node/role", "/node/state", "/master/id", "/master/epoch",
-                        "/members/id", "/members/role", "/members/state", "/members/health/status", "/more");
-        for (String section : List.of("status", "members", "tasks", "durable", "schedules", "history", "durable/1", "explain/x")) {
-            assertThat(ask(node, "GET", "/actuator/ha/" + section, "Host: localhost")).as(section).isEqualTo("404");
+                        "/status/level",
+                        "/status/canRun",
+                        "/node/id",
+                        "/node/role",
+                        "/node/state",
+                        "/master/id",
+                        "/master/epoch",
+                        "/members/id",
+                        "/members/role",
+                        "/members/state",
+                        "/members/health/status",
+                        "/more");
+        for (String section :
+                List.of("status", "members", "tasks", "durable", "schedules", "history", "durable/1", "explain/x")) {
+            assertThat(ask(node, "GET", "/actuator/ha/" + section, "Host: localhost"))
+                    .as(section)
+                    .isEqualTo("404");
         }
         assertThat(ask(node, "GET", "/ha", "Host: localhost")).isEqualTo("404");
         assertThat(ask(node, "POST", "/actuator/ha", "Host: localhost")).isIn("404", "405");
@@ -166,7 +184,14 @@ class EndpointOfDevelopersTest {
             collectLeaves("", throughNginx(node, "/actuator/health").at("/components/ha/details"), leaves);
             assertThat(leaves)
                     .containsExactlyInAnyOrder(
-                            "/node", "/role", "/master", "/epoch", "/members", "/coordination", "/status/level", "/status/canRun");
+                            "/node",
+                            "/role",
+                            "/master",
+                            "/epoch",
+                            "/members",
+                            "/coordination",
+                            "/status/level",
+                            "/status/canRun");
             assertThat(node.getBean(JmxEndpointsSupplier.class).getEndpoints())
                     .filteredOn(endpoint -> endpoint.getEndpointId().toString().equals("ha"))
                     .singleElement()
@@ -174,6 +199,7 @@ class EndpointOfDevelopersTest {
         }
     }
 
+    @Proof
     @ParameterizedTest
     @ValueSource(strings = {"ha.console.enabled=true", "management.endpoints.web.exposure.include=*"})
     void theConsoleOrTheApplicationsListExposesEverything(String property) throws Exception {
@@ -181,7 +207,9 @@ class EndpointOfDevelopersTest {
                 start(WebApplicationType.SERVLET, property, "management.endpoint.health.show-details=always")) {
             assertThat(throughNginx(node, "/actuator/ha").has("events")).isTrue();
             assertThat(ask(node, "GET", "/actuator/ha/node", "Host: localhost")).isEqualTo("200");
-            assertThat(throughNginx(node, "/actuator/health").at("/components/ha/details/status").has("concerns"))
+            assertThat(throughNginx(node, "/actuator/health")
+                            .at("/components/ha/details/status")
+                            .has("concerns"))
                     .isTrue();
         }
     }
@@ -189,7 +217,8 @@ class EndpointOfDevelopersTest {
     /** Jersey serves every endpoint that Spring Boot discovers, and only in an application without a {@code DispatcherServlet}. */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void aServletApplicationWithoutSpringMvcExposesNothingThoughWebFluxIsOnItsClassPath(boolean console) throws Exception {
+    void aServletApplicationWithoutSpringMvcExposesNothingThoughWebFluxIsOnItsClassPath(boolean console)
+            throws Exception {
         try (ConfigurableApplicationContext node =
                 start(WithoutSpringMvc.class, WebApplicationType.SERVLET, "ha.console.enabled=" + console)) {
             assertThat(node.getBeanNamesForType(DispatcherServlet.class)).isEmpty();
@@ -224,7 +253,8 @@ class EndpointOfDevelopersTest {
 
     @Test
     void aProxyThatShowsItselfGetsNothingEvenWithTheConsole() throws Exception {
-        try (ConfigurableApplicationContext node = start(BehindProxy.class, WebApplicationType.SERVLET, "ha.console.enabled=true")) {
+        try (ConfigurableApplicationContext node =
+                start(BehindProxy.class, WebApplicationType.SERVLET, "ha.console.enabled=true")) {
             assertThat(ask(node, "GET", "/actuator/ha", "Host: localhost")).isEqualTo("200");
             assertThat(ask(node, "GET", "/actuator/ha", "Host: localhost", "X-Forwarded-For: 203.0.113.9"))
                     .isEqualTo("404");

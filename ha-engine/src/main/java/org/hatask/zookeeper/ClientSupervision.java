@@ -65,7 +65,8 @@ final class ClientSupervision implements ZookeeperFactory, ConnectionStateListen
         Handle created = new Handle(curator, hosts.apply(connectString, sessionTimeout));
         ZooKeeper zooKeeper = login == null
                 ? new ZooKeeper(connectString, sessionTimeout, created, canBeReadOnly, created)
-                : new ZooKeeper(connectString, sessionTimeout, created, 0, login.nodePassword(), canBeReadOnly, created);
+                : new ZooKeeper(
+                        connectString, sessionTimeout, created, 0, login.nodePassword(), canBeReadOnly, created);
         created.zooKeeper = zooKeeper;
         handle = created;
         return zooKeeper;

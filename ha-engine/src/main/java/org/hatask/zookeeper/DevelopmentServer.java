@@ -151,8 +151,9 @@ public final class DevelopmentServer implements AutoCloseable, Supervised {
 
     private void host() throws Exception {
         if (!isPortFree()) {
-            report("is not hosted here, because another program has its port. This node connects to that program. If it refuses"
-                    + " access, it belongs to another user or data directory: set ha.zookeeper.embedded.port to a free port");
+            report(
+                    "is not hosted here, because another program has its port. This node connects to that program. If it refuses"
+                            + " access, it belongs to another user or data directory: set ha.zookeeper.embedded.port to a free port");
             return;
         }
         server = EmbeddedZooKeeper.start(

@@ -105,7 +105,13 @@ final class EmbeddedZooKeeper implements AutoCloseable {
     private static Runnable startStandalone(QuorumPeerConfig config, ServerCnxnFactory clients) throws Exception {
         FileTxnSnapLog files = new FileTxnSnapLog(config.getDataLogDir(), config.getDataDir());
         ZooKeeperServer server = new ZooKeeperServer(
-                files, config.getTickTime(), config.getMinSessionTimeout(), config.getMaxSessionTimeout(), -1, null, "");
+                files,
+                config.getTickTime(),
+                config.getMinSessionTimeout(),
+                config.getMaxSessionTimeout(),
+                -1,
+                null,
+                "");
         clients.startup(server);
         return () -> {
             clients.shutdown();

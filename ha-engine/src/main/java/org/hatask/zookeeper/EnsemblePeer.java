@@ -97,7 +97,8 @@ public final class EnsemblePeer implements AutoCloseable, Supervised {
         }
         String clientAddress = ensemble.clientAddress(peer);
         try {
-            InetSocketAddress named = HostLookup.addresses(clientAddress).iterator().next();
+            InetSocketAddress named =
+                    HostLookup.addresses(clientAddress).iterator().next();
             server = EmbeddedZooKeeper.start(
                     configuration(),
                     new InetSocketAddress(named.getHostString(), named.getPort()),

@@ -131,10 +131,11 @@ public record EnsembleSettings(List<Peer> peers, boolean remoteClients) {
                 .map(this::clientAddress)
                 .collect(Collectors.joining(","));
         if (reachable.isEmpty()) {
-            throw new IllegalArgumentException("Node '" + nodeId + "' is not listed in ha.zookeeper.embedded.ensemble, and the"
-                    + " listed nodes accept ZooKeeper clients on loopback only. Set ha.node.id to one of "
-                    + peers.stream().map(Peer::nodeId).toList()
-                    + ", or set ha.zookeeper.embedded.remote-clients=true on all nodes");
+            throw new IllegalArgumentException(
+                    "Node '" + nodeId + "' is not listed in ha.zookeeper.embedded.ensemble, and the"
+                            + " listed nodes accept ZooKeeper clients on loopback only. Set ha.node.id to one of "
+                            + peers.stream().map(Peer::nodeId).toList()
+                            + ", or set ha.zookeeper.embedded.remote-clients=true on all nodes");
         }
         return reachable;
     }

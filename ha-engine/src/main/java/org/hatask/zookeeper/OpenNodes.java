@@ -38,7 +38,8 @@ final class OpenNodes implements Store.Listener {
 
     private void check(Session session) {
         if (store.settings().ownServer() != null) {
-            // An embedded quorum belongs to this cluster. Its client port already refuses strangers; this is a second barrier.
+            // An embedded quorum belongs to this cluster. Its client port already refuses strangers; this is a second
+            // barrier.
             OPEN_BY_DEFAULT.forEach(session::restrict);
         }
         Paths paths = store.paths();

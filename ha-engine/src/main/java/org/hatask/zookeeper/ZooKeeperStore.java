@@ -125,9 +125,11 @@ public final class ZooKeeperStore implements Store, Coordination, Supervised {
                 });
         String own = settings.ownServer();
         HostLookup lookup = new HostLookup(settings.cluster(), problems);
-        ClientSupervision supervision = new ClientSupervision((servers, sessionTimeout) -> own == null
-                ? lookup.servers(servers)
-                : OwnServerFirst.of(own, lookup.servers(servers), sessionTimeout), settings.login());
+        ClientSupervision supervision = new ClientSupervision(
+                (servers, sessionTimeout) -> own == null
+                        ? lookup.servers(servers)
+                        : OwnServerFirst.of(own, lookup.servers(servers), sessionTimeout),
+                settings.login());
         builder.zookeeperFactory(supervision);
         String auth = settings.auth();
         if (auth != null) {

@@ -26,6 +26,7 @@ import org.apache.zookeeper.KeeperException.NoAuthException;
 import org.apache.zookeeper.Op;
 import org.apache.zookeeper.ZooDefs.OpCode;
 import org.apache.zookeeper.ZooKeeper;
+import org.hatask.Proof;
 import org.hatask.TestZooKeeper;
 import org.hatask.coordination.Store;
 import org.hatask.coordination.StoreSession;
@@ -127,12 +128,15 @@ class ClientPortStrangersTest {
             assertThat(isAnswered(send(command.getBytes(US_ASCII)))).as(command).isFalse();
         }
         for (int length : new int[] {-1, 5, Integer.MAX_VALUE}) {
-            assertThat(isAnswered(send(
-                            ByteBuffer.allocate(32).putInt(28).putInt(28, length).array())))
+            assertThat(isAnswered(send(ByteBuffer.allocate(32)
+                            .putInt(28)
+                            .putInt(28, length)
+                            .array())))
                     .isFalse();
         }
     }
 
+    @Proof
     @Test
     void idleConnectionsAreLimitedAndDoNotLockOutANode() throws Exception {
         ServerLogin login = new ServerLogin(List.of(KEY), null);
@@ -145,13 +149,16 @@ class ClientPortStrangersTest {
             idle.add(send(ByteBuffer.allocate(4).putInt(1_000_000).array()));
         }
 
-        // ZooKeeper itself closes a connection without a session after ten seconds at the earliest, and then all of them.
+        // ZooKeeper itself closes a connection without a session after ten seconds at the earliest, and then all of
+        // them.
         await().atMost(LONG)
-                .until(() -> idle.stream().filter(ClientPortStrangersTest::isOpen).count() == ClientPort.MAX_UNADMITTED);
+                .until(() ->
+                        idle.stream().filter(ClientPortStrangersTest::isOpen).count() == ClientPort.MAX_UNADMITTED);
         assertThat(isAnswered(connect(0, login.nodePassword()))).isTrue();
         assertThat(interruptions).hasValue(0);
     }
 
+    @Proof
     @Test
     void sessionsAndRequestsOfGuestsAreLimited() throws Exception {
         start(Server.DEVELOPMENT, new ServerLogin(List.of(KEY), null));
@@ -173,6 +180,7 @@ class ClientPortStrangersTest {
         assertThat(sessions).isLessThanOrEqualTo((int) seconds * ClientPort.GUEST_SESSIONS_PER_SECOND);
     }
 
+    @Proof
     @Test
     void anOperatorWithTheCredentialsIsAdmittedAndFindsTheRootClosed() throws Exception {
         ServerLogin login = new ServerLogin(List.of(KEY), AUTH);
@@ -191,6 +199,7 @@ class ClientPortStrangersTest {
                 .isTrue();
     }
 
+    @Proof
     @Test
     void aSessionSurvivesARestartOfTheServerWithTheNextKey() throws Exception {
         AutoCloseable before = start(Server.QUORUM, new ServerLogin(List.of(KEY, NEXT_KEY), null));
@@ -215,8 +224,8 @@ class ClientPortStrangersTest {
             return server;
         }
         String listed = "n1@" + address + ":" + ports.get(1) + ":" + ports.get(2);
-        EnsemblePeer peer = open(
-                new EnsemblePeer(EnsembleSettings.parse(List.of(listed), false), "n1", directory, TestNode.TICK, login));
+        EnsemblePeer peer = open(new EnsemblePeer(
+                EnsembleSettings.parse(List.of(listed), false), "n1", directory, TestNode.TICK, login));
         peer.start();
         return peer;
     }
@@ -265,7 +274,8 @@ class ClientPortStrangersTest {
     private static boolean isAnswered(Socket socket) {
         try {
             byte[] length = socket.getInputStream().readNBytes(4);
-            socket.getInputStream().readNBytes(ByteBuffer.wrap(Arrays.copyOf(length, 4)).getInt());
+            socket.getInputStream()
+                    .readNBytes(ByteBuffer.wrap(Arrays.copyOf(length, 4)).getInt());
             return length.length > 0;
         } catch (IOException e) {
             return false;

@@ -93,7 +93,8 @@ class ClientSupervisionTest {
                         throw new Unloggable();
                     }
                     return InetAddress.getAllByName(name);
-                }), null);
+                }),
+                null);
         try (CuratorFramework client = CuratorFrameworkFactory.builder()
                 .connectString(server.getConnectString())
                 .retryPolicy(new RetryOneTime(1))

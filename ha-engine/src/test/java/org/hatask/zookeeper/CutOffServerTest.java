@@ -65,7 +65,10 @@ class CutOffServerTest {
         }
         // The first two elect the one with the larger number; the third finds it in office.
         for (int i = 0; i < SERVERS; i++) {
-            open(EmbeddedZooKeeper.start(configuration(i, ports), new InetSocketAddress("127.0.0.1", clientPorts.get(i)), new NIOServerCnxnFactory()));
+            open(EmbeddedZooKeeper.start(
+                    configuration(i, ports),
+                    new InetSocketAddress("127.0.0.1", clientPorts.get(i)),
+                    new NIOServerCnxnFactory()));
             if (i >= LEADER) {
                 awaitServing(i);
             }
@@ -83,9 +86,7 @@ class CutOffServerTest {
             // Everybody speaks with the leader through a way of his own.
             boolean throughProxy = i == LEADER && self != LEADER;
             int quorumPort = throughProxy ? waysToLeader.get(self).port() : ports.get(3 * i + 1);
-            properties.setProperty(
-                    "server." + (i + 1),
-                    "127.0.0.1:" + quorumPort + ":" + electionPort(self, i, ports));
+            properties.setProperty("server." + (i + 1), "127.0.0.1:" + quorumPort + ":" + electionPort(self, i, ports));
         }
         return properties;
     }

@@ -56,7 +56,10 @@ class EmbeddedServersTest {
         TestNode n1 = open(new TestNode(
                         TestNode.node("n1", 1, true),
                         second.connectString(),
-                        null, null, LOGIN, Duration.ofSeconds(20)))
+                        null,
+                        null,
+                        LOGIN,
+                        Duration.ofSeconds(20)))
                 .start();
         await().atMost(LONG).until(n1::isMaster);
         assertThat(second.isHosting()).isFalse();
@@ -108,9 +111,21 @@ class EmbeddedServersTest {
         EnsemblePeer p1 = startPeer(ensemble, "n1");
         EnsemblePeer p2 = startPeer(ensemble, "n2");
         EnsemblePeer p3 = startPeer(ensemble, "n3");
-        TestNode n1 = open(new TestNode(TestNode.node("n1", 1, true), ensemble.connectString("n1"), null, null, LOGIN, TestNode.SESSION))
+        TestNode n1 = open(new TestNode(
+                        TestNode.node("n1", 1, true),
+                        ensemble.connectString("n1"),
+                        null,
+                        null,
+                        LOGIN,
+                        TestNode.SESSION))
                 .start();
-        TestNode n2 = open(new TestNode(TestNode.node("n2", 2, true), ensemble.connectString("n2"), null, null, LOGIN, TestNode.SESSION))
+        TestNode n2 = open(new TestNode(
+                        TestNode.node("n2", 2, true),
+                        ensemble.connectString("n2"),
+                        null,
+                        null,
+                        LOGIN,
+                        TestNode.SESSION))
                 .start();
         long epoch = awaitEpoch(n1, n2);
         byte[] data = {1};
@@ -138,7 +153,11 @@ class EmbeddedServersTest {
     @Test
     void aNodeThatIsNotListedHostsNothing() {
         EnsemblePeer peer = open(new EnsemblePeer(
-                EnsembleSettings.parse(List.of("n1@127.0.0.1"), false), "n9", directory.resolve("n9"), TestNode.TICK, LOGIN));
+                EnsembleSettings.parse(List.of("n1@127.0.0.1"), false),
+                "n9",
+                directory.resolve("n9"),
+                TestNode.TICK,
+                LOGIN));
         peer.start();
         assertThat(directory.resolve("n9")).doesNotExist();
     }

@@ -152,12 +152,12 @@ class QuorumStrangersTest {
         for (EnsembleSettings.Peer peer : ensemble.peers()) {
             configuration.setProperty("server." + peer.number(), peer.line());
         }
-        configuration.setProperty(
-                "server.9", "127.0.0.1:" + ports.get(6) + ":" + ports.get(7) + ":observer");
+        configuration.setProperty("server.9", "127.0.0.1:" + ports.get(6) + ":" + ports.get(7) + ":observer");
         if (login != null) {
             login.addTo(configuration);
         }
-        opened.add(EmbeddedZooKeeper.start(configuration, new InetSocketAddress("127.0.0.1", ports.get(8)), new NIOServerCnxnFactory()));
+        opened.add(EmbeddedZooKeeper.start(
+                configuration, new InetSocketAddress("127.0.0.1", ports.get(8)), new NIOServerCnxnFactory()));
         return client("127.0.0.1:" + ports.get(8));
     }
 

@@ -27,7 +27,12 @@ import org.springframework.util.StringUtils;
  * @param stop ends what is hosted here
  */
 record CoordinationServer(
-        String connectString, @Nullable String own, @Nullable ServerLogin login, Duration tickTime, Supervised hosted, Runnable stop)
+        String connectString,
+        @Nullable String own,
+        @Nullable ServerLogin login,
+        Duration tickTime,
+        Supervised hosted,
+        Runnable stop)
         implements AutoCloseable, Supervised {
 
     private static final Logger log = LoggerFactory.getLogger(CoordinationServer.class);
@@ -40,7 +45,8 @@ record CoordinationServer(
         List<String> ensemble = zookeeper.embedded().ensemble();
         return ensemble.isEmpty()
                 ? "127.0.0.1:" + zookeeper.embedded().port()
-                : EnsembleSettings.parse(ensemble, zookeeper.embedded().remoteClients()).servers();
+                : EnsembleSettings.parse(ensemble, zookeeper.embedded().remoteClients())
+                        .servers();
     }
 
     static MeetingPlace place(HaProperties properties) {
@@ -54,7 +60,10 @@ record CoordinationServer(
                 && !host.equals("::1")
                 && !NodeIdentity.isLoopback(host);
         return new MeetingPlace(
-                servers, NodeIdentity.isLoopback(servers) && !expectsOthers, auth(zookeeper) == null, directory(zookeeper));
+                servers,
+                NodeIdentity.isLoopback(servers) && !expectsOthers,
+                auth(zookeeper) == null,
+                directory(zookeeper));
     }
 
     /** Returns {@code ha.zookeeper.auth}, or null if its password is empty, as after a missing file or variable. */
@@ -80,15 +89,14 @@ record CoordinationServer(
 
     static CoordinationServer ensemble(
             HaProperties.Zookeeper zookeeper, String nodeId, Path dataDir, ClusterKeys keys) {
-        EnsembleSettings ensemble = EnsembleSettings.parse(zookeeper.embedded().ensemble(), zookeeper.embedded().remoteClients());
+        EnsembleSettings ensemble = EnsembleSettings.parse(
+                zookeeper.embedded().ensemble(), zookeeper.embedded().remoteClients());
         String connectString = ensemble.connectString(nodeId);
         ServerLogin login = new ServerLogin(keys.all(), auth(zookeeper));
         Duration tick = DevelopmentServer.tickTime(zookeeper.tickTime(), zookeeper.sessionTimeout());
         EnsemblePeer peer = new EnsemblePeer(ensemble, nodeId, dataDir, tick, login);
         peer.start();
-        String own = ensemble.peerOf(nodeId)
-                .map(ensemble::clientAddress)
-                .orElse(null);
+        String own = ensemble.peerOf(nodeId).map(ensemble::clientAddress).orElse(null);
         return new CoordinationServer(connectString, own, login, tick, peer, peer::close);
     }
 
@@ -98,7 +106,10 @@ record CoordinationServer(
         try {
             accepted.add(ClusterKeyLookup.ofThisMachine(place));
         } catch (MissingSecretException e) {
-            log.debug("No key file in {}: only ha.security.key admits nodes to the development server", place.directory(), e);
+            log.debug(
+                    "No key file in {}: only ha.security.key admits nodes to the development server",
+                    place.directory(),
+                    e);
         }
         ServerLogin login = new ServerLogin(accepted, auth(zookeeper));
         Duration tick = DevelopmentServer.tickTime(zookeeper.tickTime(), zookeeper.sessionTimeout());

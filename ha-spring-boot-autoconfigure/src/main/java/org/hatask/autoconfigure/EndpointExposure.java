@@ -21,7 +21,8 @@ enum EndpointExposure {
     static final EndpointId ID = EndpointId.of("ha");
 
     static EndpointExposure of(Environment environment) {
-        if (!new IncludeExcludeEndpointFilter<>(ExposableEndpoint.class, environment, "management.endpoints.web.exposure")
+        if (!new IncludeExcludeEndpointFilter<>(
+                        ExposableEndpoint.class, environment, "management.endpoints.web.exposure")
                 .match(ID)) {
             return NONE;
         }

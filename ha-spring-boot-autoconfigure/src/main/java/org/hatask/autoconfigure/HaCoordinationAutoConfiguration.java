@@ -96,7 +96,11 @@ public class HaCoordinationAutoConfiguration {
         /** Nothing is started or asked before the key is known, by which the nodes know each other. */
         @Bean(destroyMethod = "close")
         CoordinationServer haCoordinationServer(
-                HaProperties properties, ClusterName cluster, NodeIdentity identity, MeetingPlace place, ClusterKeys keys) {
+                HaProperties properties,
+                ClusterName cluster,
+                NodeIdentity identity,
+                MeetingPlace place,
+                ClusterKeys keys) {
             HaProperties.Zookeeper zookeeper = properties.zookeeper();
             String external = zookeeper.connectString();
             if (StringUtils.hasText(external)) {

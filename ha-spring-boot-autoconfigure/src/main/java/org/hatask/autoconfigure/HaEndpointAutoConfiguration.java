@@ -73,7 +73,8 @@ public class HaEndpointAutoConfiguration {
             }
             return hasGuard(context)
                     && (EndpointExposure.of(environment) == EndpointExposure.FULL
-                            || context.containsBean("haOverviewExtension") && HaOverviewExtension.isOverview(operation));
+                            || context.containsBean("haOverviewExtension")
+                                    && HaOverviewExtension.isOverview(operation));
         };
     }
 
@@ -153,7 +154,8 @@ public class HaEndpointAutoConfiguration {
             HaReporter reporter,
             ObjectProvider<HaEndpoint> endpoint,
             Environment environment) {
-        boolean detailed = endpoint.getIfAvailable() != null && EndpointExposure.of(environment) == EndpointExposure.FULL;
+        boolean detailed =
+                endpoint.getIfAvailable() != null && EndpointExposure.of(environment) == EndpointExposure.FULL;
         return new HaHealth(cluster, election.mastership(), coordination, status(standby), reporter, detailed);
     }
 
