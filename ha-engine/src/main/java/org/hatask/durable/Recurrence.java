@@ -53,6 +53,12 @@ public record Recurrence(
     /** Limits the work of counting missed times. */
     private static final int MOST_COUNTED = 10_000;
 
+    /** Limits for stored timings, which bound the time to compute the next run. */
+    private static final int MAX_TIMINGS = 100;
+
+    private static final int MAX_CRON_LENGTH = 1000;
+    private static final Duration LONGEST_PAUSE = Duration.ofDays(365_000);
+
     /**
      * Timings that were replaced. Their times up to the change still run, and a change back continues with their next time.
      *
@@ -62,7 +68,7 @@ public record Recurrence(
     public record Former(List<Timing> timings, Instant next, Instant until) {
 
         public Former {
-            timings = List.copyOf(timings);
+            timings = checked(timings);
             next = Times.kept(next);
             until = Times.kept(until);
         }
@@ -73,8 +79,8 @@ public record Recurrence(
     }
 
     public Recurrence {
-        timings = List.copyOf(timings);
-        declared = declared == null ? null : List.copyOf(declared);
+        timings = checked(timings);
+        declared = declared == null ? null : checked(declared);
         next = Times.kept(next);
         manual = manual == null ? null : Times.kept(manual);
         totals = Objects.requireNonNullElse(totals, NO_RUNS);
@@ -82,6 +88,25 @@ public record Recurrence(
         Objects.requireNonNull(zone);
         Objects.requireNonNull(misfire);
         Objects.requireNonNull(arguments);
+    }
+
+    private static List<Timing> checked(List<Timing> timings) {
+        if (timings.size() > MAX_TIMINGS) {
+            throw new IllegalArgumentException("A schedule has " + timings.size() + " timings, and the limit is "
+                    + MAX_TIMINGS + ". Combine them in cron expressions.");
+        }
+        for (Timing timing : timings) {
+            String cron = timing.cron();
+            Duration pause = timing.rate() != null ? timing.rate() : timing.delay();
+            if (cron != null && cron.length() > MAX_CRON_LENGTH || pause != null && pause.compareTo(LONGEST_PAUSE) > 0) {
+                throw new IllegalArgumentException("A schedule has a cron expression of more than " + MAX_CRON_LENGTH
+                        + " characters, or an interval of more than 1000 years. Shorten it.");
+            }
+            if (cron != null) {
+                CronTimes.check(cron);
+            }
+        }
+        return List.copyOf(timings);
     }
 
     /**
@@ -166,8 +191,11 @@ public record Recurrence(
 
     /** Counts the planned times that have passed, including {@code next}. */
     int passed(Instant now) {
+        // Each step evaluates all timings, and a cron expression that rarely matches is slow.
+        int evaluated = Math.max(timings.size(), former == null ? 0 : former.timings().size());
+        int most = evaluated > 1 ? MOST_COUNTED / (5 * evaluated) : MOST_COUNTED;
         int passed = 0;
-        for (Recurrence rest = this; !rest.next.isAfter(now) && passed < MOST_COUNTED; passed++) {
+        for (Recurrence rest = this; !rest.next.isAfter(now) && passed < most; passed++) {
             rest = rest.advanced(rest.next, NEVER); // A delay counts from the end of a run, so it has no further times.
         }
         return passed;

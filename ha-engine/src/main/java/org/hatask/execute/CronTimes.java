@@ -26,6 +26,11 @@ public record CronTimes(String expression, @Nullable ZoneId zone) {
 
     private record Parsed(CronExpression cron, boolean byTheHour) {}
 
+    /** Throws an {@link IllegalArgumentException} if the text is not a cron expression. */
+    public static void check(String expression) {
+        PARSED.get(expression);
+    }
+
     /**
      * The next one.
      *

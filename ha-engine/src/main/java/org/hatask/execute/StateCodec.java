@@ -7,12 +7,14 @@ import java.io.IOException;
 import java.lang.reflect.Parameter;
 import java.lang.reflect.Type;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import org.hatask.RemoteTaskException;
 import org.hatask.TaskArgumentException;
@@ -52,9 +54,15 @@ public final class StateCodec implements ArgumentCodec {
     /**
      * @param maxMessageSize bytes of the largest message between nodes, which bounds what travels
      * @param packages of the application: values may be of any class in them and below, whatever is declared
+     * @param isBean recognizes the objects that are left out of exceptions
      */
+    public StateCodec(int maxMessageSize, Collection<String> packages, Predicate<Object> isBean) {
+        this.format = new StateFormat(maxMessageSize - ENVELOPE, packages, isBean);
+    }
+
+    /** Creates a codec for use without an application context. */
     public StateCodec(int maxMessageSize, Collection<String> packages) {
-        this.format = new StateFormat(maxMessageSize - ENVELOPE, packages);
+        this(maxMessageSize, packages, value -> false);
     }
 
     private Forms forms(TaskDefinition task) {
@@ -73,11 +81,20 @@ public final class StateCodec implements ArgumentCodec {
         error.put("types", String[].class);
         error.put("text", String.class);
         error.put("exception", Throwable.class);
+        List<Type> signature = signature(task);
         return new Forms(
-                format.values(arguments, home),
-                format.values(isVoid(task) ? Map.of() : Map.of("result", task.resultType()), home),
-                format.values(Map.of("checkpoint", Object.class), home),
-                format.values(error, home));
+                format.values(arguments, home, signature),
+                format.values(isVoid(task) ? Map.of() : Map.of("result", task.resultType()), home, signature),
+                format.values(Map.of("checkpoint", Object.class), home, signature),
+                format.values(error, home, signature));
+    }
+
+    private static List<Type> signature(TaskDefinition task) {
+        List<Type> types = new ArrayList<>(task.parameterTypes());
+        if (!isVoid(task)) {
+            types.add(task.resultType());
+        }
+        return types;
     }
 
     private static boolean isVoid(TaskDefinition task) {
@@ -182,7 +199,7 @@ public final class StateCodec implements ArgumentCodec {
     public <T> T readCheckpoint(TaskDefinition task, byte[] json, Class<T> type) {
         try {
             StateFormat.Values form =
-                    format.values(Map.of("checkpoint", type), task.method().getDeclaringClass());
+                    format.values(Map.of("checkpoint", type), task.method().getDeclaringClass(), signature(task));
             return type.cast(form.read(json, null)[0]);
         } catch (NotPortableException | ClassCastException e) {
             throw new CodecException(
@@ -198,12 +215,12 @@ public final class StateCodec implements ArgumentCodec {
         Throwable error = failure.error();
         String[] types = failure.typeNames().toArray(String[]::new);
         try {
-            return errors.writeErrors(types, text(error), error);
+            return errors.write(types, text(error), error);
         } catch (NotPortableException e) {
             log.debug("An exception travels as its text alone", e);
         }
         try {
-            return errors.writeErrors(types, text(error), null);
+            return errors.write(types, text(error), null);
         } catch (NotPortableException e) {
             throw new IllegalStateException("Texts can always be written", e);
         }
@@ -238,7 +255,8 @@ public final class StateCodec implements ArgumentCodec {
                 "Task " + task + " failed on node " + nodeId + " with " + types.get(0)
                         + (parts[1] == null ? "" : ": " + parts[1]),
                 nodeId,
-                types);
+                types,
+                parts[2] instanceof RemoteTaskException unknown ? unknown.getCause() : null);
         return new Outcome.Failed(remote, types);
     }
 

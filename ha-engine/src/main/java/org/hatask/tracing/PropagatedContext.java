@@ -67,6 +67,10 @@ public final class PropagatedContext implements CallerContext {
         }
 
         static @Nullable Kind of(Object value) {
+            if (value instanceof BigDecimal number && Math.abs((long) number.scale()) > MAX_LENGTH) {
+                // Any arithmetic would write out that many digits.
+                return null;
+            }
             for (Kind kind : values()) {
                 if (kind.type.isInstance(value)) {
                     return kind != TEXTS || areTexts((Map<?, ?>) value) ? kind : null;
@@ -134,11 +138,15 @@ public final class PropagatedContext implements CallerContext {
 
     @Override
     public void restore(String captured) {
+        if (captured.length() > MAX_LENGTH) {
+            log.warn("The caller's context is longer than {} characters; the task runs without it", MAX_LENGTH);
+            return;
+        }
         JsonNode values;
         try {
             values = JSON.readTree(captured);
-        } catch (JsonProcessingException e) {
-            log.warn("The context of a caller cannot be read, and its task does without: {}", e.getOriginalMessage());
+        } catch (JsonProcessingException | NumberFormatException e) {
+            log.warn("The caller's context is not valid JSON; the task runs without it");
             return;
         }
         for (ThreadLocalAccessor<?> accessor : registry.getThreadLocalAccessors()) {
@@ -180,10 +188,17 @@ public final class PropagatedContext implements CallerContext {
     @SuppressWarnings("unchecked")
     private static <V> void set(ThreadLocalAccessor<V> accessor, String kind, JsonNode json) {
         try {
-            V value = (V) JSON.treeToValue(json, Kind.valueOf(kind).type);
-            accessor.setValue(value);
-        } catch (JsonProcessingException | IllegalArgumentException | ClassCastException e) {
-            log.warn("The context value '{}' of a caller cannot be read, and its task does without", accessor.key(), e);
+            Object value = JSON.treeToValue(json, Kind.valueOf(kind).type);
+            if (value == null || Kind.of(value) == null) {
+                throw new IllegalArgumentException();
+            }
+            accessor.setValue((V) value);
+        } catch (JsonProcessingException | RuntimeException e) {
+            // The exception would repeat stored text in the log.
+            log.warn(
+                    "The caller's context value '{}' cannot be restored ({}); the task runs without it",
+                    accessor.key(),
+                    e.getClass().getName());
         }
     }
 }

@@ -12,6 +12,7 @@ import org.hatask.durable.TaskFailure;
 import org.hatask.durable.TaskJson;
 import org.hatask.durable.TaskRecord;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Timeout;
 
 /** Whatever stands in a znode is understood or as good as nothing; and every step can be made from a task that is understood. */
 @Tag("fuzz")
@@ -34,6 +35,7 @@ class RecordsFuzz {
         "\"cancelRequested\":true",
         "null"
     })
+    @Timeout(10) // For each input.
     @FuzzTest(maxDuration = "20s")
     void recordsAreUnderstoodOrAsGoodAsNothing(byte[] input) {
         Records.readNode(input)

@@ -12,6 +12,7 @@ import org.hatask.HaTask;
 import org.hatask.TaskArgumentException;
 import org.hatask.TaskResultException;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Timeout;
 
 /** Arguments, results and errors from the wire are values of the declared types or refused as such. */
 @Tag("fuzz")
@@ -55,6 +56,7 @@ class ArgumentFuzz {
         "\"others\":[",
         "\"unknown\":{\"a\":[{"
     })
+    @Timeout(10) // For each input.
     @FuzzTest(maxDuration = "20s")
     void jsonIsUnderstoodOrRefused(byte[] input) {
         try {

@@ -108,7 +108,9 @@ class HostileJsonTest {
     void aSmallNumberWithAHugeExponentIsNotSpelledOut() {
         assertRefused("whole", "\"1e1000000000\"", "");
         assertRefused("leaf", "{\"name\":\"n\",\"count\":1e1000000000}", "");
-        assertThat(read("decimal", "\"1e1000000000\"")).containsExactly(new BigDecimal("1e1000000000"));
+        assertRefused("decimal", "\"1e1000000000\"", "");
+        assertRefused("decimal", "\"1e-1000000000\"", "");
+        assertThat(read("decimal", "\"1e5000\"")).containsExactly(new BigDecimal("1e5000"));
     }
 
     @Test

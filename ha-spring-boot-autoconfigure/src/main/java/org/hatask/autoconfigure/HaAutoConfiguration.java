@@ -35,6 +35,7 @@ import org.hatask.execute.ByValue;
 import org.hatask.execute.CallerContext;
 import org.hatask.execute.ExecutorSettings;
 import org.hatask.execute.InvalidTaskException;
+import org.hatask.execute.KnownBeans;
 import org.hatask.execute.StateCodec;
 import org.hatask.execute.TaskDefaults;
 import org.hatask.execute.TaskDefinition;
@@ -175,11 +176,17 @@ public class HaAutoConfiguration {
     }
 
     @Bean
+    static KnownBeans haKnownBeans(BeanFactory beans) {
+        return new KnownBeans(beans);
+    }
+
+    @Bean
     @ConditionalOnMissingBean
-    ArgumentCodec haArgumentCodec(HaProperties properties, BeanFactory beans) {
+    ArgumentCodec haArgumentCodec(HaProperties properties, BeanFactory beans, KnownBeans known) {
         return new StateCodec(
                 Math.toIntExact(properties.link().maxMessageSize().toBytes()),
-                AutoConfigurationPackages.has(beans) ? AutoConfigurationPackages.get(beans) : List.of());
+                AutoConfigurationPackages.has(beans) ? AutoConfigurationPackages.get(beans) : List.of(),
+                known::contains);
     }
 
     @Bean

@@ -1,7 +1,6 @@
 package org.hatask.execute.state;
 
 import java.lang.reflect.Constructor;
-import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import org.jspecify.annotations.Nullable;
 
@@ -24,10 +23,15 @@ final class BareConstructor {
         }
     }
 
-    private final Constructor<?> constructor;
+    private final Class<?> type;
+    private final Constructor<?> inherited;
 
-    private BareConstructor(Constructor<?> constructor) {
-        this.constructor = constructor;
+    /** Created on first use, because newer JDKs initialize the class for it, which may turn out not to be allowed. */
+    private volatile @Nullable Constructor<?> constructor;
+
+    private BareConstructor(Class<?> type, Constructor<?> inherited) {
+        this.type = type;
+        this.inherited = inherited;
     }
 
     /**
@@ -37,20 +41,19 @@ final class BareConstructor {
      * @throws NoSuchMethodException when it has none with them
      */
     static BareConstructor of(Class<?> type, Class<?> ancestor, Class<?>... parameters) throws NoSuchMethodException {
-        try {
-            Object made = MAKE.invoke(FACTORY, type, ancestor.getDeclaredConstructor(parameters));
-            return new BareConstructor((Constructor<?>) made);
-        } catch (IllegalAccessException | InvocationTargetException e) {
-            throw new IllegalStateException("No " + type.getName() + " can be made", e);
-        }
+        return new BareConstructor(type, ancestor.getDeclaredConstructor(parameters));
     }
 
     Object make(@Nullable Object... arguments) throws NotPortableException {
         try {
-            return constructor.newInstance(arguments);
+            Constructor<?> known = constructor;
+            if (known == null) {
+                known = (Constructor<?>) MAKE.invoke(FACTORY, type, inherited);
+                constructor = known;
+            }
+            return known.newInstance(arguments);
         } catch (ReflectiveOperationException | RuntimeException | LinkageError e) {
-            throw new NotPortableException(
-                    "cannot be made as a " + constructor.getDeclaringClass().getName(), e);
+            throw new NotPortableException("cannot be created as a " + type.getName(), e);
         }
     }
 }

@@ -23,7 +23,7 @@ final class ClassShape extends Shape {
     @Override
     void write(StateWriter out, Object value) throws IOException {
         Class<?> type = (Class<?>) value;
-        out.nameable().require(any, type);
+        out.require(any, type);
         out.json().writeString(type.getName());
     }
 
@@ -36,6 +36,6 @@ final class ClassShape extends Shape {
         Class<?> primitive = ClassUtils.resolvePrimitiveClassName(name);
         return primitive != null
                 ? primitive
-                : Objects.requireNonNull(in.nameable().load(any, name));
+                : Objects.requireNonNull(in.load(any, name));
     }
 }

@@ -1,6 +1,7 @@
 package org.hatask.execute.state;
 
 import java.io.IOException;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
@@ -9,6 +10,7 @@ import java.util.PriorityQueue;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -62,6 +64,10 @@ final class Container extends Shape {
 
     @Override
     void write(StateWriter out, Object value) throws IOException {
+        if (Budget.looksAtKeys(value)) {
+            Collection<?> keys = value instanceof Map<?, ?> map ? map.keySet() : (Collection<?>) value;
+            out.costs(budget -> budget.allKeys(value, isSorted ? comparator(value) : null, keys.toArray()));
+        }
         out.startArray();
         if (isSorted) {
             try {
@@ -110,6 +116,9 @@ final class Container extends Shape {
         if (isSorted) {
             in.json().nextToken();
             order = (Comparator<Object>) in.value(comparators);
+            if (order instanceof Throwable) {
+                throw in.misfit("comparator");
+            }
         }
         if (target != null && order != null) {
             throw new NotPortableException("is sorted by a comparator, but of a class of its own");
@@ -120,20 +129,28 @@ final class Container extends Shape {
         }
         boolean looksAtItems = isSorted || container instanceof Set || container instanceof Map;
         StateReader.Items items = in.items(looksAtItems, places);
-        return in.filled(container, items, () -> fill(in, container, items.parts()));
+        Comparator<Object> comparator = order;
+        return in.filled(container, items, () -> fill(in, container, comparator, items.parts()));
     }
 
     @SuppressWarnings("unchecked")
-    private void fill(StateReader in, Object container, @Nullable Object[] items) throws IOException {
+    private void fill(StateReader in, Object container, @Nullable Comparator<?> order, @Nullable Object[] items)
+            throws IOException {
         try {
             if (container instanceof Map<?, ?> map) {
+                Budget.Keys keys = in.budget().keys(container, order, JdkContainers.keys(items));
                 for (int i = 0; i + 1 < items.length; i += 2) {
+                    keys.add(i / 2);
                     ((Map<@Nullable Object, @Nullable Object>) map).put(items[i], items[i + 1]);
                 }
+            } else if (container instanceof CopyOnWriteArrayList<?> list) {
+                // Each single add would copy the list.
+                ((Collection<@Nullable Object>) list).addAll(Arrays.asList(items));
             } else {
-                Collection<@Nullable Object> collection = (Collection<@Nullable Object>) container;
-                for (Object item : items) {
-                    collection.add(item);
+                Budget.Keys keys = in.budget().keys(container, order, items);
+                for (int i = 0; i < items.length; i++) {
+                    keys.add(i);
+                    ((Collection<@Nullable Object>) container).add(items[i]);
                 }
             }
         } catch (RuntimeException e) {

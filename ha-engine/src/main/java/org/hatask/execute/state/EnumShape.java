@@ -4,17 +4,24 @@ import com.fasterxml.jackson.core.JsonToken;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.function.Supplier;
+import org.springframework.util.function.SingletonSupplier;
 
 /** A constant, by its name. */
 final class EnumShape extends Shape {
 
-    private final Map<String, Object> constants = new HashMap<>();
+    /** Filled on first use, because that initializes the class, which may turn out not to be allowed. */
+    private final Supplier<Map<String, Object>> constants;
 
     EnumShape(Class<?> type) {
         super(type.getName(), type);
-        for (Object constant : type.getEnumConstants()) {
-            constants.put(((Enum<?>) constant).name(), constant);
-        }
+        this.constants = SingletonSupplier.of(() -> {
+            Map<String, Object> byName = new HashMap<>();
+            for (Object constant : type.getEnumConstants()) {
+                byName.put(((Enum<?>) constant).name(), constant);
+            }
+            return byName;
+        });
     }
 
     @Override
@@ -31,7 +38,7 @@ final class EnumShape extends Shape {
     Object read(StateReader in, int number) throws IOException {
         String name =
                 in.json().currentToken() == JsonToken.VALUE_STRING ? in.json().getText() : "";
-        Object constant = constants.get(name);
+        Object constant = constants.get().get(name);
         if (constant == null) {
             throw new NotPortableException("is a constant that " + type().getName()
                     + " does not have on this node, which may run another version of the application");

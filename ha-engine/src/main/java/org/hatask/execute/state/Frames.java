@@ -60,15 +60,15 @@ final class Frames {
     }
 
     /** Below what another node told: from where this thread called the task. */
-    static void addCaller(Throwable error) {
+    static void addCaller(Throwable error) throws NotPortableException {
         StackTraceElement[] here = new Throwable().getStackTrace();
         int caller = 0;
         while (caller < here.length && isEngine(here[caller].getClassName())) {
             caller++;
         }
-        List<StackTraceElement> all = new ArrayList<>(Arrays.asList(error.getStackTrace()));
+        List<StackTraceElement> all = new ArrayList<>(Arrays.asList(OwnState.trace(error)));
         all.addAll(Arrays.asList(here).subList(caller, here.length));
-        error.setStackTrace(all.toArray(StackTraceElement[]::new));
+        OwnState.setTrace(error, all.toArray(StackTraceElement[]::new));
     }
 
     private static boolean isEngine(String className) {

@@ -36,6 +36,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CopyOnWriteArraySet;
 import java.util.concurrent.LinkedBlockingDeque;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -60,6 +61,9 @@ final class JdkContainers {
     private static final SortedSet<Object> NO_ELEMENTS = new TreeSet<>();
     private static final SortedMap<Object, Object> NO_ENTRIES = new TreeMap<>();
 
+    /** <code>Set.of</code> and <code>Map.of</code> probe linearly, which is quadratic even for similar strings. Larger ones are hash tables. */
+    private static final int MAX_PROBED = 1000;
+
     static {
         filled(ArrayList.class, ArrayList::new);
         filled(LinkedList.class, LinkedList::new);
@@ -81,21 +85,29 @@ final class JdkContainers {
 
         filled(HashMap.class, HashMap::new);
         filled(LinkedHashMap.class, LinkedHashMap::new);
-        filled(Hashtable.class, Hashtable::new);
+        // A Hashtable chains the keys of a bucket, so input must not be able to predict the number of buckets.
+        filled(Hashtable.class, () -> new Hashtable<>(ThreadLocalRandom.current().nextInt(11, 64)));
         filled(Properties.class, Properties::new);
         filled(IdentityHashMap.class, IdentityHashMap::new);
         filled(ConcurrentHashMap.class, ConcurrentHashMap::new);
         sorted(TreeMap.class, TreeMap::new);
         sorted(ConcurrentSkipListMap.class, ConcurrentSkipListMap::new);
 
-        made("java.util.Arrays.asList", Arrays.asList(0), Arrays::asList);
+        made("java.util.Arrays.asList", Arrays.asList(0), Arrays::asList, null);
         same(
-                made("java.util.List.of", List.of(), items -> Arrays.stream(items)
-                        .toList()),
+                made("java.util.List.of", List.of(), JdkContainers::listOf, null),
                 List.of(0),
                 List.of(0, 1).subList(0, 1));
-        same(made("java.util.Set.of", Set.of(), Set::of), Set.of(0));
-        same(made("java.util.Map.of", Map.of(), JdkContainers::mapOf), Map.of(0, 0));
+        same(
+                made("java.util.Set.of", Set.of(), JdkContainers::setOf, (budget, items) -> {
+                    budget.allKeys(items.length > MAX_PROBED ? new HashSet<>() : Set.of(), null, items);
+                }),
+                Set.of(0));
+        same(
+                made("java.util.Map.of", Map.of(), JdkContainers::mapOf, (budget, items) -> {
+                    budget.allKeys(items.length > 2 * MAX_PROBED ? new HashSet<>() : Set.of(), null, keys(items));
+                }),
+                Map.of(0, 0));
         add(EnumSet.class, EnumSet.class.getName(), EnumContainers::set);
         add(EnumMap.class, EnumMap.class.getName(), EnumContainers::map);
 
@@ -178,7 +190,7 @@ final class JdkContainers {
         add(type, type.getName(), (shapes, declared) -> new Container(type, empty::apply, true, shapes, declared));
     }
 
-    private static JdkType made(String name, Object sample, Function<@Nullable Object[], Object> maker) {
+    private static JdkType made(String name, Object sample, Function<@Nullable Object[], Object> maker, Parts.@Nullable Cost cost) {
         Class<?> key = sample.getClass();
         return add(
                 key,
@@ -188,6 +200,7 @@ final class JdkContainers {
                         key,
                         JdkContainers::items,
                         maker::apply,
+                        cost,
                         Container.places(shapes, Container.held(key, declared))));
     }
 
@@ -219,13 +232,31 @@ final class JdkContainers {
         return ((Collection<?>) container).toArray();
     }
 
-    /** Unlike that of the JDK it can hold null, as lists of streams do. */
+    /** Returns the keys of alternating keys and values. */
+    static @Nullable Object[] keys(@Nullable Object[] items) {
+        @Nullable Object[] keys = new @Nullable Object[items.length / 2];
+        Arrays.setAll(keys, i -> items[2 * i]);
+        return keys;
+    }
+
+    /** Unlike <code>List.of</code>, the list of a stream can hold null. */
     private static Object listOf(@Nullable Object[] items) {
-        return Arrays.asList(items).contains(null) ? Arrays.stream(items).toList() : List.of(items);
+        return Arrays.stream(items).toList();
+    }
+
+    private static Object setOf(@Nullable Object[] items) {
+        return items.length > MAX_PROBED
+                ? Collections.unmodifiableSet(new LinkedHashSet<>(List.of(items)))
+                : Set.of(items);
     }
 
     private static Object mapOf(@Nullable Object[] items) {
-        return Map.ofEntries(entries(items));
+        if (items.length <= 2 * MAX_PROBED) {
+            return Map.ofEntries(entries(items));
+        }
+        Map<Object, Object> map = new LinkedHashMap<>();
+        Arrays.stream(entries(items)).forEach(entry -> map.put(entry.getKey(), entry.getValue()));
+        return Collections.unmodifiableMap(map);
     }
 
     private static Map.Entry<?, ?>[] entries(@Nullable Object[] items) {

@@ -67,6 +67,12 @@ final class JdkValues {
     /** Digits of a number, whose conversion costs more than in proportion to them. */
     static final int MAX_DIGITS = 1000;
 
+    /** The exponent of a decimal number. Rounding or adding writes out that many digits. */
+    private static final int MAX_EXPONENT = 10_000;
+
+    /** Characters of a regular expression, whose compilation is quadratic. */
+    private static final int MAX_PATTERN = 5_000;
+
     /** Of those that are made of parts. */
     private static final Set<Class<?>> IMMUTABLE = Set.of(
             OptionalInt.class,
@@ -125,7 +131,7 @@ final class JdkValues {
 
         text(UUID.class, UUID::fromString);
         text(URI.class, URI::create);
-        text(Locale.class, Locale::toLanguageTag, Locale::forLanguageTag);
+        text(Locale.class, Locale::toLanguageTag, JdkValues::locale);
         text(Currency.class, Currency::getInstance);
         text(File.class, File::new);
         FAMILIES.put(Path.class, text(Path.class, Path::toString, Path::of));
@@ -163,11 +169,21 @@ final class JdkValues {
         holder(LongAdder.class, LongAdder::sum, JdkValues::adder, always(long.class));
         holder(StringBuilder.class, StringBuilder::toString, (String text) -> new StringBuilder(text), TEXT);
         holder(StringBuffer.class, StringBuffer::toString, (String text) -> new StringBuffer(text), TEXT);
-        holder(BitSet.class, BitSet::toByteArray, (byte[] bits) -> BitSet.valueOf(bits), always(byte[].class));
+        add(new JdkType(
+                BitSet.class.getName(),
+                BitSet.class,
+                false,
+                (shapes, declared) -> new Parts<BitSet>(
+                        BitSet.class.getName(),
+                        BitSet.class,
+                        bits -> new Object[] {bits.toByteArray()},
+                        parts -> BitSet.valueOf(JdkValues.<byte[]>get(parts, 0)),
+                        (budget, parts) -> budget.copy(parts[0]),
+                        shapes.place(byte[].class))));
         parts(
                 Pattern.class,
-                value -> new Object[] {value.pattern(), value.flags()},
-                parts -> Pattern.compile(get(parts, 0), get(parts, 1)),
+                value -> new Object[] {checked(value.pattern(), value.flags()), value.flags()},
+                parts -> Pattern.compile(checked(get(parts, 0), get(parts, 1)), get(parts, 1)),
                 TEXT,
                 always(int.class));
 
@@ -302,6 +318,13 @@ final class JdkValues {
         return json.getText();
     }
 
+    private static Locale locale(String tag) {
+        if (tag.length() > Shape.SHORT) {
+            throw new IllegalArgumentException("language tag too long");
+        }
+        return Locale.forLanguageTag(tag);
+    }
+
     private static char character(JsonParser json, JsonToken token) throws IOException {
         String text = text(json, token);
         if (text.length() != 1) {
@@ -326,6 +349,10 @@ final class JdkValues {
                     if (digits.length() > MAX_DIGITS) {
                         throw new NotPortableException("is a number of more than " + MAX_DIGITS + " digits");
                     }
+                    if (hasHugeExponent(value)) {
+                        throw new NotPortableException(
+                                "is a number with an exponent beyond " + MAX_EXPONENT + ": pass it as a string");
+                    }
                     json.writeString(digits);
                 },
                 (json, token) -> {
@@ -333,8 +360,25 @@ final class JdkValues {
                     if (digits.length() > MAX_DIGITS) {
                         throw new IllegalArgumentException("too many digits");
                     }
-                    return reader.apply(digits);
+                    T number = reader.apply(digits);
+                    if (hasHugeExponent(number)) {
+                        throw new IllegalArgumentException("exponent too large");
+                    }
+                    return number;
                 });
+    }
+
+    static boolean hasHugeExponent(Number number) {
+        return number instanceof BigDecimal decimal && Math.abs((long) decimal.scale()) > MAX_EXPONENT;
+    }
+
+    /** Canonical equivalence makes compiling exponential. */
+    private static String checked(String pattern, int flags) throws NotPortableException {
+        if (pattern.length() > MAX_PATTERN || (flags & Pattern.CANON_EQ) != 0) {
+            throw new NotPortableException("is a Pattern with CANON_EQ or more than " + MAX_PATTERN
+                    + " characters: pass it as a string");
+        }
+        return pattern;
     }
 
     // What is made of parts

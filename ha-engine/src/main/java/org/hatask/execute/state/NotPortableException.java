@@ -1,7 +1,6 @@
 package org.hatask.execute.state;
 
 import java.io.IOException;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** A value cannot travel. Says where in the value the reason lies. */
@@ -10,11 +9,11 @@ public final class NotPortableException extends IOException {
     private final String reason;
     private String path = "";
 
-    /** The outermost field on the path. */
-    private transient @Nullable Object field;
+    /** The innermost field on the path, if it is within an exception. */
+    private transient @Nullable StateField innermost;
 
-    /** The one below it. */
-    private transient @Nullable Object innerField;
+    /** The innermost field on the path that an exception declares. */
+    private transient @Nullable StateField ofException;
 
     NotPortableException(String reason) {
         this(reason, null);
@@ -31,21 +30,16 @@ public final class NotPortableException extends IOException {
         return this;
     }
 
-    /** The same, seen from an object that has it in this field. */
-    NotPortableException in(StateField owned) {
-        innerField = field;
-        field = owned;
-        return in(owned.name());
+    /** Records a field on the path that is within an exception. Called from the inside out. */
+    void mayOmit(StateField field, boolean isOfException) {
+        innermost = innermost == null ? field : innermost;
+        ofException = ofException == null && isOfException ? field : ofException;
     }
 
-    /**
-     * Leaves out one more field, as exceptions arrive without what cannot travel: one of an object that the exception holds, or, when
-     * that was not enough, one of its own.
-     *
-     * @return whether there is another
-     */
-    boolean omit(Set<Object> omitted) {
-        return innerField != null && omitted.add(innerField) || field != null && omitted.add(field);
+    /** Returns the field without which writing may succeed, or null if the problem is not in a field of an exception. */
+    @Nullable
+    StateField omittable(boolean wholeField) {
+        return wholeField ? ofException : innermost;
     }
 
     /** As a sentence without its end: where, and what is wrong there. */

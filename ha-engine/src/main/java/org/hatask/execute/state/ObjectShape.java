@@ -83,8 +83,8 @@ final class ObjectShape extends Shape {
     }
 
     @Override
-    long mostLength(Object value) throws NotPortableException {
-        return StateField.mostLength(fields, value);
+    long roomAfter(Object value, long room) throws NotPortableException {
+        return StateField.roomAfter(fields, value, room);
     }
 
     @Override

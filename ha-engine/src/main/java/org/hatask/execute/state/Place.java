@@ -62,6 +62,11 @@ final class Place {
         return shape(type);
     }
 
+    /** Returns the shape that writes only the class name, message and cause of an exception. */
+    Shape textOnly(Class<?> error) {
+        return UnknownError.insteadOf(error, shapes);
+    }
+
     /** A place for this class alone. */
     Place of(Class<?> type) {
         return shapes.place(type);

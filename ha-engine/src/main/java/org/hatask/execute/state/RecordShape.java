@@ -17,6 +17,7 @@ final class RecordShape extends Shape {
     private final Constructor<?> constructor;
     private final @Nullable Object[] defaults;
     private final boolean hasIdentity;
+    private final boolean copiesComponents;
 
     RecordShape(DeclaredType type, Shapes shapes) throws NotPortableException {
         super(type.raw().getName(), type.raw());
@@ -32,6 +33,7 @@ final class RecordShape extends Shape {
         }
         this.constructor.setAccessible(true);
         this.hasIdentity = !Immutability.isTree(type);
+        this.copiesComponents = hasIdentity && Operation.copiesComponents(type.raw());
     }
 
     private static @Nullable Object none(Class<?> type) {
@@ -54,15 +56,20 @@ final class RecordShape extends Shape {
     }
 
     @Override
-    long mostLength(Object value) throws NotPortableException {
-        return StateField.mostLength(fields, value);
+    long roomAfter(Object value, long room) throws NotPortableException {
+        return StateField.roomAfter(fields, value, room);
     }
 
     @Override
     void write(StateWriter out, Object value) throws IOException {
-        for (StateField field : fields) {
-            field.write(out, value);
+        if (copiesComponents) {
+            out.costs(budget -> {
+                for (StateField field : fields) {
+                    budget.copy(field.get(value));
+                }
+            });
         }
+        StateField.writeAll(out, fields, value);
     }
 
     @Override
@@ -73,10 +80,13 @@ final class RecordShape extends Shape {
                 values[index] = value;
             }
         });
-        return in.made(number, new StateReader.Items(values, null), this::make);
+        return in.made(number, new StateReader.Items(values, null), parts -> make(in.budget(), parts));
     }
 
-    private Object make(@Nullable Object[] values) throws NotPortableException {
+    private Object make(Budget budget, @Nullable Object[] values) throws NotPortableException {
+        for (int i = 0; copiesComponents && i < values.length; i++) {
+            budget.copy(values[i]);
+        }
         try {
             return constructor.newInstance(values);
         } catch (InvocationTargetException e) {

@@ -42,12 +42,13 @@ final class Scalar<T> extends Shape {
     }
 
     @Override
-    long mostLength(Object value) {
-        if (value instanceof BigDecimal number && number.precision() > JdkValues.MAX_DIGITS / 2
+    long roomAfter(Object value, long room) {
+        if (value instanceof BigDecimal number
+                        && (number.precision() > JdkValues.MAX_DIGITS / 2 || JdkValues.hasHugeExponent(number))
                 || value instanceof BigInteger whole && whole.bitLength() > JdkValues.MAX_DIGITS) {
-            return Long.MAX_VALUE;
+            return -1;
         }
-        return value instanceof String text ? SHORT + 6L * text.length() : SHORT;
+        return room - (value instanceof String text ? SHORT + 6L * text.length() : SHORT);
     }
 
     @Override

@@ -14,9 +14,12 @@ abstract class Shape {
 
     private final Class<?> type;
 
+    private final boolean isAlwaysAllowed;
+
     Shape(String name, Class<?> type) {
         this.name = name;
         this.type = type;
+        this.isAlwaysAllowed = type.isArray() || JdkTypes.isOfJdk(type);
     }
 
     final String name() {
@@ -26,6 +29,11 @@ abstract class Shape {
     /** What reading it gives, or a supertype of that. */
     final Class<?> type() {
         return type;
+    }
+
+    /** Returns whether a value that has this shape by its declared type needs no check. Array elements are checked one by one. */
+    final boolean isAlwaysAllowed() {
+        return isAlwaysAllowed;
     }
 
     /** Whether it is written as members of a JSON object, among which there is place for its name; else as one JSON value. */
@@ -48,13 +56,14 @@ abstract class Shape {
         return Map.of();
     }
 
-    /** Of an immutable value: more bytes than it takes. What may not be written at all is longer than anything. */
-    long mostLength(Object value) throws NotPortableException {
-        return SHORT;
-    }
-
-    static long sum(long a, long b) {
-        return a > Long.MAX_VALUE - b ? Long.MAX_VALUE : a + b;
+    /**
+     * Subtracts an upper bound for the written length of an immutable value. Stops when no room is left, since shared references can
+     * make a value exponentially long.
+     *
+     * @return the remaining bytes; negative if the value may be too long, or cannot be written
+     */
+    long roomAfter(Object value, long room) throws NotPortableException {
+        return room - SHORT;
     }
 
     /** Writes one JSON value, or members. */

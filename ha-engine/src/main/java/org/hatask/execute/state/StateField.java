@@ -74,48 +74,54 @@ final class StateField {
     /** Writes those that are not left out. */
     static void writeAll(StateWriter out, List<StateField> fields, Object owner) throws IOException {
         for (StateField field : fields) {
-            if (!out.isOmitted(field)) {
+            if (!out.omits(field)) {
                 field.write(out, owner);
             }
         }
     }
 
-    /** Writes it as a member, unless it is null: so it is made anyway. */
-    void write(StateWriter out, Object owner) throws IOException {
+    @Nullable
+    Object get(Object owner) throws NotPortableException {
         try {
-            Object value = field.get(owner);
+            return field.get(owner);
+        } catch (IllegalAccessException e) {
+            throw Unreadable.because(e);
+        }
+    }
+
+    /** Writes the field as a member, unless it is null. */
+    private void write(StateWriter out, Object owner) throws IOException {
+        try {
+            Object value = get(owner);
             if (value != null) {
                 out.json().writeFieldName(name);
-                out.value(place, value);
+                out.field(field.getDeclaringClass(), place, value);
             }
-        } catch (NotPortableException e) {
-            throw e.in(this);
-        } catch (IllegalAccessException | RuntimeException e) {
-            throw Unreadable.because(e).in(this);
+        } catch (NotPortableException | RuntimeException e) {
+            NotPortableException problem = e instanceof NotPortableException known ? known : Unreadable.because(e);
+            if (out.isInError()) {
+                problem.mayOmit(this, owner instanceof Throwable);
+            }
+            throw problem.in(name());
         }
     }
 
-    static long mostLength(List<StateField> fields, Object owner) throws NotPortableException {
-        long length = Shape.SHORT;
+    static long roomAfter(List<StateField> fields, Object owner, long room) throws NotPortableException {
+        long left = room - Shape.SHORT;
         for (StateField field : fields) {
-            try {
-                Object value = field.field.get(owner);
-                if (value != null) {
-                    length = Shape.sum(
-                            length, field.place.shape(value.getClass()).mostLength(value));
-                }
-            } catch (IllegalAccessException e) {
-                throw Unreadable.because(e);
+            Object value = field.get(owner);
+            if (value != null && left >= 0) {
+                left = field.place.shape(value.getClass()).roomAfter(value, left);
             }
         }
-        return length;
+        return left;
     }
 
-    /** Reads the value, at whose first token the parser is. */
+    /** Reads the value that starts at the parser's current token. */
     @Nullable
     Object read(StateReader in) throws IOException {
         try {
-            return in.value(place);
+            return in.field(field.getDeclaringClass(), place);
         } catch (NotPortableException e) {
             throw e.in(name());
         }

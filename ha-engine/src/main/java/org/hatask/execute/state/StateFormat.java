@@ -12,13 +12,17 @@ import com.fasterxml.jackson.core.json.JsonWriteFeature;
 import com.fasterxml.jackson.core.util.ByteArrayBuilder;
 import java.io.IOException;
 import java.lang.reflect.Type;
+import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,12 +43,15 @@ public final class StateFormat {
     private final JsonFactory factory;
     private final Collection<String> packages;
     private final int maxLength;
+    private final Predicate<Object> isBean;
 
     /**
      * @param maxLength bytes of all values that are written together
      * @param packages of the application: values may be of any class in them and below, whatever is declared
+     * @param isBean recognizes the objects that are left out of exceptions
      */
-    public StateFormat(int maxLength, Collection<String> packages) {
+    public StateFormat(int maxLength, Collection<String> packages, Predicate<Object> isBean) {
+        this.isBean = isBean;
         this.maxLength = maxLength;
         this.packages = List.copyOf(packages);
         this.factory = JsonFactory.builder()
@@ -58,6 +65,11 @@ public final class StateFormat {
                         .maxNestingDepth(MAX_DEPTH)
                         .build())
                 .build();
+    }
+
+    /** Creates a format for use without an application context. */
+    public StateFormat(int maxLength, Collection<String> packages) {
+        this(maxLength, packages, value -> false);
     }
 
     /**
@@ -83,8 +95,8 @@ public final class StateFormat {
         }
         Optional<Shape> shape = immutableShapes.computeIfAbsent(value.getClass(), this::immutableShape);
         try {
-            return shape.isPresent() && shape.get().mostLength(value) <= maxLength;
-        } catch (NotPortableException e) {
+            return shape.isPresent() && shape.get().roomAfter(value, maxLength) >= 0;
+        } catch (NotPortableException | StackOverflowError e) {
             return false;
         }
     }
@@ -106,69 +118,86 @@ public final class StateFormat {
      * @param home a class of the application that declares them
      */
     public Values values(Map<String, Type> types, Class<?> home) {
-        return new Values(types, home);
+        return values(types, home, List.of());
     }
+
+    /** Like {@link #values(Map, Class)}, and also allows the classes that the rest of a signature declares. */
+    public Values values(Map<String, Type> types, Class<?> home, Collection<Type> signature) {
+        return new Values(types, home, signature);
+    }
+
+    @SuppressWarnings("ArrayRecordComponent") // Never compared.
+    private record Output(byte[] json, StateWriter writer) {}
 
     /** Values of declared types. An object that several of them hold is one object afterwards. Thread-safe. */
     public final class Values {
 
         private final String[] names;
         private final Place[] places;
-        private final NameableTypes nameable;
+        private final AllowedClasses allowed;
 
-        private Values(Map<String, Type> types, Class<?> home) {
+        private Values(Map<String, Type> types, Class<?> home, Collection<Type> signature) {
             this.names = types.keySet().toArray(String[]::new);
             this.places = types.values().stream().map(shapes::place).toArray(Place[]::new);
-            Survey survey = new Survey(shapes);
-            for (int i = 0; i < places.length; i++) {
-                survey.look(names[i], places[i]);
-            }
+            List<Type> declared = new ArrayList<>(signature);
+            declared.addAll(types.values());
             Set<String> roots = new HashSet<>(packages);
             roots.add(home.getPackageName());
-            this.nameable = new NameableTypes(shapes, home.getClassLoader(), roots, survey.packages());
+            this.allowed = new AllowedClasses(shapes, home.getClassLoader(), roots, Survey.classes(shapes, declared));
         }
 
         /**
-         * @return an array of JSON
-         * @throws NotPortableException when one cannot travel
+         * Writes the values as a JSON array. Fields within exceptions that cannot be serialized, or that hold a bean, are left out.
+         *
+         * @throws NotPortableException if a value cannot be serialized, or if {@link #read} would refuse the output as too expensive
          */
         public byte[] write(@Nullable Object... values) throws NotPortableException {
-            return write(values, Set.of());
-        }
-
-        /** The same for exceptions, in whatever state they are: fields of theirs that cannot travel are left out. */
-        public byte[] writeErrors(@Nullable Object... values) throws NotPortableException {
-            Set<Object> omitted = new HashSet<>();
+            ErrorPlan plan = new ErrorPlan();
             while (true) {
+                Output output;
                 try {
-                    return write(values, omitted);
-                } catch (NotPortableException e) {
-                    if (!e.omit(omitted)) {
-                        throw e;
+                    output = write(values, plan, false);
+                } catch (IOException | RuntimeException | LinkageError | StackOverflowError e) {
+                    NotPortableException problem = notPortable(e);
+                    if (plan.omit(problem)) {
+                        continue;
                     }
+                    throw problem;
+                }
+                if (isFinal(output, plan)) {
+                    return output.json();
                 }
             }
         }
 
-        private byte[] write(@Nullable Object[] values, Set<Object> omitted) throws NotPortableException {
-            byte[] json;
+        /** Reads doubtful output back. Returns false if the plan has changed, so that the values must be written again. */
+        private boolean isFinal(Output output, ErrorPlan plan) throws NotPortableException {
+            List<Throwable> errors = output.writer().errors();
+            boolean computesMessage = false;
+            for (Throwable error : errors) {
+                computesMessage |= Operation.PRINT.reads(error.getClass()).isOverridden();
+            }
+            if (!computesMessage && !plan.omitsAny() && !output.writer().mayBeTooExpensive(output.json().length)) {
+                return true;
+            }
+            List<Throwable> copies = new ArrayList<>();
             try {
-                json = write(values, omitted, false);
-            } catch (IOException | RuntimeException | LinkageError | StackOverflowError e) {
-                throw notPortable(e);
+                read(output.json(), null, false, copies);
+            } catch (NotPortableException e) {
+                if (plan.omitWholeFields()) {
+                    return false;
+                }
+                throw e;
             }
-            if (json.length > maxLength) {
-                throw new NotPortableException("it is " + json.length + " bytes long, and " + maxLength
-                        + " is the most; pass less data, or raise ha.link.max-message-size on all nodes");
-            }
-            return json;
+            return !plan.correctMessages(errors, copies);
         }
 
-        private byte[] write(@Nullable Object[] values, Set<Object> omitted, boolean escaped) throws IOException {
+        private Output write(@Nullable Object[] values, ErrorPlan plan, boolean escaped) throws IOException {
             ByteArrayBuilder bytes = new ByteArrayBuilder(256);
+            StateWriter writer;
             try (JsonGenerator json = factory.createGenerator(bytes)) {
                 json.configure(JsonWriteFeature.ESCAPE_NON_ASCII.mappedFeature(), escaped);
-                StateWriter writer = new StateWriter(json, nameable, omitted);
+                writer = new StateWriter(json, () -> bytes.size() > maxLength, allowed, isBean, plan);
                 writer.startArray();
                 for (int i = 0; i < places.length; i++) {
                     try {
@@ -183,9 +212,12 @@ public final class StateFormat {
                     throw halfCharacter;
                 }
                 // Texts may end within a character, which has no bytes then.
-                return write(values, omitted, true);
+                return write(values, plan, true);
             }
-            return bytes.toByteArray();
+            if (bytes.size() > maxLength) {
+                throw new StateWriter.TooLong();
+            }
+            return new Output(bytes.toByteArray(), writer);
         }
 
         /**
@@ -193,12 +225,12 @@ public final class StateFormat {
          * @throws NotPortableException when it is nothing that {@link #write} wrote for these types
          */
         public @Nullable Object[] read(byte[] json, @Nullable String origin) throws NotPortableException {
-            return read(json, origin, false);
+            return read(json, origin, false, new ArrayList<>());
         }
 
-        /** The same after {@link #writeErrors}: the first value that cannot be read, and all behind it, are null. */
+        /** Like {@link #read}, but the first value that cannot be read and all later ones are null. */
         public @Nullable Object[] readErrors(byte[] json, String origin) throws NotPortableException {
-            @Nullable Object[] values = read(json, origin, true);
+            @Nullable Object[] values = read(json, origin, true, new ArrayList<>());
             for (Object value : values) {
                 if (value instanceof Throwable error) {
                     Frames.addCaller(error);
@@ -207,30 +239,37 @@ public final class StateFormat {
             return values;
         }
 
-        private @Nullable Object[] read(byte[] json, @Nullable String origin, boolean leniently)
+        private @Nullable Object[] read(byte[] json, @Nullable String origin, boolean leniently, List<Throwable> errors)
                 throws NotPortableException {
             try {
-                StateReader reader = new StateReader(factory, json, nameable, origin);
+                StateReader reader = new StateReader(factory, json, allowed, origin);
                 try (JsonParser parser = reader.json()) {
                     parser.nextToken();
                     reader.startArray("array");
                     @Nullable Object[] values = new @Nullable Object[places.length];
-                    for (int i = 0; i < places.length; i++) {
-                        parser.nextToken();
-                        try {
-                            values[i] = reader.value(places[i]);
-                        } catch (NotPortableException e) {
-                            if (leniently) {
-                                reader.finish(values);
-                                return values;
-                            }
-                            throw e.in(names[i]);
+                    int index = 0;
+                    try {
+                        for (; index < places.length; index++) {
+                            parser.nextToken();
+                            values[index] = reader.value(places[index]);
+                        }
+                        if (parser.nextToken() != JsonToken.END_ARRAY || parser.nextToken() != null) {
+                            throw new NotPortableException("there are more than " + places.length);
+                        }
+                        reader.finish(values);
+                    } catch (NotPortableException e) {
+                        if (!leniently) {
+                            throw index < places.length ? e.in(names[index]) : e;
+                        }
+                        Arrays.setAll(values, i -> values[i] instanceof Later || values[i] instanceof Throwable
+                                ? null
+                                : values[i]);
+                    }
+                    for (Throwable error : reader.errors()) {
+                        if (error != null) {
+                            errors.add(error);
                         }
                     }
-                    if (parser.nextToken() != JsonToken.END_ARRAY || parser.nextToken() != null) {
-                        throw new NotPortableException("there are more than " + places.length);
-                    }
-                    reader.finish(values);
                     return values;
                 }
             } catch (IOException | RuntimeException | LinkageError | StackOverflowError e) {
@@ -238,7 +277,11 @@ public final class StateFormat {
             }
         }
 
-        private static NotPortableException notPortable(Throwable e) {
+        private NotPortableException notPortable(Throwable e) {
+            if (e instanceof StateWriter.TooLong) {
+                return new NotPortableException("it is longer than the limit of " + maxLength
+                        + " bytes; pass less data, or raise ha.link.max-message-size on all nodes");
+            }
             if (e instanceof NotPortableException known) {
                 return known;
             }

@@ -21,11 +21,28 @@ import org.jspecify.annotations.Nullable;
  */
 final class StateReader {
 
+    /** Steps of the {@link Budget} for creating an exception, and for each level of nesting in its stack trace. */
+    private static final int STEPS_PER_ERROR = 1000;
+
+    private static final int STEPS_PER_LEVEL = 20;
+
+    /** Steps for searching the class path in vain. */
+    private static final int STEPS_PER_SEARCH = 10_000;
+
     private final JsonFactory factory;
     private final byte[] bytes;
     private final @Nullable String origin;
     private JsonParser json;
-    private NameableTypes nameable;
+    private final AllowedClasses allowed;
+    private final Budget budget;
+    private final List<@Nullable Throwable> errors = new ArrayList<>();
+
+    /** Whether the current field is restricted, see {@link AllowedClasses}. */
+    private boolean restricted;
+
+    /** Whether the current value is part of a JSON tree, which has no references. */
+    private boolean inTree;
+
     private int structures;
 
     /** Where in the bytes the parser began. */
@@ -36,8 +53,12 @@ final class StateReader {
 
     private final List<String> names = new ArrayList<>();
 
-    /** Where in the bytes the structures begin that were skipped. */
-    private final Map<Integer, Long> skipped = new HashMap<>();
+    private final Map<Lookup, Shape> found = new HashMap<>();
+
+    private record Lookup(Place place, String name, boolean restricted) {}
+
+    /** By number: the offset of a structure that was skipped, or 0. */
+    private int[] skipped = {};
 
     private final Set<Integer> unskipping = new HashSet<>();
 
@@ -54,16 +75,29 @@ final class StateReader {
     private final Map<Later, Object> unfilled = new LinkedHashMap<>();
 
     /** @param origin the node where exceptions were thrown that tell no other one; null for this one */
-    StateReader(JsonFactory factory, byte[] bytes, NameableTypes nameable, @Nullable String origin) throws IOException {
+    StateReader(JsonFactory factory, byte[] bytes, AllowedClasses allowed, @Nullable String origin) throws IOException {
         this.factory = factory;
         this.bytes = bytes;
         this.json = factory.createParser(bytes);
-        this.nameable = nameable;
+        this.allowed = allowed;
+        this.budget = new Budget(allowed, bytes.length, 1);
         this.origin = origin;
     }
 
-    NameableTypes nameable() {
-        return nameable;
+    Budget budget() {
+        return budget;
+    }
+
+    /** Returns the exceptions that were read, in order. An entry is null until its exception is created. */
+    List<@Nullable Throwable> errors() {
+        return errors;
+    }
+
+    /** Charges one more exception, and returns its index in {@link #errors}. */
+    int startError() throws NotPortableException {
+        budget.charge(STEPS_PER_ERROR + (long) STEPS_PER_LEVEL * json.getParsingContext().getNestingDepth());
+        errors.add(null);
+        return errors.size() - 1;
     }
 
     JsonParser json() {
@@ -75,8 +109,31 @@ final class StateReader {
         return origin;
     }
 
-    void alsoNameable(Class<?> type) {
-        nameable = nameable.and(type);
+    @Nullable
+    Class<?> load(Place place, String name) throws NotPortableException {
+        return allowed.load(place, name, restricted);
+    }
+
+    /** Reads the value of a field that <code>owner</code> declares. */
+    @Nullable
+    Object field(Class<?> owner, Place place) throws IOException {
+        boolean before = restricted;
+        restricted = allowed.restrictsFieldsOf(owner, before);
+        Object value = value(place);
+        restricted = before;
+        return value;
+    }
+
+    /** Reads the rest of an array in which references are refused. */
+    @Nullable
+    Object[] tree(Place place) throws IOException {
+        if (inTree) {
+            throw misfit("JSON value");
+        }
+        inTree = true;
+        @Nullable Object[] parts = items(false, place).parts();
+        inTree = false;
+        return parts;
     }
 
     NotPortableException misfit(String expected) {
@@ -142,7 +199,14 @@ final class StateReader {
         if (shape.hasMembers()) {
             throw misfit(place.toString());
         }
-        return shape.read(this, structures);
+        return declared(place, shape).read(this, structures);
+    }
+
+    private Shape declared(Place place, Shape shape) throws NotPortableException {
+        if (!shape.isAlwaysAllowed()) {
+            allowed.require(place, shape.type(), restricted);
+        }
+        return shape;
     }
 
     private Object object(Place place) throws IOException {
@@ -156,12 +220,11 @@ final class StateReader {
             if (shape == null || !shape.hasMembers()) {
                 throw misfit(place.toString());
             }
-            return shape.read(this, number);
+            return declared(place, shape).read(this, number);
         }
         Shape shape = type(place);
         String next = json.nextFieldName();
         if (shape.hasMembers()) {
-            alsoNameable(shape.type());
             return shape.read(this, number);
         }
         if (!StateWriter.VALUE.equals(next)) {
@@ -179,18 +242,29 @@ final class StateReader {
         JsonToken token = json.nextToken();
         if (token == JsonToken.VALUE_STRING) {
             names.add(json.getText());
-            return nameable.find(place, json.getText());
+            return find(place, names.get(names.size() - 1));
         }
         int number = token == JsonToken.VALUE_NUMBER_INT ? json.getIntValue() : -1;
         if (number < 0 || number >= names.size()) {
             throw misfit("type");
         }
-        return nameable.find(place, names.get(number));
+        return find(place, names.get(number));
+    }
+
+    private Shape find(Place place, String name) throws NotPortableException {
+        Lookup lookup = new Lookup(place, name, restricted);
+        Shape shape = found.get(lookup);
+        if (shape == null) {
+            shape = allowed.find(place, name, restricted);
+            budget.charge(shape instanceof UnknownError ? STEPS_PER_SEARCH : 0);
+            found.put(lookup, shape);
+        }
+        return shape;
     }
 
     private Object reference(Place place) throws IOException {
         int number = json.nextToken() == JsonToken.VALUE_NUMBER_INT ? json.getIntValue() : -1;
-        if (number < 0 || number >= structures) {
+        if (number < 0 || number >= structures || inTree) {
             throw misfit("reference");
         }
         Shape shape = null;
@@ -202,9 +276,8 @@ final class StateReader {
             throw misfit("reference");
         }
         Object known = known(number);
-        Long offset = skipped.get(number);
-        if (known == null && offset != null) {
-            known = readSkipped(number, offset, place, shape);
+        if (known == null && number < skipped.length && skipped[number] != 0) {
+            known = readSkipped(number, skipped[number], place, shape);
         }
         if (known == null) {
             known = new Later();
@@ -239,7 +312,10 @@ final class StateReader {
         do {
             JsonToken token = json.currentToken();
             if (token.isStructStart()) {
-                skipped.put(structures++, begin + json.currentTokenLocation().getByteOffset());
+                if (structures >= skipped.length) {
+                    skipped = Arrays.copyOf(skipped, 2 * structures);
+                }
+                skipped[structures++] = (int) (begin + json.currentTokenLocation().getByteOffset());
                 depth++;
             } else if (token.isStructEnd()) {
                 depth--;
@@ -252,7 +328,7 @@ final class StateReader {
     }
 
     /** Reads it as if it stood here, and comes back. */
-    private @Nullable Object readSkipped(int number, long offset, Place place, @Nullable Shape shape)
+    private @Nullable Object readSkipped(int number, int offset, Place place, @Nullable Shape shape)
             throws IOException {
         if (!unskipping.add(number)) {
             return null;
@@ -260,23 +336,26 @@ final class StateReader {
         JsonParser before = json;
         int structuresBefore = structures;
         long beginBefore = begin;
-        List<String> namesBefore = List.copyOf(names);
-        try (JsonParser again = factory.createParser(bytes, (int) offset, (int) (bytes.length - offset))) {
+        int namesBefore = names.size();
+        try (JsonParser again = factory.createParser(bytes, offset, bytes.length - offset)) {
             json = again;
             begin = offset;
             structures = number;
             again.nextToken();
             Object read = value(shape == null ? place : place.of(shape.type()));
-            if (read != null) {
-                keep(number, read);
+            // Skipped structures can be nested, so the same bytes may be parsed many times.
+            budget.charge(STEPS_PER_ERROR / 10 + 8 * again.currentLocation().getByteOffset());
+            if (read == null || known(number) == null) {
+                // A shared string would be compared again for each reference, and is never written.
+                throw misfit("reference");
             }
+            keep(number, read);
             return read;
         } finally {
             json = before;
             begin = beginBefore;
             structures = structuresBefore;
-            names.clear();
-            names.addAll(namesBefore);
+            names.subList(namesBefore, names.size()).clear();
         }
     }
 
@@ -389,6 +468,10 @@ final class StateReader {
             Map.Entry<Later, Object> first = unfilled.entrySet().iterator().next();
             unfilled.remove(first.getKey());
             first.getKey().complete(first.getValue());
+        }
+        for (Throwable error : errors) {
+            // Whoever catches an exception prints it, and its message may be computed from its fields.
+            budget.run(Operation.PRINT, error);
         }
         for (int i = 0; i < values.length; i++) {
             if (values[i] instanceof Later later) {

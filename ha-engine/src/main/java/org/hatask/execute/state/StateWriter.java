@@ -2,10 +2,13 @@ package org.hatask.execute.state;
 
 import com.fasterxml.jackson.core.JsonGenerator;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.IdentityHashMap;
+import java.util.List;
 import java.util.Map;
-import java.util.Set;
+import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,35 +21,98 @@ final class StateWriter {
     static final String VALUE = ".value";
     static final String REFERENCE = ".ref";
 
+    /** The work that reading one part of the output will cause. */
+    interface Cost {
+        void charge(Budget budget) throws NotPortableException;
+    }
+
+    /** The output has become too long. Not a {@link NotPortableException}, since no single field is the reason. */
+    static final class TooLong extends IOException {}
+
     private final JsonGenerator json;
-    private final Set<Object> omitted;
-    private NameableTypes nameable;
+    private final BooleanSupplier isTooLong;
+    private final AllowedClasses allowed;
+    private final Predicate<Object> isBean;
+    private final ErrorPlan plan;
+    private final List<Throwable> errors = new ArrayList<>();
+    private final List<Cost> costs = new ArrayList<>();
     private int structures;
     private @Nullable Map<Object, Integer> written;
     private @Nullable Map<String, Integer> names;
 
-    /** @param omitted fields of exceptions that are left out */
-    StateWriter(JsonGenerator json, NameableTypes nameable, Set<Object> omitted) {
-        this.json = json;
-        this.nameable = nameable;
-        this.omitted = omitted;
-    }
+    /** Whether the current field is restricted, see {@link AllowedClasses}. */
+    private boolean restricted;
 
-    NameableTypes nameable() {
-        return nameable;
+    /** The number of exceptions that enclose the current value. */
+    private int errorDepth;
+
+    StateWriter(
+            JsonGenerator json,
+            BooleanSupplier isTooLong,
+            AllowedClasses allowed,
+            Predicate<Object> isBean,
+            ErrorPlan plan) {
+        this.json = json;
+        this.isTooLong = isTooLong;
+        this.allowed = allowed;
+        this.isBean = isBean;
+        this.plan = plan;
     }
 
     JsonGenerator json() {
         return json;
     }
 
-    boolean isOmitted(Object field) {
-        return omitted.contains(field);
+    ErrorPlan plan() {
+        return plan;
     }
 
-    /** From here on what this class declares may be named, too. */
-    void alsoNameable(Class<?> type) {
-        nameable = nameable.and(type);
+    /** Returns the exceptions that were written, in order. */
+    List<Throwable> errors() {
+        return errors;
+    }
+
+    boolean isInError() {
+        return errorDepth > 0;
+    }
+
+    boolean omits(StateField field) {
+        return isInError() && plan.omits(field);
+    }
+
+    void require(Place place, Class<?> type) throws NotPortableException {
+        allowed.require(place, type, restricted);
+    }
+
+    void refuseBean(@Nullable Object value) throws NotPortableException {
+        if (isInError() && value != null && isBean.test(value)) {
+            throw new NotPortableException("is a bean");
+        }
+    }
+
+    void costs(Cost cost) {
+        costs.add(cost);
+    }
+
+    /** Returns whether reading the output may exceed its budget. Only reading it gives the exact answer. */
+    boolean mayBeTooExpensive(int length) {
+        Budget half = new Budget(allowed, length, 2);
+        try {
+            for (Cost cost : costs) {
+                cost.charge(half);
+            }
+            return false;
+        } catch (NotPortableException | RuntimeException | StackOverflowError e) {
+            return true;
+        }
+    }
+
+    /** Writes the value of a field that <code>owner</code> declares. */
+    void field(Class<?> owner, Place place, Object value) throws IOException {
+        boolean before = restricted;
+        restricted = allowed.restrictsFieldsOf(owner, before);
+        value(place, value);
+        restricted = before;
     }
 
     void startArray() throws IOException {
@@ -77,15 +143,28 @@ final class StateWriter {
             json.writeNull();
             return;
         }
+        if (isTooLong.getAsBoolean()) {
+            throw new TooLong();
+        }
         Shape shape = place.shape(value.getClass());
         if (shape instanceof StandIn standIn) {
             value(place, standIn.original(value));
             return;
         }
+        if (shape.hasIdentity() || shape.hasMembers()) {
+            refuseBean(value);
+        }
+        int isError = 0;
+        if (value instanceof Throwable error) {
+            isError = 1;
+            if (plan.message(error) == ErrorPlan.Message.TEXT_ONLY) {
+                shape = place.textOnly(error.getClass());
+            }
+        }
         Shape expected = place.expected();
         boolean told = shape == expected || expected == null && shape.isNatural(value);
-        if (!told) {
-            nameable.require(place, shape.type());
+        if (!told || !shape.isAlwaysAllowed()) {
+            require(place, shape.type());
         }
         if (shape.hasIdentity() && isWritten(value)) {
             reference(value, shape, told);
@@ -93,9 +172,10 @@ final class StateWriter {
             startObject();
             if (!told) {
                 type(shape);
-                alsoNameable(shape.type());
             }
+            errorDepth += isError;
             shape.write(this, value);
+            errorDepth -= isError;
             json.writeEndObject();
         } else if (told) {
             shape.write(this, value);

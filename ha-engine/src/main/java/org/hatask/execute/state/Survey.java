@@ -1,35 +1,37 @@
 package org.hatask.execute.state;
 
+import java.lang.reflect.Type;
+import java.util.Collection;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Looks at everything that types are declared to hold, at whatever depth: which packages they name, and what of it can never
- * travel.
- */
+/** Walks the declared types at any depth. Collects their classes, and the first reason why a value could never be serialized. */
 final class Survey {
-
-    /** Where the values are that libraries make of their interfaces, which no signature names. */
-    private static final Map<String, Set<String>> IMPLEMENTATIONS = Map.of(
-            "jakarta.validation.ConstraintViolation",
-            Set.of("org.hibernate.validator.internal.engine", "org.hibernate.validator.internal.engine.path"),
-            "org.springframework.security.core.GrantedAuthority",
-            Set.of("org.springframework.security.core.authority"));
 
     private final Shapes shapes;
     private final Set<Place> seen = new HashSet<>();
-    private final Set<String> packages = new HashSet<>();
+    private final Set<Class<?>> classes = new HashSet<>();
     private @Nullable NotPortableException problem;
 
     Survey(Shapes shapes) {
         this.shapes = shapes;
     }
 
-    /** The packages of all classes that were met and are not the JDK's. */
-    Set<String> packages() {
-        return packages;
+    /** Returns the classes outside the JDK that these types declare, including those that occur only as type arguments. */
+    static Set<Class<?>> classes(Shapes shapes, Collection<Type> types) {
+        Survey survey = new Survey(shapes);
+        types.forEach(type -> survey.look("", shapes.place(type)));
+        int known;
+        do {
+            known = survey.seen.size();
+            for (Place place : List.copyOf(survey.seen)) {
+                place.declared().arguments().forEach(argument -> survey.look("", shapes.place(argument)));
+            }
+        } while (known < survey.seen.size());
+        return survey.classes;
     }
 
     /** The first that was met; null when there is none. */
@@ -49,8 +51,7 @@ final class Survey {
         }
         Class<?> type = place.declared().raw();
         if (!JdkTypes.isOfJdk(type) && !type.isArray()) {
-            packages.add(type.getPackageName());
-            packages.addAll(IMPLEMENTATIONS.getOrDefault(type.getName(), Set.of()));
+            classes.add(type);
         }
         try {
             Shape shape = place.expected();

@@ -20,7 +20,7 @@ final class ThrowableShape extends Shape {
     /** Of the JDK's constructor; comes first. */
     static final String ARGUMENTS = ".with";
 
-    private static final String CAUSE = ".cause";
+    static final String CAUSE = ".cause";
     private static final String NEXT = ".next";
     private static final String SUPPRESSED = ".suppressed";
     private static final String TRACE = ".trace";
@@ -77,9 +77,13 @@ final class ThrowableShape extends Shape {
     @Override
     void write(StateWriter out, Object value) throws IOException {
         Throwable error = (Throwable) value;
-        out.alsoNameable(type());
+        out.errors().add(error);
         out.json().writeFieldName(ARGUMENTS);
-        out.items(recipe.taker().take(error), parameters);
+        @Nullable Object[] arguments = recipe.taker().take(error);
+        if (out.plan().message(error) == ErrorPlan.Message.COMPUTED && parameters[0].accepts(String.class)) {
+            arguments[0] = ErrorPlan.text(error);
+        }
+        out.items(arguments, parameters);
         Throwable cause = OwnState.cause(error);
         if (cause != null) {
             out.json().writeFieldName(CAUSE);
@@ -100,33 +104,41 @@ final class ThrowableShape extends Shape {
 
     @Override
     Object read(StateReader in, int number) throws IOException {
-        in.alsoNameable(type());
+        int position = in.startError();
         JsonParser json = in.json();
         if (!ARGUMENTS.equals(json.currentName())) {
             throw in.misfit(type().getName());
         }
-        Throwable error = (Throwable) constructor.make(items(in, parameters));
+        @Nullable Object[] arguments = items(in, parameters);
+        for (Object argument : arguments) {
+            // The constructor may copy or print it.
+            in.budget().run(Operation.PRINT, argument instanceof Throwable ? null : argument);
+        }
+        Throwable error = (Throwable) constructor.make(arguments);
+        in.errors().set(position, error);
+        boolean hasNext = false;
         in.begun(number, error);
         while (json.nextToken() == JsonToken.FIELD_NAME && json.currentName().startsWith(".")) {
             switch (json.currentName()) {
                 case CAUSE -> {
                     json.nextToken();
-                    Later.then(in.value(errors), cause -> {
-                        if (error.getCause() != cause) {
-                            error.initCause((Throwable) cause);
-                        }
-                    });
+                    Later.then(in.value(errors), cause -> OwnState.setCause(error, cause));
                 }
                 case NEXT -> {
+                    if (hasNext) {
+                        // The JDK would search for the end of the chain, which may be a cycle.
+                        throw in.misfit(type().getName());
+                    }
+                    hasNext = true;
                     json.nextToken();
-                    Later.then(in.value(errors), next -> ((SQLException) error).setNextException((SQLException) next));
+                    Later.then(in.value(errors), next -> OwnState.setNext(error, next));
                 }
                 case SUPPRESSED -> {
                     for (Object each : items(in, errors)) {
                         Later.then(each, suppressed -> error.addSuppressed((Throwable) suppressed));
                     }
                 }
-                case TRACE -> error.setStackTrace(Frames.made(items(in, frames), in.origin()));
+                case TRACE -> OwnState.setTrace(error, Frames.made(items(in, frames), in.origin()));
                 default -> {
                     json.nextToken();
                     in.skip();

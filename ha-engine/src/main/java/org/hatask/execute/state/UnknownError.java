@@ -6,11 +6,21 @@ import java.util.List;
 import org.hatask.RemoteTaskException;
 import org.jspecify.annotations.Nullable;
 
-/** An exception of a class that only the other node has. Its text and its name are kept. */
+/** An exception that cannot be created on this node. It arrives as a {@link RemoteTaskException} with class name, message and cause. */
 final class UnknownError extends Shape {
 
-    UnknownError(String name) {
+    /** Appended to the name of a class that must not be created. No class has such a name. */
+    private static final String TEXT_ONLY = "-text";
+
+    private final Place errors;
+
+    UnknownError(String name, Shapes shapes) {
         super(name, RemoteTaskException.class);
+        this.errors = shapes.place(Throwable.class);
+    }
+
+    static UnknownError insteadOf(Class<?> type, Shapes shapes) {
+        return new UnknownError(type.getName() + TEXT_ONLY, shapes);
     }
 
     @Override
@@ -19,25 +29,39 @@ final class UnknownError extends Shape {
     }
 
     @Override
-    void write(StateWriter out, Object value) {
-        throw new IllegalStateException("it is not here to be written");
+    void write(StateWriter out, Object value) throws IOException {
+        Throwable error = (Throwable) value;
+        out.errors().add(error);
+        out.json().writeFieldName(ThrowableShape.ARGUMENTS);
+        out.startArray();
+        out.json().writeString(ErrorPlan.text(error));
+        out.json().writeEndArray();
+        out.json().writeFieldName(ThrowableShape.CAUSE);
+        out.value(errors, OwnState.cause(error));
     }
 
     @Override
     Object read(StateReader in, int number) throws IOException {
+        int index = in.startError();
         String message = null;
+        Throwable cause = null;
         while (in.json().currentToken() == JsonToken.FIELD_NAME) {
-            boolean isMessage = ThrowableShape.ARGUMENTS.equals(in.json().currentName());
+            String member = in.json().currentName();
             in.json().nextToken();
-            if (isMessage) {
+            if (member.equals(ThrowableShape.ARGUMENTS)) {
                 message = firstText(in);
+            } else if (member.equals(ThrowableShape.CAUSE)) {
+                cause = in.value(errors) instanceof Throwable read ? read : null;
             } else {
                 in.skip();
             }
             in.json().nextToken();
         }
         String node = in.origin() == null ? "" : in.origin();
-        Object error = new RemoteTaskException(name() + (message == null ? "" : ": " + message), node, List.of(name()));
+        String type = name().replace(TEXT_ONLY, "");
+        Throwable error =
+                new RemoteTaskException(type + (message == null ? "" : ": " + message), node, List.of(type), cause);
+        in.errors().set(index, error);
         in.there(number, error);
         return error;
     }
