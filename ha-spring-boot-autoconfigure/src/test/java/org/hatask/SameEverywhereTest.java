@@ -158,7 +158,7 @@ class SameEverywhereTest {
 
         assertThat(errors).allSatisfy(error -> assertThat(error.join())
                 .isInstanceOf(TaskTimeoutException.class)
-                .hasMessageContaining("no answer within PT3S"));
+                .hasMessageContaining("no answer within 3s"));
     }
 
     @Test

@@ -92,7 +92,8 @@ public final class KnownBeans implements BeanPostProcessor, PriorityOrdered {
 
     /** The JDK has one instance of each empty immutable collection, which all code shares. */
     private static boolean isSharedConstant(Object bean) {
-        return bean.getClass().getName().matches("java\\.util\\.(Immutable)?Collections\\$.*")
+        String name = bean.getClass().getName();
+        return (name.startsWith("java.util.ImmutableCollections$") || name.startsWith("java.util.Collections$Empty"))
                 && (bean instanceof Collection<?> items && items.isEmpty()
                         || bean instanceof Map<?, ?> entries && entries.isEmpty());
     }

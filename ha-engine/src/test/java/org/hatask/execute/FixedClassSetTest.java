@@ -194,12 +194,13 @@ class FixedClassSetTest {
         String named = "{'.type':'" + Envelope.class.getName() + "'";
 
         assertThat(copy(ANY, envelope)).containsExactly(envelope);
-        for (String value : List.of(
-                "[" + named + "},{'.type':'com.vendor.model.Model$Stranger'}]", named + ",'client':{}}")) {
-            assertThatExceptionOfType(CodecException.class)
-                    .isThrownBy(() -> Tasks.CODEC.readArguments(ANY, json("[" + value + "]")))
-                    .withMessageContaining("neither the signature");
-        }
+        assertThatExceptionOfType(CodecException.class)
+                .isThrownBy(() -> Tasks.CODEC.readArguments(
+                        ANY, json("[[" + named + "},{'.type':'com.vendor.model.Model$Stranger'}]]")))
+                .withMessageContaining("neither the signature");
+        assertThatExceptionOfType(CodecException.class)
+                .isThrownBy(() -> Tasks.CODEC.readArguments(ANY, json("[" + named + ",'client':{}}]")))
+                .withMessageContaining("Client.worker is a java.lang.Thread");
     }
 
     private static Object[] copy(TaskDefinition task, Object... arguments) {

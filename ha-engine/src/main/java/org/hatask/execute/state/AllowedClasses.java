@@ -117,7 +117,11 @@ final class AllowedClasses {
                     case FOREIGN_SERVICE -> false;
                 };
         if (!allowed) {
-            throw refused(actual.getName());
+            NotPortableException problem = restricted || !covers(declared, actual) ? null : problem(actual);
+            throw problem == null
+                    ? refused(actual.getName())
+                    : new NotPortableException("cannot be serialized, because " + problem.getMessage()
+                            + ": make that field transient");
         }
     }
 
@@ -198,12 +202,16 @@ final class AllowedClasses {
         if (isError(type)) {
             return Origin.FOREIGN_EXCEPTION;
         }
-        Survey survey = new Survey(shapes);
-        survey.look(type.getName(), shapes.place(type));
-        if (survey.problem() != null) {
+        if (problem(type) != null) {
             return Origin.FOREIGN_SERVICE;
         }
         return isSubtype ? Origin.SIGNATURE : Origin.FOREIGN_VALUE;
+    }
+
+    private @Nullable NotPortableException problem(Class<?> type) {
+        Survey survey = new Survey(shapes);
+        survey.look(type.getName(), shapes.place(type));
+        return survey.problem();
     }
 
     private static boolean covers(Class<?> declared, Class<?> type) {

@@ -290,6 +290,8 @@ final class Budget {
         private final Operation operation;
         private final @Nullable Object[] keys;
 
+        private long heaviest;
+
         Sorted(Operation operation, @Nullable Object[] keys) {
             this.operation = operation;
             this.keys = keys;
@@ -300,7 +302,10 @@ final class Budget {
             long before = spent;
             run(operation, keys[index]);
             int comparisons = Integer.SIZE - Integer.numberOfLeadingZeros(index);
-            charge((spent - before) * comparisons);
+            long steps = spent - before;
+            // Most comparisons end with the smaller key, but one may read all of a large key near the root.
+            charge(steps * comparisons + heaviest / 16);
+            heaviest = Math.max(heaviest, steps);
         }
     }
 

@@ -61,8 +61,7 @@ final class ErrorPlan {
     /** Compares the messages of exceptions and their copies. Returns whether the plan has changed. */
     boolean correctMessages(List<Throwable> originals, List<Throwable> copies) {
         boolean changed = false;
-        // Backwards, because a message often includes that of the cause.
-        for (int i = Math.min(originals.size(), copies.size()) - 1; i >= 0; i--) {
+        for (int i = 0; i < Math.min(originals.size(), copies.size()); i++) {
             Throwable original = originals.get(i);
             Message before = message(original);
             if (before == Message.OWN || before == Message.COMPUTED) {
