@@ -5,6 +5,10 @@ import static org.awaitility.Awaitility.await;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -27,11 +31,34 @@ import org.springframework.scheduling.config.ScheduledTaskHolder;
 @ExtendWith(OutputCaptureExtension.class)
 class SpringSchedulingTest {
 
+    private static final List<Optional<Instant>> REPORTS = new CopyOnWriteArrayList<>();
+    private static final List<Optional<Instant>> ARCHIVES = new CopyOnWriteArrayList<>();
+
     static class Shop {
 
         @Scheduled(fixedRate = 20)
         @HaTask(name = "tick")
         public void tick() {}
+
+        @Scheduled(cron = "* * * * * *")
+        @HaTask(name = "report", retry = @Retry(maxAttempts = 2, delay = "1ms"))
+        public void report() {
+            REPORTS.add(TaskContext.current().scheduledTime());
+            if (TaskContext.current().attempt() == 1) {
+                throw new IllegalStateException("Fails once");
+            }
+        }
+
+        @Scheduled(cron = "* * * * * *")
+        @HaTask(name = "archive", delivery = Delivery.DURABLE)
+        public void archive() {
+            ARCHIVES.add(TaskContext.current().scheduledTime());
+        }
+
+        @HaTask(name = "ask")
+        public boolean hasScheduledTime() {
+            return TaskContext.current().scheduledTime().isPresent();
+        }
 
         @HaTask(name = "count-stock")
         public void countStock() {}
@@ -94,6 +121,16 @@ class SpringSchedulingTest {
     @AfterAll
     static void stop() {
         node.close();
+    }
+
+    @Test
+    void runsThatSpringFiresHaveTheirPlannedTime() {
+        await().atMost(TestNodes.PATIENCE).until(() -> REPORTS.size() >= 2 && !ARCHIVES.isEmpty());
+
+        assertThat(REPORTS.get(0).orElseThrow().getNano()).isZero();
+        assertThat(REPORTS.get(1)).as("the retry").isEqualTo(REPORTS.get(0));
+        assertThat(ARCHIVES.get(0).orElseThrow().getNano()).isZero();
+        assertThat(node.getBean(Shop.class).hasScheduledTime()).isFalse();
     }
 
     @Test

@@ -217,7 +217,12 @@ public final class SimulatedSchedule {
 
         private void write(TaskRecord ended) {
             try {
-                line.store().replace(List.of(ended.succeeded(store.now(), "null")));
+                // As ChangeWriter does: other nodes may have changed the declarations during the run.
+                TaskStore its = line.store();
+                its.replace(its.find(List.of(ended.id())).stream()
+                        .filter(kept -> kept.isHeldBy(ended.lease().worker()) && kept.attempt() == ended.attempt())
+                        .map(kept -> kept.succeeded(store.now(), "null"))
+                        .toList());
             } catch (StoreUnavailableException e) {
                 later(Duration.ofMillis(500), () -> write(ended));
             }
