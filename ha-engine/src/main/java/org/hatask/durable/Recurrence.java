@@ -162,14 +162,8 @@ public record Recurrence(
         }
         Instant until = former.until();
         Former rest = new Former(former.timings(), following(former.timings(), zone, next, seenTo, ended), until);
-        if (rest.hasTimesLeft()) {
-            return with(timings, rest.next(), declared, rest);
-        }
-        // The first time of the new timings gets its own run, unless it was missed as well.
-        Instant first = following(timings, zone, until, until, ended);
-        return first.plus(LATE).isAfter(seenTo)
-                ? with(timings, first, declared, rest)
-                : with(timings, following(timings, zone, until, seenTo, ended), declared, null);
+        Instant first = following(timings, zone, until, seenTo.isAfter(until) ? seenTo : until, ended);
+        return with(timings, rest.hasTimesLeft() ? rest.next() : first, declared, rest);
     }
 
     /**
