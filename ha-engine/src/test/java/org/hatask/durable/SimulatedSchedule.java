@@ -11,6 +11,7 @@ import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.hatask.HaTask;
+import org.hatask.NodeLoss;
 import org.hatask.cluster.ClusterState;
 import org.hatask.cluster.ClusterView;
 import org.hatask.cluster.Node;
@@ -24,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.scheduling.annotation.Scheduled;
 
 /**
- * A schedule of a simulated cluster, due every second and without {@code retry}: each planned time has one run, or one that makes up for
+ * A schedule of a simulated cluster, due every second and with {@code onNodeLoss = FAIL}: each planned time has one run, or one that makes up for
  * it, and no run begins while another goes on. The nodes have several versions. Leases, supervisors and records are the real ones; what a node's threads do is played.
  */
 public final class SimulatedSchedule {
@@ -195,7 +196,7 @@ public final class SimulatedSchedule {
                     new Lease(worker, view.self().id()),
                     job.names().stream()
                             .collect(Collectors.toMap(
-                                    name -> name, name -> new ClaimRequest.Claimable(job.signature(), 0, others))),
+                                    name -> name, name -> new ClaimRequest.Claimable(job.signature(), 0, others, NodeLoss.FAIL))),
                     Duration.ofSeconds(1),
                     1,
                     false);
