@@ -1,6 +1,7 @@
 package org.hatask.durable;
 
 import java.time.Instant;
+import org.hatask.cluster.OneLine;
 
 /**
  * The unresolved failures of one task name.
@@ -14,4 +15,10 @@ public record TaskFailures(String task, int count, Instant since, String error) 
 
     /** The count at which counting stops. */
     public static final int CAP = 1000;
+
+    /** Cleans the texts, because the name may come from a row that was not validated. */
+    public TaskFailures {
+        task = OneLine.of(task);
+        error = OneLine.of(error);
+    }
 }
