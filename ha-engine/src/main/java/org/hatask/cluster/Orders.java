@@ -44,7 +44,9 @@ public record Orders(
         int refused = 0;
         for (int i = all.size() - 1; i >= 0; i--) {
             OperatorAction action = all.get(i);
-            if (action.result() == OperatorAction.Result.REFUSED ? ++refused <= MAX_REFUSED : ++accepted <= MAX_ACTIONS) {
+            if (action.result() == OperatorAction.Result.REFUSED
+                    ? ++refused <= MAX_REFUSED
+                    : ++accepted <= MAX_ACTIONS) {
                 kept.addFirst(action);
             }
         }

@@ -54,7 +54,8 @@ public final class Sealer {
         random.nextBytes(nonce);
         byte[] sealed = Arrays.copyOf(nonce, NONCE_BYTES + value.length + TAG_BYTES);
         try {
-            cipher(Cipher.ENCRYPT_MODE, keyIds.get(0), place, nonce).doFinal(value, 0, value.length, sealed, NONCE_BYTES);
+            cipher(Cipher.ENCRYPT_MODE, keyIds.get(0), place, nonce)
+                    .doFinal(value, 0, value.length, sealed, NONCE_BYTES);
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException("AES-GCM is not available", e);
         }

@@ -19,7 +19,6 @@ import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.hatask.Misfire;
 import org.hatask.NodeLoss;
-import org.hatask.TaskState;
 import org.hatask.Timing;
 import org.hatask.durable.jdbc.Encryption;
 import org.hatask.durable.jdbc.Encryption.Mode;
@@ -85,7 +84,13 @@ abstract class EncryptedStoreConformanceTest extends TaskStoreConformanceTest {
         JdbcTaskStore made = new JdbcTaskStore(
                 pool,
                 new JdbcStoreSettings(
-                        "ledger", "ha_task", cluster, 1 << 20, Duration.ofSeconds(30), true, new Encryption(mode, List.of(keys))));
+                        "ledger",
+                        "ha_task",
+                        cluster,
+                        1 << 20,
+                        Duration.ofSeconds(30),
+                        true,
+                        new Encryption(mode, List.of(keys))));
         opened.add(made);
         made.afterPropertiesSet();
         return made;
@@ -118,7 +123,8 @@ abstract class EncryptedStoreConformanceTest extends TaskStoreConformanceTest {
         List<TaskRecord> all = new ArrayList<>(to.submit(List.of(
                 TaskRecord.recurring("s1", "bill", SIGNATURE, monthly, now, "n1", "one", 1),
                 TaskRecord.recurring("s2", "bill", SIGNATURE, monthly, now, "n1", "two", 1))));
-        all.addAll(to.submit(List.of(task("bill").arguments(ARGUMENTS).delay(Duration.ofDays(30)).build(to))));
+        all.addAll(to.submit(List.of(
+                task("bill").arguments(ARGUMENTS).delay(Duration.ofDays(30)).build(to))));
         changed.forEach(task -> all.add(task.withVersion(task.version() + 1)));
         return all;
     }
@@ -126,7 +132,8 @@ abstract class EncryptedStoreConformanceTest extends TaskStoreConformanceTest {
     private static void assertHas(TaskStore reader, List<TaskRecord> tasks) {
         assertThat(reader.find(tasks.stream().map(TaskRecord::id).toList())).containsExactlyInAnyOrderElementsOf(tasks);
         assertThat(reader.list(EVERYTHING))
-                .containsExactlyInAnyOrderElementsOf(tasks.stream().map(TaskRecord::summary).toList());
+                .containsExactlyInAnyOrderElementsOf(
+                        tasks.stream().map(TaskRecord::summary).toList());
     }
 
     /** Returns both tables as a reader of a backup sees them, with Base64 decoded as well. */
@@ -137,7 +144,8 @@ abstract class EncryptedStoreConformanceTest extends TaskStoreConformanceTest {
                 + Pattern.compile("(?:[A-Za-z0-9+/]{4}){6,}+")
                         .matcher(tables)
                         .results()
-                        .map(found -> new String(Base64.getDecoder().decode(found.group()), StandardCharsets.ISO_8859_1))
+                        .map(found ->
+                                new String(Base64.getDecoder().decode(found.group()), StandardCharsets.ISO_8859_1))
                         .toList();
     }
 
@@ -146,7 +154,8 @@ abstract class EncryptedStoreConformanceTest extends TaskStoreConformanceTest {
     }
 
     private void set(String name, Object value, TaskRecord task) {
-        assertThat(jdbc.update("UPDATE ha_task SET " + name + " = ? WHERE id = ?", value, task.id())).isOne();
+        assertThat(jdbc.update("UPDATE ha_task SET " + name + " = ? WHERE id = ?", value, task.id()))
+                .isOne();
     }
 
     private static void scan(TaskStore scanning) {
@@ -184,7 +193,9 @@ abstract class EncryptedStoreConformanceTest extends TaskStoreConformanceTest {
 
     @Test
     void aValueThatWasChangedOrMovedIsNeverClaimed(CapturedOutput output) {
-        TaskRecord source = store.submit(List.of(task("mail").delay(Duration.ofDays(1)).build(store))).get(0);
+        TaskRecord source = store.submit(
+                        List.of(task("mail").delay(Duration.ofDays(1)).build(store)))
+                .get(0);
         set("arguments", column("arguments", source), submitSecret(store));
         set("arguments", "[\"planted\"]", submitSecret(store));
         set("task", "bill", submitSecret(store));
@@ -196,14 +207,17 @@ abstract class EncryptedStoreConformanceTest extends TaskStoreConformanceTest {
         TaskRecord downgraded = submitSecret(store);
         set("checkpoint", "\"planted\"", downgraded);
         set("update_key", null, downgraded);
-        TaskAttempt attempt = TaskAttempt.begun(1, "n2", 0, store.now(), NodeLoss.RERUN).ended(store.now(), TaskAttempt.End.FAILED, "planted");
+        TaskAttempt attempt = TaskAttempt.begun(1, "n2", 0, store.now(), NodeLoss.RERUN)
+                .ended(store.now(), TaskAttempt.End.FAILED, "planted");
         set("attempts", TaskJson.writeAttempts(List.of(attempt)), submitSecret(store));
         set("progress", "planted", submitSecret(store));
         TaskRecord real = submitSecret(store);
 
         assertThat(claim(store)).extracting(TaskRecord::id).containsExactly(real.id());
 
-        assertThat(output).contains("was changed or copied without the encryption key").doesNotContain(SECRET);
+        assertThat(output)
+                .contains("was changed or copied without the encryption key")
+                .doesNotContain(SECRET);
         assertThat(store.counts().unreadable()).isEqualTo(8);
     }
 
@@ -252,7 +266,8 @@ abstract class EncryptedStoreConformanceTest extends TaskStoreConformanceTest {
                 TaskRecord task = submitSecret(pair.get(0));
                 TaskRecord ended = claim(pair.get(1)).get(0).succeeded(store.now(), "42");
                 assertThat(pair.get(1).replace(List.of(ended))).containsExactly(true);
-                assertThat(pair.get(0).find(List.of(task.id()))).containsExactly(ended.withVersion(ended.version() + 1));
+                assertThat(pair.get(0).find(List.of(task.id())))
+                        .containsExactly(ended.withVersion(ended.version() + 1));
             }
         }
     }

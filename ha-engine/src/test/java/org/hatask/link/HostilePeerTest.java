@@ -177,9 +177,9 @@ class HostilePeerTest {
 
         assertThat(FrameCodec.decodeAll(ByteBuffer.wrap(FrameCodec.encode(call))))
                 .singleElement()
-                .isInstanceOfSatisfying(Frame.Call.class, read -> assertThat(
-                                List.of(read.task(), read.signature(), read.taskId()))
-                        .containsOnly("x  FORGED FORGED [2J"));
+                .isInstanceOfSatisfying(
+                        Frame.Call.class, read -> assertThat(List.of(read.task(), read.signature(), read.taskId()))
+                                .containsOnly("x  FORGED FORGED [2J"));
         client.send(sealed(sender, FrameCodec.encode(call)));
 
         assertThat(client.next()).isNotNull();

@@ -55,7 +55,8 @@ final class OutdatedLibraries implements ApplicationListener<ApplicationPrepared
         return outdated.isEmpty()
                 ? Optional.empty()
                 : Optional.of("HA Task runs with libraries that lack security fixes. Update them in your build: "
-                        + String.join(", ", outdated) + ". Without Spring Boot's parent POM, see docs/dependencies.md.");
+                        + String.join(", ", outdated)
+                        + ". Without Spring Boot's parent POM, see docs/dependencies.md.");
     }
 
     private static boolean isBefore(@Nullable String version, String other) {

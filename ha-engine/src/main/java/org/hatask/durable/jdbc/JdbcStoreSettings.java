@@ -16,7 +16,13 @@ import org.hatask.jdbc.Schema;
  * @param encryption whether values are encrypted, and with which keys
  */
 public record JdbcStoreSettings(
-        String dataSourceName, String table, String cluster, int maxPayload, Duration statementTimeout, boolean createTables, Encryption encryption) {
+        String dataSourceName,
+        String table,
+        String cluster,
+        int maxPayload,
+        Duration statementTimeout,
+        boolean createTables,
+        Encryption encryption) {
 
     /** Name of the table, unless configured. */
     public static final String DEFAULT_TABLE = "ha_task";
@@ -24,13 +30,20 @@ public record JdbcStoreSettings(
     /** Rejects a cluster name that cannot be written into a statement. */
     public JdbcStoreSettings {
         if (!cluster.matches("[A-Za-z0-9.:_-]{1,255}")) {
-            throw new IllegalArgumentException("The cluster name '" + cluster
-                    + "' cannot be stored with tasks. Set ha.cluster to at most 255 letters, digits, '.', ':', '_' or '-'.");
+            throw new IllegalArgumentException(
+                    "The cluster name '" + cluster
+                            + "' cannot be stored with tasks. Set ha.cluster to at most 255 letters, digits, '.', ':', '_' or '-'.");
         }
     }
 
     /** Creates settings without encryption. */
-    public JdbcStoreSettings(String dataSourceName, String table, String cluster, int maxPayload, Duration statementTimeout, boolean createTables) {
+    public JdbcStoreSettings(
+            String dataSourceName,
+            String table,
+            String cluster,
+            int maxPayload,
+            Duration statementTimeout,
+            boolean createTables) {
         this(dataSourceName, table, cluster, maxPayload, statementTimeout, createTables, Encryption.NONE);
     }
 

@@ -43,7 +43,11 @@ final class KeyScan {
     private boolean completionLogged;
     private volatile long withoutKey;
 
-    private record Keys(String cluster, String id, @Nullable String arguments, @Nullable String update) {}
+    private record Keys(
+            String cluster,
+            String id,
+            @Nullable String arguments,
+            @Nullable String update) {}
 
     private record Sealed(long version, List<@Nullable String> values) {}
 
@@ -51,7 +55,8 @@ final class KeyScan {
         this.connections = connections;
         this.settings = connections.settings();
         this.nanoTime = nanoTime;
-        inTransition = settings.encryption().keys().size() > 1 || settings.encryption().mode() == Mode.ACCEPT_UNENCRYPTED;
+        inTransition =
+                settings.encryption().keys().size() > 1 || settings.encryption().mode() == Mode.ACCEPT_UNENCRYPTED;
         dueNanos = nanoTime.getAsLong();
     }
 
@@ -123,13 +128,15 @@ final class KeyScan {
         SealedColumns columns = connections.columns();
         List<Sealed> found;
         try {
-            found = statements.query(statements.sql().sealedValues(inHistory), parameters -> parameters.text(id), row -> {
-                List<@Nullable String> values = new ArrayList<>();
-                for (String column : SealedColumns.NAMES) {
-                    values.add(columns.seal(SealedColumns.Owner.of(row), column, columns.read(row, column, true)));
-                }
-                return new Sealed(row.getLong("version"), values);
-            });
+            found = statements.query(
+                    statements.sql().sealedValues(inHistory), parameters -> parameters.text(id), row -> {
+                        List<@Nullable String> values = new ArrayList<>();
+                        for (String column : SealedColumns.NAMES) {
+                            values.add(
+                                    columns.seal(SealedColumns.Owner.of(row), column, columns.read(row, column, true)));
+                        }
+                        return new Sealed(row.getLong("version"), values);
+                    });
         } catch (IllegalArgumentException e) {
             return false;
         }
@@ -138,7 +145,11 @@ final class KeyScan {
                 for (String value : sealed.values()) {
                     parameters.text(value);
                 }
-                parameters.text(columns.currentKey()).text(columns.currentKey()).text(id).number(sealed.version());
+                parameters
+                        .text(columns.currentKey())
+                        .text(columns.currentKey())
+                        .text(id)
+                        .number(sealed.version());
             });
         }
         return true;
@@ -147,7 +158,10 @@ final class KeyScan {
     private void finishPass() {
         report(withoutKeyInPass);
         boolean complete = outdatedInPass == 0 && withoutKeyInPass == 0;
-        if (inTransition && complete && !completionLogged && settings.encryption().mode() != Mode.OFF) {
+        if (inTransition
+                && complete
+                && !completionLogged
+                && settings.encryption().mode() != Mode.OFF) {
             log.info(
                     "All tasks in table {} and its history are encrypted with ha.security.key, whose id is {}",
                     settings.table(),

@@ -76,7 +76,8 @@ final class SealedColumns {
     String condition() {
         String ids = Stream.concat(sealer.keyIds().stream(), mode == Mode.ON ? Stream.of() : Stream.of("none"))
                 .collect(Collectors.joining("', '", "('", "')"));
-        return "COALESCE(" + ARGUMENTS_KEY + ", 'none') IN " + ids + " AND COALESCE(" + UPDATE_KEY + ", 'none') IN " + ids;
+        return "COALESCE(" + ARGUMENTS_KEY + ", 'none') IN " + ids + " AND COALESCE(" + UPDATE_KEY + ", 'none') IN "
+                + ids;
     }
 
     /** Returns whether accepted values with this key id must be encrypted with the current key. */
@@ -93,7 +94,9 @@ final class SealedColumns {
         } else if (column.name().equals(ARGUMENTS_KEY) || column.name().equals(UPDATE_KEY)) {
             return currentKey();
         }
-        return NAMES.contains(column.name()) ? seal(new Owner(task.id(), task.task(), task.key()), column.name(), (String) value) : value;
+        return NAMES.contains(column.name())
+                ? seal(new Owner(task.id(), task.task(), task.key()), column.name(), (String) value)
+                : value;
     }
 
     /** Encrypts the value of one of the columns in {@link #NAMES} with the current key. */
@@ -160,6 +163,8 @@ final class SealedColumns {
     }
 
     private static String summary(String column, String json) {
-        return column.equals("failure") ? TaskJson.failureWithoutError(json) : TaskJson.recurrenceWithoutArguments(json);
+        return column.equals("failure")
+                ? TaskJson.failureWithoutError(json)
+                : TaskJson.recurrenceWithoutArguments(json);
     }
 }

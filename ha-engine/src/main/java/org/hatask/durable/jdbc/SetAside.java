@@ -31,7 +31,10 @@ final class SetAside {
                 marked += mark(row);
             } catch (TaskStoreException e) {
                 log.warn(
-                        "The record of task {} {} cannot be read, and could not be set aside: {}", shown(row.task()), shown(row.id()), shown(e.getMessage()));
+                        "The record of task {} {} cannot be read, and could not be set aside: {}",
+                        shown(row.task()),
+                        shown(row.id()),
+                        shown(e.getMessage()));
             }
         }
         return marked;
@@ -89,7 +92,10 @@ final class SetAside {
                         TaskRows.SET_ASIDE);
             }
         } catch (TaskStoreException e) {
-            log.warn("Records in the unknown state '{}' could not be set aside: {}", shown(state), shown(e.getMessage()));
+            log.warn(
+                    "Records in the unknown state '{}' could not be set aside: {}",
+                    shown(state),
+                    shown(e.getMessage()));
         }
     }
 

@@ -207,7 +207,8 @@ final class TaskRows {
             // Half of the columns are empty, and unnest fills short arrays up with nulls.
             List<@Nullable Object> values = new ArrayList<>();
             tasks.forEach(task -> values.add(parameters.stored(column, task)));
-            parameters.array(column.kind(), values.stream().allMatch(Objects::isNull) ? Stream.empty() : values.stream());
+            parameters.array(
+                    column.kind(), values.stream().allMatch(Objects::isNull) ? Stream.empty() : values.stream());
         }
     }
 }
