@@ -98,7 +98,8 @@ public record Recurrence(
         for (Timing timing : timings) {
             String cron = timing.cron();
             Duration pause = timing.rate() != null ? timing.rate() : timing.delay();
-            if (cron != null && cron.length() > MAX_CRON_LENGTH || pause != null && pause.compareTo(LONGEST_PAUSE) > 0) {
+            if (cron != null && cron.length() > MAX_CRON_LENGTH
+                    || pause != null && pause.compareTo(LONGEST_PAUSE) > 0) {
                 throw new IllegalArgumentException("A schedule has a cron expression of more than " + MAX_CRON_LENGTH
                         + " characters, or an interval of more than 1000 years. Shorten it.");
             }
@@ -186,7 +187,8 @@ public record Recurrence(
     /** Counts the planned times that have passed, including {@code next}. */
     int passed(Instant now) {
         // Each step evaluates all timings, and a cron expression that rarely matches is slow.
-        int evaluated = Math.max(timings.size(), former == null ? 0 : former.timings().size());
+        int evaluated =
+                Math.max(timings.size(), former == null ? 0 : former.timings().size());
         int most = evaluated > 1 ? MOST_COUNTED / (5 * evaluated) : MOST_COUNTED;
         int passed = 0;
         for (Recurrence rest = this; !rest.next.isAfter(now) && passed < most; passed++) {
@@ -229,7 +231,8 @@ public record Recurrence(
      * @param inRun whether a run is claimed, running or waiting for another attempt
      */
     Recurrence declaredAs(List<Timing> wanted, Misfire newMisfire, String newArguments, Instant now, boolean inRun) {
-        Recurrence changed = declared != null ? with(timings, next, wanted, former) : changedTo(wanted, now, inRun, null);
+        Recurrence changed =
+                declared != null ? with(timings, next, wanted, former) : changedTo(wanted, now, inRun, null);
         return changed.with(newMisfire, newArguments);
     }
 
@@ -248,7 +251,8 @@ public record Recurrence(
         if (wanted.equals(timings)) {
             return with(timings, next, nowDeclared, former);
         }
-        // A run may start just before its time by this node's estimate of the store's clock, so the time alone is not enough.
+        // A run may start just before its time by this node's estimate of the store's clock, so the time alone is not
+        // enough.
         boolean keepsNext = inRun && !outOfTurn() || !next.isAfter(now);
         if (former != null && former.timings().equals(wanted) && (former.hasTimesLeft() || !keepsNext)) {
             return with(wanted, former.next(), nowDeclared, null);

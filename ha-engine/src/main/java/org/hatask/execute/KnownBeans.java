@@ -85,7 +85,9 @@ public final class KnownBeans implements BeanPostProcessor, PriorityOrdered {
         for (Reference<?> gone = collected.poll(); gone != null; gone = collected.poll()) {
             beans.remove(gone);
         }
-        for (Object each = bean; each != null && !isSharedConstant(each); each = AopProxyUtils.getSingletonTarget(each)) {
+        for (Object each = bean;
+                each != null && !isSharedConstant(each);
+                each = AopProxyUtils.getSingletonTarget(each)) {
             beans.add(new Identity(each, collected));
         }
     }

@@ -98,8 +98,8 @@ class RowFuzz {
         jdbc.update("DELETE FROM ha_task");
         jdbc.update("DELETE FROM ha_task_history");
         Instant before = store.now().minusSeconds(1);
-        store.submit(List.of(
-                TaskRecord.submitted("t1", "work", "()", "[1]", before, "n1", null, Duration.ZERO, null, 2)));
+        store.submit(
+                List.of(TaskRecord.submitted("t1", "work", "()", "[1]", before, "n1", null, Duration.ZERO, null, 2)));
         Map<String, Object> column = columns.get(Byte.toUnsignedInt(input[0]) % columns.size());
         jdbc.update(
                 "UPDATE ha_task SET " + column.get("column_name") + " = ?",
@@ -108,7 +108,8 @@ class RowFuzz {
         store.counts();
         store.waiting();
         store.schedules(10).forEach(TaskRecord::view);
-        store.list(new TaskQuery(null, EnumSet.allOf(TaskState.class), null, 10)).forEach(TaskRecord::view);
+        store.list(new TaskQuery(null, EnumSet.allOf(TaskState.class), null, 10))
+                .forEach(TaskRecord::view);
         store.find(List.of("t1")).forEach(RowFuzz::decode);
         Map<String, ClaimRequest.Claimable> wanted = Map.of("work", new ClaimRequest.Claimable("()", 0, Set.of()));
         store.claim(TaskStoreConformanceTest.request("w.1", wanted, 1)).forEach(RowFuzz::run);

@@ -110,7 +110,17 @@ class BeansInExceptionsTest {
     @ParameterizedTest
     @ValueSource(
             strings = {
-                "singleton", "lazy", "scoped", "prototype", "product", "record", "map", "proxy", "validated", "ofParent", "late"
+                "singleton",
+                "lazy",
+                "scoped",
+                "prototype",
+                "product",
+                "record",
+                "map",
+                "proxy",
+                "validated",
+                "ofParent",
+                "late"
             })
     void aBeanIsLeftOutAtAnyDepth(String name) {
         copy(new Failure(new Wrapper("reads the registry", "")));
@@ -129,8 +139,8 @@ class BeansInExceptionsTest {
             Exception outer = new IllegalStateException("outer", new Failure(source));
             outer.addSuppressed(new Failure(source));
 
-            assertThat(copy(outer).getCause())
-                    .isInstanceOfSatisfying(Failure.class, failure -> assertThat(failure.code).isEqualTo(7));
+            assertThat(copy(outer).getCause()).isInstanceOfSatisfying(Failure.class, failure -> assertThat(failure.code)
+                    .isEqualTo(7));
         }
     }
 
@@ -138,7 +148,8 @@ class BeansInExceptionsTest {
     void anEqualObjectThatIsNoBeanArrivesAndNoBeanIsCreatedToFindOut() {
         Failure failure = new Failure(new Settings(SECRET));
 
-        assertThat(new String(codec.writeError(TASK, Outcome.Failed.of(failure)), UTF_8)).contains(SECRET);
+        assertThat(new String(codec.writeError(TASK, Outcome.Failed.of(failure)), UTF_8))
+                .contains(SECRET);
         assertThat(context.getBeanFactory().containsSingleton("lazy")).isFalse();
     }
 
@@ -155,17 +166,17 @@ class BeansInExceptionsTest {
 
         assertThat(copy(error))
                 .hasMessage(error.getMessage())
-                .isInstanceOfSatisfying(ConstraintViolationException.class, arrived -> assertThat(
-                                arrived.getConstraintViolations())
-                        .singleElement()
-                        .satisfies(violation -> {
-                            assertThat(violation.getPropertyPath()).hasToString("pay.amount");
-                            assertThat(violation.getMessage()).contains("1");
-                            assertThat(violation.getInvalidValue()).isEqualTo(0);
-                            assertThat(violation.getRootBeanClass()).isEqualTo(Payments.class);
-                            assertThat(violation.getRootBean()).isNull();
-                            assertThat(violation.getLeafBean()).isNull();
-                        }));
+                .isInstanceOfSatisfying(
+                        ConstraintViolationException.class, arrived -> assertThat(arrived.getConstraintViolations())
+                                .singleElement()
+                                .satisfies(violation -> {
+                                    assertThat(violation.getPropertyPath()).hasToString("pay.amount");
+                                    assertThat(violation.getMessage()).contains("1");
+                                    assertThat(violation.getInvalidValue()).isEqualTo(0);
+                                    assertThat(violation.getRootBeanClass()).isEqualTo(Payments.class);
+                                    assertThat(violation.getRootBean()).isNull();
+                                    assertThat(violation.getLeafBean()).isNull();
+                                }));
     }
 
     private Throwable copy(Throwable error) {

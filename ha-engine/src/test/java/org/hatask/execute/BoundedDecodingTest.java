@@ -148,14 +148,19 @@ class BoundedDecodingTest {
                 named("natural order", jdk("TreeSet", "null," + objects(3, Data.class))),
                 named("comparator", jdk("TreeSet", type + "ByText','.value':'ORDER'}," + lists(4))),
                 named("equal hash codes", jdk("HashSet", colliding)),
-                named("a set that compares with all", jdk("concurrent.CopyOnWriteArraySet", times(50_000, i -> "" + i))),
-                named("maps that look up each key twice", jdk("HashSet", mapChain + "," + mapChain.replace("1", "'\\u0001'"))),
+                named(
+                        "a set that compares with all",
+                        jdk("concurrent.CopyOnWriteArraySet", times(50_000, i -> "" + i))),
+                named(
+                        "maps that look up each key twice",
+                        jdk("HashSet", mapChain + "," + mapChain.replace("1", "'\\u0001'"))),
                 named("a list that contains itself", "[[{'.ref':2}]," + jdk("HashSet", "{'.ref':2}") + "]"),
                 named("a JSON tree", "{'.type':'com.fasterxml.jackson.databind.JsonNode','.value':[" + lists(3) + "]}"),
                 named(
                         "a message that prints shared lists",
                         "{'.type':'java.lang.Error','.with':['m'],'.cause':{'.type':"
-                                + "'com.vendor.client.Vendor$PrintingException','.with':['m'],'value':" + lists(5) + "}}"),
+                                + "'com.vendor.client.Vendor$PrintingException','.with':['m'],'value':" + lists(5)
+                                + "}}"),
                 named(
                         "a chain of SQL exceptions without an end",
                         "{'.type':'java.sql.SQLException','.with':['m','s',1],'.next':{'.ref':1},'.next':{'.ref':1}}"),
@@ -165,8 +170,8 @@ class BoundedDecodingTest {
                                 + times(10_000, i -> jdk("BitSet", "{'.ref':2}")) + "]"),
                 named(
                         "copies of a shared list",
-                        "[[" + times(100_000, i -> "1") + "]," + times(10_000, i -> type + "Copying','items':{'.ref':2}}")
-                                + "]"),
+                        "[[" + times(100_000, i -> "1") + "],"
+                                + times(10_000, i -> type + "Copying','items':{'.ref':2}}") + "]"),
                 named(
                         "a shared string",
                         type + "Pair','unknown':{'.type':'java.lang.String','.value':'x'},'left':{'.ref':2}}"),
@@ -184,7 +189,8 @@ class BoundedDecodingTest {
 
     @Test
     void collidingKeysOfLargeImmutableSetsAndLongCopyOnWriteListsAreReadInTime() {
-        assertThat((Set<?>) read(jdk("Set.of", times(20_000, i -> "" + 40_000 * i)))).hasSize(20_000);
+        assertThat((Set<?>) read(jdk("Set.of", times(20_000, i -> "" + 40_000 * i))))
+                .hasSize(20_000);
         assertThat((List<?>) read(jdk("concurrent.CopyOnWriteArrayList", times(1_000_000, i -> "1"))))
                 .hasSize(1_000_000);
     }
@@ -234,7 +240,8 @@ class BoundedDecodingTest {
 
     @Test
     void entitiesWithManyToManyRelationsArrive() {
-        List<Entity> all = IntStream.range(0, 200).mapToObj(i -> new Entity(i, false)).toList();
+        List<Entity> all =
+                IntStream.range(0, 200).mapToObj(i -> new Entity(i, false)).toList();
         all.forEach(entity -> entity.related.addAll(all));
 
         assertThat(((Entity) copy(all.get(0))).related).hasSize(200).allMatch(each -> each.related.size() == 200);

@@ -138,7 +138,8 @@ class FixedClassSetTest {
     void anExceptionThatCouldNotBePrintedArrivesAsItsText() {
         Throwable strict = new Vendor.StrictException(new IOException("io"));
 
-        for (Throwable arrived : List.of(copy(strict), copy(new Exception("outer", strict)).getCause())) {
+        for (Throwable arrived :
+                List.of(copy(strict), copy(new Exception("outer", strict)).getCause())) {
             assertThat(arrived)
                     .isInstanceOfSatisfying(RemoteTaskException.class, remote -> assertThat(remote.typeName())
                             .isEqualTo(Vendor.StrictException.class.getName()))

@@ -148,8 +148,7 @@ public class HaAutoConfiguration {
     @Bean
     TaskDefinitionFactory haTaskDefinitionFactory(HaProperties properties, Environment environment) {
         TaskDefaults defaults = new TaskDefaults(
-                properties.dispatch().timeout(),
-                properties.failureDetection().slowAfter());
+                properties.dispatch().timeout(), properties.failureDetection().slowAfter());
         return new TaskDefinitionFactory(
                 environment::resolveRequiredPlaceholders,
                 defaults,
@@ -351,7 +350,8 @@ public class HaAutoConfiguration {
         });
         if (properties.enabled() && properties.taskStore().encrypt() && !store.encrypts()) {
             throw new InvalidTaskException(
-                    "ha.task-store.encrypt is true, but the task store " + store.getClass().getName() + " does not encrypt.",
+                    "ha.task-store.encrypt is true, but the task store "
+                            + store.getClass().getName() + " does not encrypt.",
                     "Remove the property, or remove the TaskStore bean and set ha.task-store.type=jdbc.");
         }
         for (String name : beans.getBeanNamesForType(TaskStore.class, true, false)) {
@@ -405,7 +405,12 @@ public class HaAutoConfiguration {
     @Bean
     @ConditionalOnProperty(prefix = "ha.election", name = "crash-takeover", matchIfMissing = true)
     CrashTakeover haCrashTakeover(
-            ClusterState cluster, MasterElection election, StoreGroups groups, Store store, TaskManager durable, LinkTransport transport) {
+            ClusterState cluster,
+            MasterElection election,
+            StoreGroups groups,
+            Store store,
+            TaskManager durable,
+            LinkTransport transport) {
         CrashWitnesses witnesses = new CrashWitnesses(store, cluster, durable::processDied);
         return new CrashTakeover(cluster, election, groups::isGone, witnesses, transport);
     }

@@ -120,8 +120,8 @@ final class AllowedClasses {
             NotPortableException problem = restricted || !covers(declared, actual) ? null : problem(actual);
             throw problem == null
                     ? refused(actual.getName())
-                    : new NotPortableException("cannot be serialized, because " + problem.getMessage()
-                            + ": make that field transient");
+                    : new NotPortableException(
+                            "cannot be serialized, because " + problem.getMessage() + ": make that field transient");
         }
     }
 

@@ -34,8 +34,6 @@ final class ClassShape extends Shape {
         }
         String name = in.json().getText();
         Class<?> primitive = ClassUtils.resolvePrimitiveClassName(name);
-        return primitive != null
-                ? primitive
-                : Objects.requireNonNull(in.load(any, name));
+        return primitive != null ? primitive : Objects.requireNonNull(in.load(any, name));
     }
 }

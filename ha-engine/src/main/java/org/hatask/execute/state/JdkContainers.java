@@ -86,7 +86,9 @@ final class JdkContainers {
         filled(HashMap.class, HashMap::new);
         filled(LinkedHashMap.class, LinkedHashMap::new);
         // A Hashtable chains the keys of a bucket, so input must not be able to predict the number of buckets.
-        filled(Hashtable.class, () -> new Hashtable<>(ThreadLocalRandom.current().nextInt(11, 64)));
+        filled(
+                Hashtable.class,
+                () -> new Hashtable<>(ThreadLocalRandom.current().nextInt(11, 64)));
         filled(Properties.class, Properties::new);
         filled(IdentityHashMap.class, IdentityHashMap::new);
         filled(ConcurrentHashMap.class, ConcurrentHashMap::new);
@@ -190,7 +192,8 @@ final class JdkContainers {
         add(type, type.getName(), (shapes, declared) -> new Container(type, empty::apply, true, shapes, declared));
     }
 
-    private static JdkType made(String name, Object sample, Function<@Nullable Object[], Object> maker, Parts.@Nullable Cost cost) {
+    private static JdkType made(
+            String name, Object sample, Function<@Nullable Object[], Object> maker, Parts.@Nullable Cost cost) {
         Class<?> key = sample.getClass();
         return add(
                 key,

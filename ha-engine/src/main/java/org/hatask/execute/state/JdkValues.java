@@ -375,8 +375,8 @@ final class JdkValues {
     /** Canonical equivalence makes compiling exponential. */
     private static String checked(String pattern, int flags) throws NotPortableException {
         if (pattern.length() > MAX_PATTERN || (flags & Pattern.CANON_EQ) != 0) {
-            throw new NotPortableException("is a Pattern with CANON_EQ or more than " + MAX_PATTERN
-                    + " characters: pass it as a string");
+            throw new NotPortableException(
+                    "is a Pattern with CANON_EQ or more than " + MAX_PATTERN + " characters: pass it as a string");
         }
         return pattern;
     }

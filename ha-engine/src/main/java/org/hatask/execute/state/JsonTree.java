@@ -114,7 +114,8 @@ final class JsonTree extends Shape {
     private static boolean isPlain(@Nullable Object value) {
         if (value != null && value.getClass() == LinkedHashMap.class) {
             return ((Map<?, ?>) value)
-                    .entrySet().stream().allMatch(entry -> entry.getKey() instanceof String && isPlain(entry.getValue()));
+                    .entrySet().stream()
+                            .allMatch(entry -> entry.getKey() instanceof String && isPlain(entry.getValue()));
         }
         if (value != null && value.getClass() == ArrayList.class) {
             return ((List<?>) value).stream().allMatch(JsonTree::isPlain);

@@ -18,7 +18,6 @@ import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -261,9 +260,9 @@ public final class StateFormat {
                         if (!leniently) {
                             throw index < places.length ? e.in(names[index]) : e;
                         }
-                        Arrays.setAll(values, i -> values[i] instanceof Later || values[i] instanceof Throwable
-                                ? null
-                                : values[i]);
+                        Arrays.setAll(
+                                values,
+                                i -> values[i] instanceof Later || values[i] instanceof Throwable ? null : values[i]);
                     }
                     for (Throwable error : reader.errors()) {
                         if (error != null) {

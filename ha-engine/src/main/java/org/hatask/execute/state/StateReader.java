@@ -95,7 +95,8 @@ final class StateReader {
 
     /** Charges one more exception, and returns its index in {@link #errors}. */
     int startError() throws NotPortableException {
-        budget.charge(STEPS_PER_ERROR + (long) STEPS_PER_LEVEL * json.getParsingContext().getNestingDepth());
+        budget.charge(STEPS_PER_ERROR
+                + (long) STEPS_PER_LEVEL * json.getParsingContext().getNestingDepth());
         errors.add(null);
         return errors.size() - 1;
     }
@@ -315,7 +316,8 @@ final class StateReader {
                 if (structures >= skipped.length) {
                     skipped = Arrays.copyOf(skipped, 2 * structures);
                 }
-                skipped[structures++] = (int) (begin + json.currentTokenLocation().getByteOffset());
+                skipped[structures++] =
+                        (int) (begin + json.currentTokenLocation().getByteOffset());
                 depth++;
             } else if (token.isStructEnd()) {
                 depth--;
