@@ -78,6 +78,14 @@ class InterruptedTasksTest {
             work(job);
         }
 
+        @HaTask(delivery = Delivery.DURABLE)
+        public void deaf(String job) {
+            while (gate(job).getCount() > 0) {
+                work(job);
+                Thread.interrupted();
+            }
+        }
+
         @HaTask(delivery = Delivery.DURABLE, timeout = "1s")
         public void limited(String job) {
             work(job);
@@ -178,6 +186,23 @@ class InterruptedTasksTest {
     }
 
     @Test
+    void theStoreShowsTheShutdownWhileTheTaskStillRuns() {
+        String id = submit("jobs.deaf", "draining");
+        String node = nodeOfStart(1, "draining");
+        TaskManager other = nodes.node(node.equals("n1") ? "n2" : "n1").bean(TaskManager.class);
+
+        CompletableFuture<Void> restarted = CompletableFuture.runAsync(() -> nodes.restart(node));
+
+        await().pollInterval(Duration.ofMillis(10)).until(() -> {
+            TaskAttempt attempt = other.find(id).orElseThrow().attempts().get(0);
+            return attempt.end() == null && attempt.excused();
+        });
+        gate("draining").countDown();
+        restarted.join();
+    }
+
+    @Test
+    @Proof
     void withFailAnInterruptedTaskIsNotStartedAgainDespiteItsRetry() {
         String id = submit("jobs.once", "once");
 

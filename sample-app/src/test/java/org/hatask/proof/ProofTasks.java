@@ -9,6 +9,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.hatask.Delivery;
 import org.hatask.HaTask;
+import org.hatask.NodeLoss;
 import org.hatask.Retry;
 import org.hatask.TaskContext;
 import org.springframework.beans.factory.annotation.Value;
@@ -44,7 +45,7 @@ public class ProofTasks {
         note("end", "repeatable", number);
     }
 
-    @HaTask(name = "once", delivery = Delivery.DURABLE)
+    @HaTask(name = "once", delivery = Delivery.DURABLE, onNodeLoss = NodeLoss.FAIL)
     public void once(int number, int millis) throws InterruptedException {
         note("begin", "once", number);
         TimeUnit.MILLISECONDS.sleep(millis);

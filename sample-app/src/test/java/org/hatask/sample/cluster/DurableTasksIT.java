@@ -37,7 +37,7 @@ import org.springframework.util.StringUtils;
 
 /**
  * Thousands of durable tasks on three nodes that are killed at random, the master and the node that submits among them: every
- * task that was acknowledged comes to its end, those with {@code retry} succeed, and those without it never run twice. The runs are
+ * task that was acknowledged comes to its end, those with {@code retry} succeed, and those with {@code onNodeLoss = FAIL} never run twice. The runs are
  * counted by the tasks themselves, in files.
  *
  * <p>{@code -Ddurable.jdbc.tasks}, {@code -Ddurable.zookeeper.tasks} and {@code -Ddurable.kills} make it larger, {@code
@@ -392,7 +392,7 @@ class DurableTasksIT extends ProcessTest {
         }
     }
 
-    /** The only end that a task without retry may have here but success: nobody knows how far it came. */
+    /** The only end that a task with onNodeLoss = FAIL may have here but success: nobody knows how far it came. */
     private static boolean isLostWithItsNode(Task task) {
         return task.state().equals("FAILED") && String.valueOf(task.error()).contains("died or was cut off");
     }
@@ -424,7 +424,7 @@ class DurableTasksIT extends ProcessTest {
                 interrupted, unwritten, repeated);
         assertThat(wrong).isEmpty();
         assertThat(interrupted)
-                .as("tasks without retry that began and did not end: no more than ran on those who died")
+                .as("at-most-once tasks that began and did not end: no more than ran on those who died")
                 .isLessThanOrEqualTo(kills * CONCURRENCY);
         assertThat(unwritten)
                 .as("those that had ended, and whose end was just being written")
