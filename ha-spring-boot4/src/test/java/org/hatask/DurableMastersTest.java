@@ -57,7 +57,7 @@ class DurableMastersTest {
             return run(trade);
         }
 
-        @HaTask(delivery = Delivery.DURABLE, role = Role.MASTER)
+        @HaTask(delivery = Delivery.DURABLE, role = Role.MASTER, onNodeLoss = NodeLoss.FAIL)
         public CompletableFuture<Receipt> settle(String trade) throws InterruptedException {
             return run(trade);
         }
@@ -206,7 +206,7 @@ class DurableMastersTest {
         assertThat(get(held)).isEqualTo(next);
         assertThat(RUNS.get("m2")).hasSize(1);
         assertThat(RUNS.get("m3")).hasSize(1);
-        // It has no retry, and nobody knows how far it came.
+        // It has onNodeLoss = FAIL, and nobody knows how far it came.
         awaitState(begun, TaskState.FAILED);
         assertThat(RUNS.get("m1")).hasSize(1);
     }

@@ -24,6 +24,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
@@ -52,8 +53,10 @@ class InterruptedTasksTest {
     static class Jobs {
 
         private final HaCluster cluster;
+        private final ObjectProvider<Jobs> self;
 
-        Jobs(HaCluster cluster) {
+        Jobs(HaCluster cluster, ObjectProvider<Jobs> self) {
+            this.self = self;
             this.cluster = cluster;
         }
 
@@ -100,6 +103,11 @@ class InterruptedTasksTest {
         public String direct(String job) {
             work(job);
             return "unfinished";
+        }
+
+        @HaTask(delivery = Delivery.DURABLE, role = Role.WORKER)
+        public void parent(String job) {
+            self.getObject().direct(job);
         }
 
         private void work(String job) {
@@ -186,6 +194,7 @@ class InterruptedTasksTest {
     }
 
     @Test
+    @Proof
     void theStoreShowsTheShutdownWhileTheTaskStillRuns() {
         String id = submit("jobs.deaf", "draining");
         String node = nodeOfStart(1, "draining");
@@ -243,6 +252,19 @@ class InterruptedTasksTest {
                 .withCauseInstanceOf(TaskOutcomeUnknownException.class)
                 .withMessageContaining("interrupted");
         assertThat(starts("direct")).hasSize(1);
+    }
+
+    @Test
+    @Proof
+    void aDurableTaskWhoseDirectCallIsInterruptedStartsAgain() {
+        String id = submit("jobs.parent", "nested");
+
+        nodes.restart(nodeOfStart(1, "nested"));
+        gate("nested").countDown();
+
+        assertThat(awaitState(id, TaskState.SUCCEEDED).attempts())
+                .extracting(TaskAttempt::end)
+                .containsExactly(TaskAttempt.End.INTERRUPTED, TaskAttempt.End.SUCCEEDED);
     }
 
     @Test

@@ -676,9 +676,14 @@ final class Execution {
                 + (!unknown.timedOut() && task.onNodeLoss() == NodeLoss.FAIL
                         ? ". It is not started again, because it has onNodeLoss = FAIL."
                         : retry.allowsAnother(1) ? "." : ". It is not tried again: it has no retry.");
-        return unknown.timedOut()
+        HaException error = unknown.timedOut()
                 ? new TaskTimeoutException(message, taskId, node.id(), null)
                 : new TaskOutcomeUnknownException(message, taskId, node.id(), null);
+        if (unknown.cause() == Outcome.Unknown.Cause.INTERRUPTED) {
+            // A durable task that fails with this exception counts as interrupted, too.
+            error.addSuppressed(new InterruptedException(unknown.reason()));
+        }
+        return error;
     }
 
     /** Once: the exception is the application's, and could be one and the same object for ever. */

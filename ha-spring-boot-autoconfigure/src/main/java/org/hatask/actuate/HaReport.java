@@ -374,7 +374,7 @@ public record HaReport(
      *     {@code has another signature}
      * @param method the method behind it
      * @param maxAttempts how often it may be started
-     * @param timeout of one attempt
+     * @param timeout of one attempt; null if a durable or scheduled task has none
      * @param calls finished calls, made on any member
      * @param perSecond of these, in the last seconds
      * @param failures those that ended in an exception
@@ -392,7 +392,7 @@ public record HaReport(
             Map<String, String> missingOn,
             String method,
             int maxAttempts,
-            Duration timeout,
+            @Nullable Duration timeout,
             long calls,
             double perSecond,
             long failures,

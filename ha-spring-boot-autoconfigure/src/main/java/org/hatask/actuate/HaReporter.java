@@ -1,6 +1,7 @@
 package org.hatask.actuate;
 
 import java.time.Clock;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -267,7 +268,7 @@ public final class HaReporter {
                 task.method().getDeclaringClass().getName() + "."
                         + task.method().getName(),
                 task.retry().maxAttempts(),
-                task.timeout(),
+                timeout(task),
                 figures.calls(),
                 figures.perSecond(),
                 figures.failures(),
@@ -277,6 +278,11 @@ public final class HaReporter {
                 figures.executed(),
                 figures.usualMillis(),
                 byNode);
+    }
+
+    private static @Nullable Duration timeout(TaskDefinition task) {
+        Duration timeout = (task.isDurable() || task.scheduled() ? task.asRun() : task).timeout();
+        return timeout.equals(TaskDefinition.NO_LIMIT) ? null : timeout;
     }
 
     private HaReport.CoordinationInfo coordination() {
