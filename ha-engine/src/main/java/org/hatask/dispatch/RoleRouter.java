@@ -89,8 +89,8 @@ public final class RoleRouter {
 
     /** Those of the candidates that can execute the task, as far as their records tell. */
     static List<Node> able(List<Node> candidates, TaskDefinition task) {
-        return keep(
-                candidates, node -> node.lacks(task.nameOn(node), task.signature()).isEmpty());
+        return keep(candidates, node -> node.lacks(task.nameOn(node), task.signature())
+                .isEmpty());
     }
 
     /** The list itself when all are kept: so it is as a rule, and every call asks. */
@@ -129,7 +129,8 @@ public final class RoleRouter {
                 .orElse("none");
         if (!partition.isCluster()) {
             if (view.master() != null && !view.assignment().groups().containsKey(partition.group())) {
-                return "Group " + partition.group() + " has no masters yet. At least one node that declares the group must be master-eligible. Members: "
+                return "Group " + partition.group()
+                        + " has no masters yet. At least one node that declares the group must be master-eligible. Members: "
                         + members + ".";
             }
             Assignment.Leader master = view.assignment().state(partition).master();

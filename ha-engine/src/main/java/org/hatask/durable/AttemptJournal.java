@@ -28,7 +28,12 @@ final class AttemptJournal implements Journal {
     private final AtomicBoolean savedAfterInterrupt = new AtomicBoolean();
     private final Optional<Instant> scheduledTime;
 
-    AttemptJournal(TaskInHand held, Optional<Instant> scheduledTime, ChangeWriter writer, TaskStore store, ArgumentCodec codec) {
+    AttemptJournal(
+            TaskInHand held,
+            Optional<Instant> scheduledTime,
+            ChangeWriter writer,
+            TaskStore store,
+            ArgumentCodec codec) {
         this.held = held;
         this.writer = writer;
         this.store = store;

@@ -33,7 +33,8 @@ public record Declarations(List<Declaration> all, @Nullable String movedTo, long
     private static final int MAX_REMEMBERED = 8;
 
     /** Matches {@code 7}, {@code v1.2} and {@code 1.2.3-SNAPSHOT}, but no Git hash. */
-    private static final Pattern VERSION = Pattern.compile("[vV]?(?:(\\d{1,6})|(\\d{1,18}(?:\\.\\d{1,18})+)(?:[-+.].*)?)");
+    private static final Pattern VERSION =
+            Pattern.compile("[vV]?(?:(\\d{1,6})|(\\d{1,18}(?:\\.\\d{1,18})+)(?:[-+.].*)?)");
 
     /**
      * The declaration of one version.

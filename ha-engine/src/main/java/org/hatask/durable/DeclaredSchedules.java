@@ -115,7 +115,8 @@ final class DeclaredSchedules {
 
     /** Returns the name under which the schedule is stored. */
     private String reconcile(TaskDefinition task) {
-        // Two names have separate schedules if a version without formerNames has run. The one that has not ended continues.
+        // Two names have separate schedules if a version without formerNames has run. The one that has not ended
+        // continues.
         List<TaskRecord> found = task.names().stream()
                 .map(name -> schedules.follow(task, name, this::current))
                 .flatMap(Optional::stream)
@@ -192,8 +193,9 @@ final class DeclaredSchedules {
     /** Stores a new schedule or, with {@code movedTo}, a reference to the schedule. Returns the record of a faster node instead. */
     private TaskRecord create(TaskDefinition task, String name, @Nullable String movedTo) {
         Instant now = store.now();
-        Declarations declarations =
-                movedTo == null ? Declarations.NONE.adding(declaration(task), now) : Declarations.NONE.moved(movedTo, 0);
+        Declarations declarations = movedTo == null
+                ? Declarations.NONE.adding(declaration(task), now)
+                : Declarations.NONE.moved(movedTo, 0);
         Recurrence fresh = schedules.beginning(task, now).with(declarations);
         TaskRecord wanted = schedules.record(task, name, Schedules.KEY, fresh, now);
         TaskRecord known = records.get(name);

@@ -52,7 +52,8 @@ final class RenameCheck {
     }
 
     private void check(String old, int signature, List<Node> members) {
-        Recurrence schedule = store.find(old, Schedules.KEY).map(TaskRecord::recurrence).orElse(null);
+        Recurrence schedule =
+                store.find(old, Schedules.KEY).map(TaskRecord::recurrence).orElse(null);
         if (schedule != null && schedule.declarations().movedTo() != null) {
             return;
         }
@@ -99,8 +100,7 @@ final class RenameCheck {
             return oldNodes.stream().allMatch(tasks -> task.names().stream().noneMatch(tasks::containsKey));
         }
         TaskQuery.Position start = new TaskQuery.Position(Objects.requireNonNull(started), "");
-        return task.names().stream()
-                .allMatch(name ->
-                        store.list(new TaskQuery(name, Set.of(), start, 1)).isEmpty());
+        return task.names().stream().allMatch(name -> store.list(new TaskQuery(name, Set.of(), start, 1))
+                .isEmpty());
     }
 }

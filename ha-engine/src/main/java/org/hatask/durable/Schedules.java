@@ -203,7 +203,8 @@ public final class Schedules {
                         : schedule.misfire() == Misfire.RUN_ONCE && times > 1
                                 ? "This run makes up for " + (times - 1) + " later times, too"
                                 : "It runs now");
-        missed.accept(new ScheduleMissedEvent(registry.currentName(run.task()), idOf(run), schedule.next(), times, schedule.misfire()));
+        missed.accept(new ScheduleMissedEvent(
+                registry.currentName(run.task()), idOf(run), schedule.next(), times, schedule.misfire()));
         return skips ? record -> record.leftOut(store.now()) : null;
     }
 
@@ -220,7 +221,8 @@ public final class Schedules {
         for (TaskAttempt attempt : run.attempts()) {
             Instant end = attempt.endedAt();
             if (continues && end != null && attempt.startedAt().isAfter(free.plus(Recurrence.LATE))) {
-                return free; // No node was there to continue the interrupted run, so none was there for this time either.
+                return free; // No node was there to continue the interrupted run, so none was there for this time
+                // either.
             }
             continues = attempt.wasCutShort();
             if (end != null && end.isAfter(planned)) {

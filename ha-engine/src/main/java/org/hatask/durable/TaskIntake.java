@@ -104,7 +104,8 @@ final class TaskIntake {
         boolean someWait = wanted.keySet().stream().anyMatch(task -> places.getOrDefault(task, 0) < atMost);
         Duration leaveToOthers = settings.pollInterval().multipliedBy(LEFT_TO_OTHERS);
         Lease holder = new Lease(worker, parts.cluster().view().self().id());
-        List<TaskRecord> taken = store.claim(new ClaimRequest(holder, underAllNames(wanted), leaveToOthers, atMost, someWait));
+        List<TaskRecord> taken =
+                store.claim(new ClaimRequest(holder, underAllNames(wanted), leaveToOthers, atMost, someWait));
         taken.forEach(record -> take(worker, record));
         leavesSome = taken.size() == atMost || wanted.size() < executable.size();
         return taken.size() == atMost;
@@ -157,7 +158,8 @@ final class TaskIntake {
                     && parts.executor().admits(task, AttemptRunner.partition(task))) {
                 executable.put(
                         task.name(),
-                        new ClaimRequest.Claimable(task.signature(), runner.epoch(task), others(view, task), task.onNodeLoss()));
+                        new ClaimRequest.Claimable(
+                                task.signature(), runner.epoch(task), others(view, task), task.onNodeLoss()));
             }
         }
         return executable;

@@ -88,7 +88,7 @@ public final class TaskRegistry {
 
     /** Returns the signatures of all tasks, by their names and former names. */
     public Map<String, String> signatures() {
-        return byAnyName.entrySet().stream()
-                .collect(Collectors.toMap(Map.Entry::getKey, task -> task.getValue().signature()));
+        return byAnyName.entrySet().stream().collect(Collectors.toMap(Map.Entry::getKey, task -> task.getValue()
+                .signature()));
     }
 }

@@ -371,7 +371,8 @@ class DeclaredSchedulesTest {
                 .check(store.waiting(), members);
         assertThat(output).doesNotContain("formerNames");
 
-        RenameCheck check = new RenameCheck(store, new TaskRegistry(List.of(task("withoutFormerName"), task("deliver"))));
+        RenameCheck check =
+                new RenameCheck(store, new TaskRegistry(List.of(task("withoutFormerName"), task("deliver"))));
         check.check(store.waiting(), List.of());
         check.check(store.waiting(), members);
 
@@ -397,8 +398,11 @@ class DeclaredSchedulesTest {
                 history(seed, versions);
                 assertThat(runs).as("seed %d", seed).isSorted().doesNotHaveDuplicates();
                 if (sameTimes) {
-                    assertThat(runs).as("seed %d", seed).hasSize((int)
-                            Duration.between(START.minusSeconds(30), now).toMinutes() / 2);
+                    assertThat(runs)
+                            .as("seed %d", seed)
+                            .hasSize((int) Duration.between(START.minusSeconds(30), now)
+                                            .toMinutes()
+                                    / 2);
                 }
             }
         } finally {

@@ -495,7 +495,9 @@ class SchedulesTest {
         assertThat(only("nightly").scheduledTime()).contains(at("02T02:00"));
         run(node, "nightly", Duration.ofMinutes(1));
         node.run("nightly", "", null);
-        assertThat(only("nightly").scheduledTime()).as("the time of the command").contains(time.now);
+        assertThat(only("nightly").scheduledTime())
+                .as("the time of the command")
+                .contains(time.now);
     }
 
     @Test

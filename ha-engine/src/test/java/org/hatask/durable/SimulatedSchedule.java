@@ -196,7 +196,8 @@ public final class SimulatedSchedule {
                     new Lease(worker, view.self().id()),
                     job.names().stream()
                             .collect(Collectors.toMap(
-                                    name -> name, name -> new ClaimRequest.Claimable(job.signature(), 0, others, NodeLoss.FAIL))),
+                                    name -> name,
+                                    name -> new ClaimRequest.Claimable(job.signature(), 0, others, NodeLoss.FAIL))),
                     Duration.ofSeconds(1),
                     1,
                     false);

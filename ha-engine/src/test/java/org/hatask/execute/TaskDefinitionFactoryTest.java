@@ -123,7 +123,8 @@ class TaskDefinitionFactoryTest {
                 new TaskOverride.RetryOverride(5, null, null, null, null, null, null),
                 null,
                 null,
-                null, null);
+                null,
+                null);
         TaskDefinitionFactory factory = new TaskDefinitionFactory(
                 text -> text.replace("${desk.timeout}", "7s"),
                 Tasks.DEFAULTS,
