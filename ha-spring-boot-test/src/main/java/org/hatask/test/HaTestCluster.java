@@ -1,5 +1,9 @@
 package org.hatask.test;
 
+import org.springframework.boot.test.util.TestPropertyValues;
+import org.springframework.core.env.ConfigurableEnvironment;
+import org.springframework.core.env.Environment;
+import java.util.concurrent.ConcurrentHashMap;
 import static org.awaitility.Awaitility.await;
 
 import java.time.Duration;
@@ -48,7 +52,9 @@ public final class HaTestCluster {
     private final MemoryServer coordination = new MemoryServer();
     private final MemoryNetwork network = new MemoryNetwork();
     private final MovableClock clock = new MovableClock();
-    private final TaskStore tasks = new MemoryTaskStore(clock, Integer.MAX_VALUE);
+    /** By cluster name. */
+    private final Map<String, TaskStore> memoryStores = new ConcurrentHashMap<>();
+
     private final Runs runs = new Runs();
 
     /** Replaced when one is added: threads of the test may be reading it. */
@@ -101,7 +107,14 @@ public final class HaTestCluster {
     }
 
     private List<HaTestNode> there() {
-        return nodes.values().stream().filter(HaTestNode::isThere).toList();
+        return nodes.values().stream()
+                .filter(node -> node.isThere() && isOwn(node))
+                .toList();
+    }
+
+    /** Returns false for a node of another application, which has another {@code ha.cluster}. */
+    private boolean isOwn(HaTestNode node) {
+        return name.equals(node.clusterName());
     }
 
     /** Nodes share what a cluster has, and the database that Spring Boot makes for tests: the first one sets it up. */
@@ -118,23 +131,38 @@ public final class HaTestCluster {
         }
         hasDatabase = true;
         properties.addAll(more);
-        WayToTasks way = new WayToTasks(tasks);
+        TaskStoreConnection tasks = new TaskStoreConnection(clock);
         CompletableFuture<NodeProcess> process = new CompletableFuture<>();
         TaskObserver observer = runs.observer(node.id(), process);
         ConfigurableApplicationContext started = NodeBootstrapper.start(
-                test, settings, properties, (context, configuration) -> share(context, way.store(), observer));
+                test, settings, properties, (context, configuration) -> share(context, tasks, observer));
         runs.learn(started.getBean(ClusterState.class).view().self());
-        process.complete(new NodeProcess(node.id(), started, way));
+        process.complete(new NodeProcess(node.id(), started, tasks));
         return process.join();
     }
 
-    private void share(ConfigurableApplicationContext context, TaskStore store, TaskObserver observer) {
+    private void share(ConfigurableApplicationContext context, TaskStoreConnection tasks, TaskObserver observer) {
         ConfigurableListableBeanFactory beans = context.getBeanFactory();
         beans.registerSingleton("haMemoryServer", coordination);
         beans.registerSingleton("haMemoryNetwork", network);
-        beans.registerSingleton("haTaskStore", store);
+        ConfigurableEnvironment environment = context.getEnvironment();
+        if (usesDatabaseForTasks(environment)) {
+            // The type may follow from ha.coordination.type, but the nodes of a test coordinate in memory.
+            TestPropertyValues.of("ha.task-store.type=jdbc").applyTo(environment);
+            beans.addBeanPostProcessor(tasks);
+        } else {
+            TaskStore store = memoryStores.computeIfAbsent(
+                    environment.getRequiredProperty("ha.cluster"),
+                    cluster -> new MemoryTaskStore(clock, Integer.MAX_VALUE));
+            beans.registerSingleton("haTaskStore", tasks.to(store));
+        }
         // When all conditions have been looked at: where somebody observes tasks, they are not measured.
         context.addBeanFactoryPostProcessor(complete -> complete.registerSingleton("haTestRuns", observer));
+    }
+
+    private static boolean usesDatabaseForTasks(Environment environment) {
+        String byDefault = environment.getProperty("ha.coordination.type", "");
+        return "jdbc".equalsIgnoreCase(environment.getProperty("ha.task-store.type", byDefault));
     }
 
     Runs runs() {
@@ -166,6 +194,9 @@ public final class HaTestCluster {
     /**
      * Starts one more node. Returns when it is a member, and knows the master if there is one.
      *
+     * <p>A node with its own {@code ha.cluster} is another application on the same database. {@link #master()} and {@link #workers()} ignore
+     * such a node.
+     *
      * @param properties that it has beside those of all, as {@code name=value}
      * @throws IllegalArgumentException if a node of that name runs
      */
@@ -181,7 +212,7 @@ public final class HaTestCluster {
     }
 
     private @Nullable HaTestNode leader() {
-        return nodes.values().stream().filter(HaTestNode::isMaster).findFirst().orElse(null);
+        return nodes.values().stream().filter(node -> node.isMaster() && isOwn(node)).findFirst().orElse(null);
     }
 
     /** Kills the node that leads, and returns it. */
@@ -236,10 +267,24 @@ public final class HaTestCluster {
         awaitAgreement();
     }
 
-    /** The node stops in order: what it executes ends before. */
+    /**
+     * Stops the node as SIGTERM does, and returns when it has stopped. Tasks that do not finish in time are interrupted. A short
+     * {@code spring.lifecycle.timeout-per-shutdown-phase} makes that happen sooner.
+     */
     public void stop(String id) {
         node(id).running().stop();
         awaitAgreement();
+    }
+
+    /**
+     * Starts to {@linkplain #stop stop} the node, and returns as soon as the node drains. The test can then make calls during the drain, or
+     * {@link #kill} the node as a platform does at the end of its grace period.
+     *
+     * @return completes when the node has stopped
+     * @throws IllegalStateException if the node does not run or is paused
+     */
+    public CompletableFuture<Void> beginStop(String id) {
+        return node(id).running().beginStop().thenRun(this::awaitAgreement);
     }
 
     /**
@@ -289,13 +334,19 @@ public final class HaTestCluster {
     /** All that can reach each other know each other, and nobody else. */
     private void awaitAgreement() {
         until("all nodes know who is there", () -> {
-            List<HaTestNode> there = there();
-            Set<String> ids = there.stream().map(HaTestNode::id).collect(Collectors.toSet());
-            return there.stream().allMatch(node -> node.bean(HaCluster.class).members().stream()
-                    .map(HaNode::id)
-                    .collect(Collectors.toSet())
-                    .equals(ids));
+            Map<String, List<HaTestNode>> byCluster = nodes.values().stream()
+                    .filter(HaTestNode::isThere)
+                    .collect(Collectors.groupingBy(HaTestNode::clusterName));
+            return byCluster.values().stream().allMatch(HaTestCluster::agreeOnMembers);
         });
+    }
+
+    private static boolean agreeOnMembers(List<HaTestNode> members) {
+        Set<String> ids = members.stream().map(HaTestNode::id).collect(Collectors.toSet());
+        return members.stream().allMatch(node -> node.bean(HaCluster.class).members().stream()
+                .map(HaNode::id)
+                .collect(Collectors.toSet())
+                .equals(ids));
     }
 
     static void until(String what, BooleanSupplier condition) {

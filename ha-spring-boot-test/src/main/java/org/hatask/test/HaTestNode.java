@@ -111,6 +111,12 @@ public final class HaTestNode {
         return current != null && !current.isDead() && !current.isAway() && !current.context().getBean(ClusterState.class).isRejected();
     }
 
+    /** Returns the name of the cluster that the node joined at its last start; empty before the first. */
+    String clusterName() {
+        NodeProcess current = process;
+        return current == null ? "" : current.clusterName();
+    }
+
     NodeProcess running() {
         NodeProcess current = process;
         if (current == null || current.isDead()) {

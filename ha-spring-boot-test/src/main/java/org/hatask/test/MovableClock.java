@@ -5,14 +5,25 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
+import java.util.ArrayList;
+import java.util.List;
+import org.hatask.durable.jdbc.JdbcTaskStore;
 
-/** Goes as the system's, ahead of it by what it was moved. Thread-safe. */
+/** The system clock plus an offset that a test can increase. Thread-safe. */
 final class MovableClock extends Clock {
 
+    private final List<JdbcTaskStore> stores = new ArrayList<>();
     private volatile Duration ahead = Duration.ZERO;
 
     synchronized void move(Duration further) {
         ahead = ahead.plus(further);
+        stores.forEach(store -> store.setClockOffset(ahead));
+    }
+
+    /** Applies the offset, now and after each move, to a store that reads the clock of its database. */
+    synchronized void attach(JdbcTaskStore store) {
+        stores.add(store);
+        store.setClockOffset(ahead);
     }
 
     @Override
@@ -27,6 +38,6 @@ final class MovableClock extends Clock {
 
     @Override
     public Clock withZone(ZoneId zone) {
-        throw new UnsupportedOperationException("only its instants are asked for");
+        throw new UnsupportedOperationException("This clock only provides instants");
     }
 }

@@ -1,5 +1,7 @@
 package org.hatask.test;
 
+import org.hatask.cluster.NodeState;
+import org.hatask.cluster.ClusterState;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -25,7 +27,7 @@ final class NodeProcess {
 
     private final String id;
     private final ConfigurableApplicationContext context;
-    private final WayToTasks tasks;
+    private final TaskStoreConnection tasks;
     private final MemoryStore store;
     private final MemoryPort port;
     private final Set<CompletableFuture<?>> calls = ConcurrentHashMap.newKeySet();
@@ -38,7 +40,7 @@ final class NodeProcess {
     /** Completes when it goes on after a pause. */
     private volatile CompletableFuture<Void> paused = CompletableFuture.completedFuture(null);
 
-    NodeProcess(String id, ConfigurableApplicationContext context, WayToTasks tasks) {
+    NodeProcess(String id, ConfigurableApplicationContext context, TaskStoreConnection tasks) {
         this.id = id;
         this.context = context;
         this.tasks = tasks;
@@ -48,6 +50,11 @@ final class NodeProcess {
 
     ConfigurableApplicationContext context() {
         return context;
+    }
+
+    /** Returns the name of the cluster that the node has joined. */
+    String clusterName() {
+        return context.getEnvironment().getRequiredProperty("ha.cluster");
     }
 
     boolean isDead() {
@@ -131,6 +138,21 @@ final class NodeProcess {
         kill();
     }
 
+    /** Starts an orderly stop on another thread, and returns when the node drains. */
+    CompletableFuture<Void> beginStop() {
+        requireAwake();
+        ClusterState cluster = context.getBean(ClusterState.class);
+        CompletableFuture<Void> stopped = CompletableFuture.runAsync(this::stop, stop -> {
+            Thread thread = new Thread(stop, "stop of " + id);
+            thread.setDaemon(true);
+            thread.start();
+        });
+        HaTestCluster.until(
+                "node " + id + " drains",
+                () -> stopped.isDone() || cluster.view().self().state() == NodeState.DRAINING);
+        return stopped;
+    }
+
     /** Returns when nobody hears of it any more, also to the second of two who kill it at once. */
     void kill() {
         synchronized (this) {
@@ -138,7 +160,7 @@ final class NodeProcess {
                 return;
             }
             dead = true;
-            tasks.die();
+            tasks.kill();
             // In this order: else it could still tell a caller that it leads no more.
             port.close();
             store.cut();

@@ -1,5 +1,6 @@
 package org.hatask.durable.jdbc;
 
+import java.util.concurrent.atomic.AtomicReference;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -29,11 +30,14 @@ final class Connections implements AutoCloseable {
     private final SqlErrors errors;
     private final Limit usualLimit;
 
-    /** Set by the first connection, always to an equal value. */
+    /** Set by the first connection, and again when the clock offset has changed. */
     private volatile @Nullable Sql sql;
 
     /** Shared by all pools of a store. False until the tables were checked, and again after an error about a table. */
     private final AtomicBoolean tablesChecked;
+
+    /** Shared by all pools of a store. See {@link JdbcTaskStore#setClockOffset}. */
+    private final AtomicReference<Duration> clockOffset;
 
     /**
      * How long an answer may take.
@@ -55,10 +59,11 @@ final class Connections implements AutoCloseable {
     }
 
     Connections(ConnectionPool pool, JdbcStoreSettings settings) {
-        this(pool, settings, new AtomicBoolean());
+        this(pool, settings, new AtomicBoolean(), new AtomicReference<>(Duration.ZERO));
     }
 
-    private Connections(ConnectionPool pool, JdbcStoreSettings settings, AtomicBoolean tablesChecked) {
+    private Connections(ConnectionPool pool, JdbcStoreSettings settings, AtomicBoolean tablesChecked, AtomicReference<Duration> clockOffset) {
+        this.clockOffset = clockOffset;
         this.pool = pool;
         this.settings = settings;
         this.tablesChecked = tablesChecked;
@@ -68,7 +73,15 @@ final class Connections implements AutoCloseable {
 
     /** Returns connections to the same tables from another pool. */
     Connections withPool(ConnectionPool other) {
-        return new Connections(other, settings, tablesChecked);
+        return new Connections(other, settings, tablesChecked, clockOffset);
+    }
+
+    Duration clockOffset() {
+        return clockOffset.get();
+    }
+
+    void setClockOffset(Duration offset) {
+        clockOffset.set(offset);
     }
 
     /** Runs a statement that only reads, inserts, or changes one row by its key. */
@@ -123,8 +136,9 @@ final class Connections implements AutoCloseable {
 
     private Sql sqlFor(Connection connection) throws SQLException {
         Sql known = sql;
-        if (known == null) {
-            known = Sql.of(connection, settings);
+        Duration offset = clockOffset.get();
+        if (known == null || !known.clockOffset.equals(offset)) {
+            known = Sql.of(connection, settings, offset);
             sql = known;
         }
         return known;

@@ -136,7 +136,12 @@ public final class JdbcTaskStore implements TaskStore, ReservedAccess, Initializ
 
     @Override
     public Instant now() {
-        return clock.now();
+        return clock.now().plus(connections.clockOffset());
+    }
+
+    /** Sets the time of the store ahead of the clock of the database. The test kit does this on all nodes to move the clock. */
+    public void setClockOffset(Duration offset) {
+        connections.setClockOffset(offset);
     }
 
     private static long millis(Statements statements) throws SQLException {

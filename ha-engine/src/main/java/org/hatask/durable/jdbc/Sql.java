@@ -1,5 +1,6 @@
 package org.hatask.durable.jdbc;
 
+import java.time.Duration;
 import java.sql.Connection;
 import java.sql.DatabaseMetaData;
 import java.sql.SQLException;
@@ -114,7 +115,11 @@ final class Sql {
     final String pause;
     final String resume;
     final String allPaused;
+    final Duration clockOffset;
     private final String insertInto;
+
+    /** The expression for the current time of the store: the clock of the database plus {@link #clockOffset}. */
+    private final String time;
 
     /** The name of the cluster as a literal. {@link JdbcStoreSettings} allows only characters that need no escaping. */
     private final String cluster;
@@ -123,7 +128,7 @@ final class Sql {
     private final String ours;
 
     /** @throws TaskTablesException when the database cannot do what the store needs */
-    static Sql of(Connection connection, JdbcStoreSettings settings) throws SQLException {
+    static Sql of(Connection connection, JdbcStoreSettings settings, Duration clockOffset) throws SQLException {
         DatabaseMetaData data = connection.getMetaData();
         String product = data.getDatabaseProductName();
         // MariaDB announces itself as "5.5.5-10.11.6-MariaDB", and MySQL's driver reports that as version 5.5.
@@ -148,11 +153,13 @@ final class Sql {
                     "Use PostgreSQL from 12, MariaDB from 10.6, MySQL from 8.0 or H2 from 2.2 on, or another ha.task-store.type.",
                     null);
         }
-        return new Sql(found, settings.table(), settings.cluster(), new SealedColumns(settings));
+        return new Sql(found, settings.table(), settings.cluster(), new SealedColumns(settings), clockOffset);
     }
 
-    private Sql(Database database, String table, String clusterName, SealedColumns sealed) {
+    private Sql(Database database, String table, String clusterName, SealedColumns sealed, Duration clockOffset) {
         this.sealed = sealed;
+        this.clockOffset = clockOffset;
+        time = clockOffset.isZero() ? database.now() : "(" + database.now() + " + " + clockOffset.toMillis() + ")";
         cluster = "'" + clusterName + "'";
         ours = "cluster = " + cluster;
         this.database = database;
@@ -195,15 +202,15 @@ final class Sql {
         heldBy = "SELECT " + SUMMARY + ", worker, node_id FROM " + indexed(tasks, "_held")
                 + " WHERE " + ours + " AND worker >= ? AND worker <= ? AND " + database.seldomFalse(HELD) + orderBy("worker")
                 + limit(Integer.MAX_VALUE);
-        register = "INSERT INTO " + workers + " (cluster, worker, lease_end) VALUES (" + cluster + ", ?, " + database.now() + " + ?)";
-        renew = "UPDATE " + workers + " SET lease_end = " + database.now() + " + ? WHERE " + ours + " AND worker = ?";
+        register = "INSERT INTO " + workers + " (cluster, worker, lease_end) VALUES (" + cluster + ", ?, " + time + " + ?)";
+        renew = "UPDATE " + workers + " SET lease_end = " + time + " + ? WHERE " + ours + " AND worker = ?";
         release = "DELETE FROM " + workers + " WHERE " + ours + " AND worker = ?";
         allWorkers = "SELECT worker FROM " + workers + " WHERE " + ours;
         pause = "INSERT INTO " + paused + " (cluster, task) VALUES (" + cluster + ", ?)" + database.unlessItIsThere("cluster, task", "task");
         resume = "DELETE FROM " + paused + " WHERE " + ours + " AND task = ?";
         allPaused = "SELECT task FROM " + paused + " WHERE " + ours;
         expire =
-                "DELETE FROM " + workers + " WHERE " + ours + " AND lease_end <= " + database.now() + " AND " + database.now() + " <= ?";
+                "DELETE FROM " + workers + " WHERE " + ours + " AND lease_end <= " + time + " AND " + time + " <= ?";
     }
 
     /**
@@ -289,20 +296,20 @@ final class Sql {
     String outdated(int atMost) {
         return first(
                 "SELECT id, " + PAYLOAD_SIZE + " FROM " + indexed(tasks, "_expires") + " WHERE " + ours + " AND outdated_at BETWEEN "
-                        + EARLIEST + " AND " + database.now() + " AND " + database.seldomFalse(sealed.condition()) + orderBy("outdated_at"),
+                        + EARLIEST + " AND " + time + " AND " + database.seldomFalse(sealed.condition()) + orderBy("outdated_at"),
                 atMost);
     }
 
     // Claims. A queue is the waiting tasks of one name and signature: one range of the index "ready".
 
     private String isNotOutdated() {
-        return "(outdated_at IS NULL OR outdated_at > " + database.now() + ")";
+        return "(outdated_at IS NULL OR outdated_at > " + time + ")";
     }
 
     /** Takes the id of the claiming node as a parameter. */
     private String isClaimable(String leftToOthersMillis, String signature) {
-        return "ready_at <= " + database.now() + " AND " + isNotOutdated() + " AND " + sealed.condition()
-                + " AND (last_node_id IS NULL OR last_node_id <> ? OR due_at <= " + database.now() + " - "
+        return "ready_at <= " + time + " AND " + isNotOutdated() + " AND " + sealed.condition()
+                + " AND (last_node_id IS NULL OR last_node_id <> ? OR due_at <= " + time + " - "
                 + leftToOthersMillis + ") AND signature = " + signature;
     }
 
@@ -325,8 +332,8 @@ final class Sql {
                 + (start ? "" : " AND FALSE") + " THEN ";
         String asked = "n FROM asked";
         int estimate = Math.max(atMost, 100); // The same text for all usual sizes.
-        String oldest = queue("ctid AS row_id, ready_at", "w.task", "w.signature", database.now(), false);
-        String newest = queue("ctid AS row_id, ready_at", "w.task", "w.signature", database.now(), true);
+        String oldest = queue("ctid AS row_id, ready_at", "w.task", "w.signature", time, false);
+        String newest = queue("ctid AS row_id, ready_at", "w.task", "w.signature", time, true);
         String candidates = unionAll(Stream.of(
                 "SELECT * FROM oldest ORDER BY ready_at",
                 "SELECT * FROM filled w, LATERAL ("
@@ -360,7 +367,7 @@ final class Sql {
     String candidates(int queues, Claim.Window window, int atMost) {
         String columns = "task, id, version, ready_at, CASE WHEN " + isClaimable("?", "?") + " THEN 1 ELSE 0 END";
         String one =
-                queue(columns, "?", "?", database.now(), window == Claim.Window.NEWEST) + limit(window.size(atMost));
+                queue(columns, "?", "?", time, window == Claim.Window.NEWEST) + limit(window.size(atMost));
         return unionAll(Collections.nCopies(queues, one).stream());
     }
 
@@ -390,8 +397,8 @@ final class Sql {
 
     /** Selects for how many milliseconds the first task of a queue has been due. Parameters: name, signature. */
     String oldestDue() {
-        return "SELECT " + database.now() + " - MIN(ready_at) FROM ("
-                + first(queue("ready_at, outdated_at", "?", "?", database.now(), false), Claim.SKIPPED_AT_MOST)
+        return "SELECT " + time + " - MIN(ready_at) FROM ("
+                + first(queue("ready_at, outdated_at", "?", "?", time, false), Claim.SKIPPED_AT_MOST)
                 + ") q WHERE " + isNotOutdated();
     }
 
@@ -490,7 +497,7 @@ final class Sql {
 
     /** Selects the clusters that have a running node. */
     String clustersWithWorkers() {
-        return "SELECT DISTINCT cluster FROM " + workers + " WHERE lease_end > " + database.now();
+        return "SELECT DISTINCT cluster FROM " + workers + " WHERE lease_end > " + time;
     }
 
     // Housekeeping
