@@ -269,6 +269,19 @@ class InterruptedTasksTest {
 
     @Test
     @Proof
+    void aNodeThatStopsBecauseItsEngineFailedCountsTowardsThePoisonLimit() {
+        String id = submit("jobs.plain", "engine");
+        String node = nodeOfStart(1, "engine");
+
+        nodes.node(node).bean(TaskManager.class).engineFailed();
+        nodes.restart(node);
+
+        nodeOfStart(2, "engine");
+        assertThat(record(id).nodeDeaths()).isOne();
+    }
+
+    @Test
+    @Proof
     void nodesThatWereOnlyCutOffDoNotParkATask() {
         String id = submit("jobs.plain", "cut");
 

@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -56,6 +57,14 @@ final class AttemptRunner {
     private final ChangeWriter starts;
     private final ChangeWriter writer;
     private final LongAdder superseded = new LongAdder();
+    private final AtomicReference<Stopping> stopping = new AtomicReference<>(Stopping.NO);
+
+    /** Whether this node stops, and why. A failure of the engine counts towards the poison limit, because a task may have caused it. */
+    private enum Stopping {
+        NO,
+        IN_ORDER,
+        ENGINE_FAILED
+    }
     private volatile boolean shuttingDown;
     /** An error between two steps of a task would leave the task claimed forever, under a lease that is still renewed. */
     private final FirstError errors = new FirstError("the bookkeeping of a durable task");
@@ -196,6 +205,7 @@ final class AttemptRunner {
         if (shuttingDown) {
             writer.change(held, stored -> stored.excused(record.attempt()));
         }
+        excuseIfShuttingDown(held);
         CompletableFuture<Outcome> outcome;
         try {
             outcome = executor.submit(
@@ -223,6 +233,14 @@ final class AttemptRunner {
 
     /** Results and exceptions of the application have code of their own, which may fail. */
     private UnaryOperator<TaskRecord> stepAfter(TaskInHand held, @Nullable Outcome outcome, @Nullable Throwable error) {
+        boolean interrupted = outcome instanceof Outcome.Cancelled
+                || outcome instanceof Outcome.Unknown unknown && unknown.cause() == Outcome.Unknown.Cause.INTERRUPTED;
+        if (interrupted && stopping.get() == Stopping.ENGINE_FAILED) {
+            return record -> record.lost(store.now(), "The engine of its node failed.", TaskSupervisor.DEATHS_TO_PARK);
+        }
+        if (outcome instanceof Outcome.Failed failed && failed.error() instanceof OutOfMemoryError) {
+            held.ranOutOfMemory();
+        }
         try {
             return ends.step(held, outcome, error);
         } catch (RuntimeException | Error e) {
@@ -299,15 +317,22 @@ final class AttemptRunner {
      * not count towards the poison limit, even if no other node saw the shutdown.
      */
     void recordShutdown() {
-        shuttingDown = true;
-        for (TaskInHand held : hand.all()) {
-            Attempt attempt = held.attempt();
-            // A task that has called System.exit is the cause of the shutdown, and would stop one node after the other.
-            if (attempt != null && !executor.isExitingJvm(attempt)) {
-                int number = held.record().attempt();
-                writer.change(held, record -> record.excused(number));
-            }
+        stopping.compareAndSet(Stopping.NO, Stopping.IN_ORDER);
+        hand.all().forEach(this::excuseIfShuttingDown);
+    }
+
+    private void excuseIfShuttingDown(TaskInHand held) {
+        Attempt attempt = held.attempt();
+        // A task that has called System.exit is the cause of the shutdown, and would stop one node after the other.
+        if (stopping.get() == Stopping.IN_ORDER && attempt != null && !executor.isExitingJvm(attempt)) {
+            int number = held.record().attempt();
+            writer.change(held, record -> record.excused(number));
         }
+    }
+
+    /** Lets the attempts that are interrupted from now on count as lost with this node. */
+    void engineFailed() {
+        stopping.compareAndSet(Stopping.NO, Stopping.ENGINE_FAILED);
     }
 
     /** Not more than one such write of a task at a time: in an outage there would be ever more of them. */

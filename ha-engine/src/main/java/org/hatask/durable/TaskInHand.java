@@ -22,6 +22,7 @@ final class TaskInHand {
     private volatile TaskRecord record;
     private volatile @Nullable Attempt attempt;
     private volatile boolean writingProgress;
+    private volatile boolean outOfMemory;
 
     /** These two belong to the thread that writes progress. */
     private boolean progressWritten;
@@ -80,6 +81,15 @@ final class TaskInHand {
 
     void begun(Attempt newAttempt) {
         attempt = newAttempt;
+    }
+
+    void ranOutOfMemory() {
+        outOfMemory = true;
+    }
+
+    /** Returns whether the method threw an {@link OutOfMemoryError}, so that the task may itself have frozen this node. */
+    boolean hasRunOutOfMemory() {
+        return outOfMemory;
     }
 
     void progress(String text) {

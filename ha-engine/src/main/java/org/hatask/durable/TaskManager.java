@@ -217,11 +217,11 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
         }
     }
 
-    /** Stops claiming tasks, and releases the claimed tasks that have not started. */
-    public void stopClaiming() {
+    /** Stops claiming tasks and releases those that have not started. The running ones will count as lost with this node. */
+    public void engineFailed() {
         Running current = running;
         if (current != null) {
-            current.worker().drain();
+            current.worker().engineFailed();
         }
     }
 

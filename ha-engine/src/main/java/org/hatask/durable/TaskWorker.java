@@ -173,6 +173,12 @@ final class TaskWorker {
         runner.recordShutdown();
     }
 
+    /** See {@link AttemptRunner#engineFailed}. */
+    void engineFailed() {
+        runner.engineFailed();
+        drain();
+    }
+
     /** See {@link AttemptRunner#recordShutdown}. */
     void recordShutdown() {
         runner.recordShutdown();

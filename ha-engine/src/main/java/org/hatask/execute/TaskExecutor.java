@@ -555,7 +555,8 @@ public final class TaskExecutor implements AutoCloseable {
             @Nullable Object result,
             @Nullable Throwable error) {
         Attempt attempt = entry.details();
-        if (stop == null) {
+        // A task that fills the heap causes the loss of a lease itself, and must not move from node to node for ever.
+        if (stop == null || error instanceof OutOfMemoryError) {
             return error == null ? new Outcome.Succeeded(result) : Outcome.Failed.of(error);
         }
         if (error != null) {

@@ -725,6 +725,19 @@ class TaskExecutorTest {
     }
 
     @Test
+    void aTaskThatRunsOutOfMemoryHasFailedEvenIfThatCostTheMastership() {
+        heldEpoch.set(4);
+        executor.masterTasks().open(4);
+
+        assertThat(local(attempt("master", LONG, 4), () -> {
+                    heldEpoch.set(0);
+                    throw new OutOfMemoryError("from the test");
+                }))
+                .succeedsWithin(LONG)
+                .isInstanceOf(Outcome.Failed.class);
+    }
+
+    @Test
     void aFutureThatCompletesNormallyAfterTheStopWasInterrupted() {
         CompletableFuture<String> future = new CompletableFuture<>() {
             @Override
