@@ -63,7 +63,7 @@ public final class ClusterState {
         return starting == Thread.currentThread();
     }
 
-    /** Returns whether this node is kept out of the cluster because of its {@link Declarations}. */
+    /** Returns whether this node is kept out of the cluster because of its {@link Placements}. */
     public boolean isRejected() {
         return rejected;
     }

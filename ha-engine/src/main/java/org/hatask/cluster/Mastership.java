@@ -20,7 +20,7 @@ public interface Mastership {
         return true;
     }
 
-    /** Returns whether this node must execute no task, because its {@link Declarations} conflict with those of a living node. */
+    /** Returns whether this node must execute no task, because its {@link Placements} conflict with those of a living node. */
     default boolean isRejected() {
         return false;
     }

@@ -11,7 +11,7 @@ import org.hatask.NodeLoss;
 import org.hatask.OffRole;
 import org.hatask.Role;
 import org.hatask.Timing;
-import org.hatask.cluster.Declarations;
+import org.hatask.cluster.Placements;
 import org.hatask.cluster.Node;
 import org.springframework.format.annotation.DurationFormat;
 import org.springframework.format.datetime.standard.DurationFormatterUtils;
@@ -154,11 +154,11 @@ public record TaskDefinition(
                 .count();
     }
 
-    /** Returns the {@link Declarations#placement} of this task. */
+    /** Returns the {@link Placements#placement} of this task. */
     public String placement() {
         return role != Role.MASTER
-                ? Declarations.NO_MASTER
-                : Declarations.placement(group, group.isEmpty() ? BalanceSettings.NO_KEY : balance.keyParameter());
+                ? Placements.NO_MASTER
+                : Placements.placement(group, group.isEmpty() ? BalanceSettings.NO_KEY : balance.keyParameter());
     }
 
     /** Whether a call is recorded before it is executed. */

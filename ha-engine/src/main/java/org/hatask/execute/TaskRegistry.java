@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
-import org.hatask.cluster.Declarations;
+import org.hatask.cluster.Placements;
 
 /** The tasks of this node by name. Immutable. */
 public final class TaskRegistry {
@@ -80,10 +80,10 @@ public final class TaskRegistry {
      *
      * @param partitions the partition counts of the groups that have more than one partition
      */
-    public Declarations declarations(Map<String, Integer> partitions) {
+    public Placements declarations(Map<String, Integer> partitions) {
         Map<String, String> placements = new TreeMap<>();
         all().forEach(task -> task.names().forEach(name -> placements.put(name, task.placement())));
-        return new Declarations(placements, groups(partitions));
+        return new Placements(placements, groups(partitions));
     }
 
     /** Returns the signatures of all tasks, by their names and former names. */

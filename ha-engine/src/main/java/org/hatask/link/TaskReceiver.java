@@ -7,7 +7,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
-import org.hatask.cluster.Declarations;
+import org.hatask.cluster.Placements;
 import org.hatask.cluster.Partition;
 import org.hatask.execute.ArgumentCodec;
 import org.hatask.execute.Attempt;
@@ -79,7 +79,7 @@ public final class TaskReceiver {
             answer.accept(refused(
                     call,
                     Refusal.UNKNOWN_TASK,
-                    "the task is declared differently: " + Declarations.describe(task.placement())));
+                    "the task is declared differently: " + Placements.describe(task.placement())));
             return;
         }
         if (call.remainingMillis() <= 0) {

@@ -12,7 +12,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import org.hatask.cluster.Assignment;
-import org.hatask.cluster.Declarations;
+import org.hatask.cluster.Placements;
 import org.hatask.cluster.OperatorAction.Kind;
 import org.hatask.cluster.Partition;
 import org.hatask.coordination.SimulatedNode.Mutation;
@@ -44,7 +44,7 @@ class GroupMastersTest {
         return start(id, SimulatedVersions.FIRST);
     }
 
-    private SimulatedNode start(String id, Declarations version) {
+    private SimulatedNode start(String id, Placements version) {
         SimulatedNode node = new SimulatedNode(
                 simulation,
                 store,
@@ -181,10 +181,10 @@ class GroupMastersTest {
     @Test
     void aMasterWithoutGroupsAssignsTheGroupOfACanaryAndRemovesItAfterwards() {
         nodes.forEach(SimulatedNode::kill);
-        SimulatedNode master = start("n4", new Declarations(Map.of(), Map.of()));
+        SimulatedNode master = start("n4", new Placements(Map.of(), Map.of()));
         until(() -> master.heldEpoch() != 0);
 
-        SimulatedNode canary = start("n5", new Declarations(Map.of("export", "exports"), Map.of("exports", 1)));
+        SimulatedNode canary = start("n5", new Placements(Map.of("export", "exports"), Map.of("exports", 1)));
         until(() -> canary.heldEpoch(new Partition("exports", 0)) != 0);
         assertThat(master.heldEpoch()).isNotZero();
 

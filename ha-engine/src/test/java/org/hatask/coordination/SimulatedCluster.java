@@ -15,7 +15,7 @@ import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.hatask.cluster.Assignment;
-import org.hatask.cluster.Declarations;
+import org.hatask.cluster.Placements;
 import org.hatask.cluster.Master;
 import org.hatask.cluster.Node;
 import org.hatask.cluster.OperatorAction.Kind;
@@ -68,7 +68,7 @@ final class SimulatedCluster {
     private final boolean hasVersions;
 
     /** The version that all nodes run when it is quiet. */
-    private Declarations deployed = SimulatedVersions.FIRST;
+    private Placements deployed = SimulatedVersions.FIRST;
 
     /** When the store last lost records. The rules between versions hold again once the nodes have restored them. */
     private long lossNanos = Long.MIN_VALUE / 2;
@@ -467,7 +467,7 @@ final class SimulatedCluster {
 
     /** Also where one lives already, on a machine with the same address. */
     private void startAnother(String id) {
-        Declarations version = mayChangeVersion() && simulation.chance(0.3) ? anyVersion() : deployed;
+        Placements version = mayChangeVersion() && simulation.chance(0.3) ? anyVersion() : deployed;
         SimulatedNode node = new SimulatedNode(
                 simulation, server, links, strategy, mutation, id, ++starts, version, this::wrong, this::tell, this::leads);
         tell(id + " started, " + node.node.incarnation() + ", version " + SimulatedVersions.ALL.indexOf(version));
@@ -482,7 +482,7 @@ final class SimulatedCluster {
         return hasVersions && troubled && !isRestoring() && !isForgetful();
     }
 
-    private Declarations anyVersion() {
+    private Placements anyVersion() {
         return SimulatedVersions.ALL.get(simulation.random.nextInt(SimulatedVersions.ALL.size()));
     }
 

@@ -12,7 +12,7 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.hatask.cluster.ClusterState;
-import org.hatask.cluster.Declarations;
+import org.hatask.cluster.Placements;
 import org.hatask.cluster.MastershipListener;
 import org.hatask.cluster.Node;
 import org.hatask.cluster.NodeState;
@@ -48,7 +48,7 @@ final class SimulatedNode implements MastershipListener {
     }
 
     final Node node;
-    final Declarations version;
+    final Placements version;
     final SimulatedProcess process;
     final SimulatedWay way;
     final ClusterState state;
@@ -92,7 +92,7 @@ final class SimulatedNode implements MastershipListener {
             Mutation mutation,
             String id,
             int start,
-            Declarations version,
+            Placements version,
             Consumer<String> wrong,
             Consumer<String> teller,
             BiConsumer<SimulatedNode, Map<Partition, Long>> leads) {

@@ -1,20 +1,20 @@
 package org.hatask.coordination;
 
-import static org.hatask.cluster.Declarations.NO_MASTER;
-import static org.hatask.cluster.Declarations.placement;
+import static org.hatask.cluster.Placements.NO_MASTER;
+import static org.hatask.cluster.Placements.placement;
 
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
-import org.hatask.cluster.Declarations;
+import org.hatask.cluster.Placements;
 import org.hatask.cluster.Partition;
 import org.jspecify.annotations.Nullable;
 
 /** The versions of the simulated application, and the rules that must hold between their nodes. */
 final class SimulatedVersions {
 
-    static final Declarations FIRST = new Declarations(
+    static final Placements FIRST = new Placements(
             Map.of(
                     "book", placement("accounts", 0),
                     "load", "imports",
@@ -24,10 +24,10 @@ final class SimulatedVersions {
             Map.of("accounts", 12, "imports", 1, "reports", 1));
 
     /** The second and the third version agree with {@link #FIRST}. The others conflict with it. */
-    static final List<Declarations> ALL = List.of(
+    static final List<Placements> ALL = List.of(
             FIRST,
             with("export", "exports", "exports", 1),
-            new Declarations(Map.of("price", NO_MASTER), Map.of()),
+            new Placements(Map.of("price", NO_MASTER), Map.of()),
             with("book", placement("accounts", 0), "accounts", 9),
             with("book", placement("accounts", 1), "accounts", 12),
             with("close", "imports", "imports", 1),
@@ -35,24 +35,24 @@ final class SimulatedVersions {
             with("price", "reports", "reports", 1));
 
     /** The highest epoch in which a node of each version was master of each partition. */
-    private final Map<Declarations, Map<Partition, Long>> used = new HashMap<>();
+    private final Map<Placements, Map<Partition, Long>> used = new HashMap<>();
 
-    private static Declarations with(String task, String placement, String group, int partitions) {
+    private static Placements with(String task, String placement, String group, int partitions) {
         Map<String, String> tasks = new HashMap<>(FIRST.tasks());
         Map<String, Integer> groups = new HashMap<>(FIRST.groups());
         tasks.put(task, placement);
         groups.put(group, partitions);
-        return new Declarations(tasks, groups);
+        return new Placements(tasks, groups);
     }
 
     /** Returns the partitions of all groups of the version. */
-    static List<Partition> partitions(Declarations version) {
+    static List<Partition> partitions(Placements version) {
         return version.groups().keySet().stream()
                 .flatMap(group -> partitions(version, group).stream())
                 .toList();
     }
 
-    private static List<Partition> partitions(Declarations version, String placement) {
+    private static List<Partition> partitions(Placements version, String placement) {
         String group = placement.replaceFirst("#.*", "");
         int count = placement.equals(NO_MASTER) ? 0 : version.groups().getOrDefault(group, 1);
         return IntStream.range(0, count)
@@ -61,7 +61,7 @@ final class SimulatedVersions {
     }
 
     /** Returns the partitions on which {@code one} executes a task that {@code other} executes elsewhere. */
-    private static List<Partition> disputed(Declarations one, Declarations other) {
+    private static List<Partition> disputed(Placements one, Placements other) {
         return one.tasks().entrySet().stream()
                 .filter(task -> {
                     String there = other.tasks().get(task.getKey());
@@ -97,7 +97,7 @@ final class SimulatedVersions {
                         + floor(other, partition) + " to which " + other.node.id() + " raises the fence";
             }
         }
-        for (Map.Entry<Declarations, Map<Partition, Long>> earlier : used.entrySet()) {
+        for (Map.Entry<Placements, Map<Partition, Long>> earlier : used.entrySet()) {
             for (Partition old : disputed(earlier.getKey(), master.version)) {
                 long frozen = earlier.getValue().getOrDefault(old, -1L);
                 if (frozen >= floor(master, old)) {

@@ -15,6 +15,8 @@ import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
@@ -28,6 +30,7 @@ import javax.sql.DataSource;
 import org.hatask.Proof;
 import org.hatask.StaleEpochException;
 import org.hatask.TaskContext;
+import org.hatask.cluster.FenceFloors;
 import org.hatask.jdbc.Database;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -113,6 +116,36 @@ abstract class FrozenWriterConformanceTest {
         assertThat(entries(epoch)).as("only the bystander's entry").isEqualTo(1);
         await().until(() -> !warnings("former master with epoch " + epoch).isEmpty());
         assertThatExceptionOfType(StaleEpochException.class).isThrownBy(() -> former.write("a", epoch));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void theFirstWriterOfANewVersionRaisesTheFencesOfTheOldOne(boolean rowExists) throws Exception {
+        if (rowExists) {
+            former.write("a/accounts/1", 6);
+        }
+        CompletableFuture<Void> frozen = former.freeze("a/accounts/1", 7);
+        Map<String, Object> answers = Map.of(
+                "fenceFloors",
+                new FenceFloors(Map.of("accounts", List.of(8L, 8L))),
+                "epoch",
+                OptionalLong.of(2),
+                "partition",
+                "",
+                "isDurable",
+                false);
+        TaskContext task = (TaskContext) Proxy.newProxyInstance(
+                getClass().getClassLoader(),
+                new Class<?>[] {TaskContext.class, FenceFloors.Source.class},
+                (proxy, method, arguments) -> answers.get(method.getName()));
+
+        TaskContext.callWith(task, Executors.callable(() -> survivor.write("a", 2)));
+
+        thaw.complete(null);
+        assertThat(frozen).failsWithin(SOON);
+        assertThat(entries(7)).isZero();
+        assertThatExceptionOfType(StaleEpochException.class).isThrownBy(() -> former.write("a/accounts/0", 7));
+        survivor.write("a/accounts/1", 8);
     }
 
     @Test

@@ -375,12 +375,14 @@ class HostilePeerTest {
     }
 
     @Test
-    void argumentsOfATaskThatIsNotThereOrHasAnotherSignatureAreNeverRead() throws Exception {
+    void argumentsOfATaskThatIsNotThereOrIsDeclaredDifferentlyAreNeverRead() throws Exception {
         CipherState sender = authenticate();
         byte[] unreadable = "unreadable".getBytes(StandardCharsets.US_ASCII);
         for (Frame.Call call : List.of(
                 new Frame.Call(1, "java.lang.Runtime.exec", "String(String)", "t", 1, 0, 0, 1000, Map.of(), unreadable),
-                new Frame.Call(2, "echo", "String(Object)", "t", 1, 0, 0, 1000, Map.of(), unreadable))) {
+                new Frame.Call(2, "echo", "String(Object)", "t", 1, 0, 0, 1000, Map.of(), unreadable),
+                new Frame.Call(
+                        3, "echo", "String(String)", "t", 1, 0, 0, 1000, Map.of(PendingCall.PLACEMENT, "accounts#1"), unreadable))) {
             byte[] frame = FrameCodec.encode(call);
             client.send(sealed(sender, frame));
             assertThat(((Frame.Refused) client.answer(reader)).refusal()).isEqualTo(Refusal.UNKNOWN_TASK);

@@ -15,7 +15,7 @@ import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 import org.hatask.cluster.Assignment;
 import org.hatask.cluster.ClusterState;
-import org.hatask.cluster.Declarations;
+import org.hatask.cluster.Placements;
 import org.hatask.cluster.FenceFloors;
 import org.hatask.cluster.Master;
 import org.hatask.cluster.Node;
@@ -37,7 +37,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps a node out of the cluster while its {@link Declarations} conflict with those of a living node. Membership, election and groups
+ * Keeps a node out of the cluster while its {@link Placements} conflict with those of a living node. Membership, election and groups
  * use the store through this class, which hides each new session until the session is admitted. A rejected node therefore cannot become
  * a member or a master, neither at startup nor when it returns from a pause.
  *
@@ -56,7 +56,7 @@ public final class DeclarationGate implements Store {
     private final Store store;
     private final Paths paths;
     private final ClusterState state;
-    private final Supplier<Declarations> source;
+    private final Supplier<Placements> source;
     private final Duration connectWait;
     private final List<Listener> listeners = new CopyOnWriteArrayList<>();
 
@@ -68,7 +68,7 @@ public final class DeclarationGate implements Store {
 
     private volatile @Nullable StoreSession admitted;
     private volatile @Nullable ConflictingDeclarationsException rejection;
-    private @Nullable Declarations declarations;
+    private @Nullable Placements declarations;
 
     /** Counts the attempts. Only the newest attempt may continue. */
     private long attempts;
@@ -92,7 +92,7 @@ public final class DeclarationGate implements Store {
      * @param source called once, by {@link #start()}
      * @param connectWait how long {@link #admit()} waits for a connection to the store
      */
-    public DeclarationGate(Store store, ClusterState state, Supplier<Declarations> source, Duration connectWait) {
+    public DeclarationGate(Store store, ClusterState state, Supplier<Placements> source, Duration connectWait) {
         this.connectWait = connectWait;
         this.store = store;
         this.paths = store.paths();
@@ -121,7 +121,7 @@ public final class DeclarationGate implements Store {
 
     /** Starts to request admission for each session, and returns at once. */
     public void start() {
-        Declarations own = source.get();
+        Placements own = source.get();
         loop().execute(() -> {
             declarations = own;
             attempt();
@@ -150,7 +150,7 @@ public final class DeclarationGate implements Store {
     private void attempt() {
         long attempt = ++attempts;
         StoreSession session = store.session();
-        Declarations own = declarations;
+        Placements own = declarations;
         if (session == null || own == null) {
             return;
         }
@@ -191,7 +191,7 @@ public final class DeclarationGate implements Store {
     }
 
     private CompletableFuture<Next> decide(
-            StoreSession session, Declarations own, Answer read, @Nullable List<String> names, Answer epochs) {
+            StoreSession session, Placements own, Answer read, @Nullable List<String> names, Answer epochs) {
         Entry entry = read.entry(0);
         if (entry == null || names == null || epochs.entry(0) == null) {
             boolean missing = read.isMissing(0) || epochs.isMissing(0);
@@ -276,7 +276,7 @@ public final class DeclarationGate implements Store {
         };
     }
 
-    private boolean rejectIfConflicting(Declarations own, DeclarationRecord stored, List<Ticket> tickets) {
+    private boolean rejectIfConflicting(Placements own, DeclarationRecord stored, List<Ticket> tickets) {
         for (Map.Entry<String, Version> version : stored.versions().entrySet()) {
             List<String> nodes = tickets.stream()
                     .filter(ticket -> ticket.version().equals(version.getKey()))

@@ -10,7 +10,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.ToLongFunction;
-import org.hatask.cluster.Declarations;
+import org.hatask.cluster.Placements;
 import org.hatask.cluster.Partition;
 import org.hatask.coordination.Records;
 
@@ -34,7 +34,7 @@ record DeclarationRecord(Map<String, Version> versions, Map<String, List<Long>> 
     }
 
     /**
-     * Stored {@link Declarations}. Task names are hashed to keep the record small; a node only looks up the names that it has itself.
+     * Stored {@link Placements}. Task names are hashed to keep the record small; a node only looks up the names that it has itself.
      *
      * @param tasks the hashes of the task names, by placement
      */
@@ -50,7 +50,7 @@ record DeclarationRecord(Map<String, Version> versions, Map<String, List<Long>> 
             }
         }
 
-        static Version of(Declarations declarations) {
+        static Version of(Placements declarations) {
             Map<String, List<String>> tasks = new TreeMap<>();
             declarations.tasks().forEach((name, placement) -> tasks.computeIfAbsent(placement, any -> new ArrayList<>())
                     .add(hash(name)));
@@ -63,15 +63,15 @@ record DeclarationRecord(Map<String, Version> versions, Map<String, List<Long>> 
         }
 
         /** Describes each task and group that {@code own} declares differently. */
-        List<String> conflictsWith(Declarations own) {
+        List<String> conflictsWith(Placements own) {
             List<String> conflicts = new ArrayList<>();
             Map<String, String> placements = new HashMap<>();
             tasks.forEach((placement, names) -> names.forEach(name -> placements.put(name, placement)));
             own.tasks().forEach((name, here) -> {
                 String there = placements.getOrDefault(hash(name), here);
                 if (!there.equals(here)) {
-                    conflicts.add("task '" + name + "' has " + Declarations.describe(here) + " here, but "
-                            + Declarations.describe(there) + " there");
+                    conflicts.add("task '" + name + "' has " + Placements.describe(here) + " here, but "
+                            + Placements.describe(there) + " there");
                 }
             });
             own.groups().forEach((group, here) -> {
@@ -87,7 +87,7 @@ record DeclarationRecord(Map<String, Version> versions, Map<String, List<Long>> 
         private boolean isContinuedBy(Version next) {
             return next.groups.entrySet().containsAll(groups.entrySet())
                     && tasks.entrySet().stream()
-                            .allMatch(names -> names.getKey().equals(Declarations.NO_MASTER)
+                            .allMatch(names -> names.getKey().equals(Placements.NO_MASTER)
                                     || Set.copyOf(next.tasks.getOrDefault(names.getKey(), List.of()))
                                             .containsAll(names.getValue()));
         }

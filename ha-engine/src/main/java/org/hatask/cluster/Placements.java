@@ -11,14 +11,14 @@ import java.util.TreeMap;
  * @param tasks the {@link #placement} of each task, by its name and by each of its former names
  * @param groups the partition count of each group
  */
-public record Declarations(Map<String, String> tasks, Map<String, Integer> groups) {
+public record Placements(Map<String, String> tasks, Map<String, Integer> groups) {
 
     /** The placement of a task with the role ANY or WORKER. These roles need not agree, because neither promises a single writer. */
     public static final String NO_MASTER = "*";
 
     private static final char KEY = '#';
 
-    public Declarations {
+    public Placements {
         tasks = Collections.unmodifiableMap(new TreeMap<>(tasks));
         groups = Collections.unmodifiableMap(new TreeMap<>(groups));
     }
