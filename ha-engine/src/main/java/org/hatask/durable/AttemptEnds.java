@@ -108,8 +108,7 @@ final class AttemptEnds {
         return record.epoch() != 0
                 && causes(failed.error()).anyMatch(StaleEpochException.class::isInstance)
                 && record.attempts().stream()
-                        .noneMatch(earlier -> earlier.epoch() == record.epoch()
-                                && FENCED.equals(earlier.error()));
+                        .noneMatch(earlier -> earlier.epoch() == record.epoch() && FENCED.equals(earlier.error()));
     }
 
     private UnaryOperator<TaskRecord> succeeded(TaskDefinition task, Outcome.Succeeded succeeded) {

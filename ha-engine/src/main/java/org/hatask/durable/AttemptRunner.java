@@ -65,6 +65,7 @@ final class AttemptRunner {
         IN_ORDER,
         ENGINE_FAILED
     }
+
     private volatile boolean shuttingDown;
     /** An error between two steps of a task would leave the task claimed forever, under a lease that is still renewed. */
     private final FirstError errors = new FirstError("the bookkeeping of a durable task");
@@ -356,7 +357,12 @@ final class AttemptRunner {
             if (held.attempt() != null) {
                 log.warn("Task {} does not stop; its node stops all the same", held);
                 TaskRecord before = held.record();
-                writer.change(held, record -> record.lost(store.now(), "Its node stopped and it did not end.", TaskSupervisor.DEATHS_TO_PARK))
+                writer.change(
+                                held,
+                                record -> record.lost(
+                                        store.now(),
+                                        "Its node stopped and it did not end.",
+                                        TaskSupervisor.DEATHS_TO_PARK))
                         .thenAccept(written -> {
                             if (written) {
                                 FailureLog.changed(before, held.record(), null);

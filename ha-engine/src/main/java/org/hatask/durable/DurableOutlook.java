@@ -15,5 +15,9 @@ import org.jspecify.annotations.Nullable;
  * @param withoutKey how many open tasks this node has no encryption key for, at least
  */
 public record DurableOutlook(
-        @Nullable StoreSilence silence, Map<String, Long> paused, List<UnrunnableTasks> unrunnable, List<LongRuns.LongRun> longRuns, List<TaskFailures> failures,
+        @Nullable StoreSilence silence,
+        Map<String, Long> paused,
+        List<UnrunnableTasks> unrunnable,
+        List<LongRuns.LongRun> longRuns,
+        List<TaskFailures> failures,
         long withoutKey) {}

@@ -61,7 +61,8 @@ public final class LongRuns {
                         ? List.of(run)
                         : finished.computeIfAbsent(
                                 run.task(),
-                                name -> store.list(new TaskQuery(name, Set.of(TaskState.SUCCEEDED), null, RECENT_RUNS)));
+                                name -> store.list(
+                                        new TaskQuery(name, Set.of(TaskState.SUCCEEDED), null, RECENT_RUNS)));
                 boolean young = run.startedAt().plus(NEVER_UNUSUAL).isAfter(now);
                 Duration expected = expected(task, young ? List.of() : history.get());
                 runs.add(new LongRun(run.task(), run.id(), String.valueOf(run.lastNode()), run.startedAt(), expected));
@@ -75,7 +76,8 @@ public final class LongRuns {
         Map<String, LongRun> oldest = new TreeMap<>();
         runs.stream()
                 .filter(run -> run.startedAt().plus(run.expected()).isBefore(now))
-                .forEach(run -> oldest.merge(run.task(), run, (a, b) -> a.startedAt().isBefore(b.startedAt()) ? a : b));
+                .forEach(run ->
+                        oldest.merge(run.task(), run, (a, b) -> a.startedAt().isBefore(b.startedAt()) ? a : b));
         found = List.copyOf(oldest.values());
     }
 

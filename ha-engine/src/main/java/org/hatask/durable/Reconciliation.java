@@ -48,7 +48,8 @@ final class Reconciliation {
         }
         Set<String> ids = records.stream().map(TaskRecord::id).collect(Collectors.toSet());
         for (TaskInHand each : refused) {
-            if ((each.hasRunOutOfMemory() || excuse(each)) && !ids.contains(each.record().id())) {
+            if ((each.hasRunOutOfMemory() || excuse(each))
+                    && !ids.contains(each.record().id())) {
                 hand.letGo(each, true);
             }
         }

@@ -124,14 +124,7 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
                 parts.events()::accept);
         TaskStore reserved = store instanceof ReservedAccess access ? access.reserved() : store;
         TaskWorker worker = new TaskWorker(
-                reserved,
-                watch,
-                settings,
-                parts,
-                registry,
-                schedules::insteadOfRunning,
-                System::nanoTime,
-                task -> {
+                reserved, watch, settings, parts, registry, schedules::insteadOfRunning, System::nanoTime, task -> {
                     results.tell(task);
                     resolveEarlierRuns(task);
                 });
@@ -164,11 +157,21 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
         LongRuns longRuns = new LongRuns(store, registry, () -> unstoredRuns(registry));
         new Recurring(() -> longRuns.check(parts.cluster().view().self().id()), housekeeping, watch).every(WATCH);
         new Recurring(() -> failures.refresh(store), scheduler, watch).every(REFRESH_FAILURES);
-        WaitingParents parents = new WaitingParents(store, parts, task -> worker.hasSlot(registry.currentName(task)), System::nanoTime);
+        WaitingParents parents =
+                new WaitingParents(store, parts, task -> worker.hasSlot(registry.currentName(task)), System::nanoTime);
         new Recurring(parents::check, scheduler, watch).every(SUPERVISE);
         new Recurring(() -> parents.admitChildren(worker::wake), scheduler, watch).every(LOOK);
         running = new Running(
-                watch, worker, results, parents, schedules, declared, waiting, longRuns, takeOver, List.of(scheduler, takeover, housekeeping, reconciling));
+                watch,
+                worker,
+                results,
+                parents,
+                schedules,
+                declared,
+                waiting,
+                longRuns,
+                takeOver,
+                List.of(scheduler, takeover, housekeeping, reconciling));
         worker.start();
     }
 
@@ -395,8 +398,10 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
         }
         if (failures().stream().anyMatch(failed -> failed.task().equals(ended.task()))) {
             parts.callbacks().execute(() -> store().failedRuns(TaskFailures.CAP).stream()
-                    .filter(run -> run.task().equals(ended.task()) && !run.failedAt().isAfter(ended.startedAt()))
-                    .filter(run -> summary(run.id()).flatMap(TaskRecord::scheduledTime).isPresent())
+                    .filter(run ->
+                            run.task().equals(ended.task()) && !run.failedAt().isAfter(ended.startedAt()))
+                    .filter(run ->
+                            summary(run.id()).flatMap(TaskRecord::scheduledTime).isPresent())
                     .forEach(run -> change(run.id(), TaskRecord::dismissed)));
         }
     }

@@ -93,7 +93,8 @@ public record TaskRecord(
         endedAt = endedAt == null ? null : Times.kept(endedAt);
         failedAt = failedAt == null ? null : Times.kept(failedAt);
         Objects.requireNonNull(arguments);
-        // These texts come from a store and reach the log. Identifiers must stay exact, so they are rejected instead of cleaned.
+        // These texts come from a store and reach the log. Identifiers must stay exact, so they are rejected instead of
+        // cleaned.
         check(
                 OneLine.isClean(id) && OneLine.isClean(task) && OneLine.isClean(signature),
                 "its id, name or signature contains a control character");

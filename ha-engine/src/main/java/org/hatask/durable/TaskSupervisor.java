@@ -228,7 +228,8 @@ final class TaskSupervisor implements ClusterListener {
 
     /** Whether tasks can be taken by others now. */
     private boolean takeAbandoned() {
-        // With default settings, a node that is cut off interrupts its runs within this time after its session has ended.
+        // With default settings, a node that is cut off interrupts its runs within this time after its session has
+        // ended.
         long toStop = lease.length().toNanos() * 2 / 5;
         possiblyCutOff.values().removeIf(since -> nanoTime.getAsLong() - since >= toStop);
         boolean any = false;
@@ -255,7 +256,8 @@ final class TaskSupervisor implements ClusterListener {
                 && task.state() == TaskState.RUNNING
                 && task.rerunsOnNodeLoss()
                 && task.lease() != null
-                && possiblyCutOff.containsKey(WorkerLease.incarnationOf(task.lease().worker()));
+                && possiblyCutOff.containsKey(
+                        WorkerLease.incarnationOf(task.lease().worker()));
     }
 
     /** If a scheduled run is given up, the next run waits for the end of the lease, because the node may only be frozen or cut off. */

@@ -503,7 +503,15 @@ public final class TaskExecutor implements AutoCloseable {
         long now = nanoTime.getAsLong();
         long deadline = now + TimeUnit.MILLISECONDS.toNanos(WATCH_MILLIS);
         Attempt probe = new Attempt(
-                task, "", 1, partition, mastership.heldEpoch(partition), deadline, self.get().id(), "", Trace.NONE);
+                task,
+                "",
+                1,
+                partition,
+                mastership.heldEpoch(partition),
+                deadline,
+                self.get().id(),
+                "",
+                Trace.NONE);
         return admit(probe, true, now) == null;
     }
 

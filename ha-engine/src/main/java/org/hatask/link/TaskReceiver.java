@@ -159,7 +159,8 @@ public final class TaskReceiver {
                     call.taskId(),
                     call.attempt(),
                     e);
-            return new Frame.Unknown(id, Outcome.Unknown.Cause.LOST, "the answer could not be written, see the log of the node");
+            return new Frame.Unknown(
+                    id, Outcome.Unknown.Cause.LOST, "the answer could not be written, see the log of the node");
         }
         log.error(
                 "Unexpected error in the execution of task {} {}#{}. Its caller is told that the outcome is unknown",

@@ -92,7 +92,10 @@ abstract class BoundedWorkConformanceTest {
                         "node_id",
                         "'n2'",
                         "attempts",
-                        "'" + TaskJson.writeAttempts(List.of(TaskAttempt.begun(1, "n2", 0, Instant.EPOCH, NodeLoss.RERUN))) + "'"));
+                        "'"
+                                + TaskJson.writeAttempts(
+                                        List.of(TaskAttempt.begun(1, "n2", 0, Instant.EPOCH, NodeLoss.RERUN)))
+                                + "'"));
         measure("preparation", 1000, store -> {
             store.register("w.1", Duration.ofHours(1));
             store.register("w.2", Duration.ofHours(1));
@@ -118,7 +121,12 @@ abstract class BoundedWorkConformanceTest {
         insert("ha_task", "live", 5, "PENDING", Map.of("task", "'stale'", "due_at", "" + (NOW - 1000)));
         insert("ha_task", "due", 20, "PENDING", Map.of("due_at", "" + (NOW - 1000)));
         insert("ha_task_history", "ended", BACKLOG, "SUCCEEDED", Map.of("ended_at", "n"));
-        insert("ha_task_history", "failed", BACKLOG, "FAILED", Map.of("task", "'other'", "ended_at", "0", "failed_at", "n"));
+        insert(
+                "ha_task_history",
+                "failed",
+                BACKLOG,
+                "FAILED",
+                Map.of("task", "'other'", "ended_at", "0", "failed_at", "n"));
         // The rows of another cluster come first in every index.
         insert("ha_task", "foreign", BACKLOG, "PENDING", Map.of("cluster", "'bank'", "expires_at", "0"));
         insert("ha_task_history", "foreign", BACKLOG, "FAILED", Map.of("cluster", "'bank'", "ended_at", "0"));

@@ -738,15 +738,17 @@ abstract class TaskStoreConformanceTest {
         List<TaskRecord> mails = IntStream.range(0, 3)
                 .mapToObj(i -> change(submit(task("mail").build(store)).expired(start.plusSeconds(i))))
                 .toList();
-        TaskRecord parked = change(
-                submit(task("bill").build(store)).leasedTo(new Lease("w.1", "n1")).parked(start, "bad arguments"));
+        TaskRecord parked = change(submit(task("bill").build(store))
+                .leasedTo(new Lease("w.1", "n1"))
+                .parked(start, "bad arguments"));
         TaskRecord last = change(submit(task("zip").build(store)).expired(start));
         change(submit(task("mail").build(store)).cancel(start));
         store.tidy();
 
         assertThat(store.failedRuns(2))
                 .extracting(FailedRun::id)
-                .containsExactlyInAnyOrder(parked.id(), mails.get(0).id(), mails.get(1).id(), last.id());
+                .containsExactlyInAnyOrder(
+                        parked.id(), mails.get(0).id(), mails.get(1).id(), last.id());
         assertThat(store.prune(store.now(), 10)).isOne();
 
         change(mails.get(0).dismissed());
@@ -955,7 +957,8 @@ abstract class TaskStoreConformanceTest {
 
         assertThat(find("failed").failures()).isOne();
         assertThat(store.outdated(10)).extracting(TaskRecord::id).containsExactly("failed");
-        assertThat(store.claim(new ClaimRequest(new Lease("w.1", "n1"), Map.of("mail", WANTED), Duration.ZERO, 9, false)))
+        assertThat(store.claim(
+                        new ClaimRequest(new Lease("w.1", "n1"), Map.of("mail", WANTED), Duration.ZERO, 9, false)))
                 .extracting(TaskRecord::id)
                 .containsExactly("interrupted");
     }

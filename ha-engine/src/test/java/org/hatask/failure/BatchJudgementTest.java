@@ -45,7 +45,8 @@ class BatchJudgementTest {
 
     @Test
     void longCallsWithinTheirTimeoutLeaveTheNodeHealthy() {
-        List<Trial> trials = Stream.generate(() -> judge.begin("n2", BATCH)).limit(20).toList();
+        List<Trial> trials =
+                Stream.generate(() -> judge.begin("n2", BATCH)).limit(20).toList();
 
         judge.passSeconds(4 * 60);
         trials.forEach(trial -> trial.ended(SUCCEEDED, judge.nanos));

@@ -1,9 +1,9 @@
 package org.hatask.durable.jdbc;
 
-import java.time.Duration;
 import java.sql.Connection;
 import java.sql.DatabaseMetaData;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Set;
@@ -200,17 +200,19 @@ final class Sql {
         // Uses an ordered range instead of an equality.
         // PostgreSQL reads the whole table if it estimates that the value of an equality is common.
         heldBy = "SELECT " + SUMMARY + ", worker, node_id FROM " + indexed(tasks, "_held")
-                + " WHERE " + ours + " AND worker >= ? AND worker <= ? AND " + database.seldomFalse(HELD) + orderBy("worker")
+                + " WHERE " + ours + " AND worker >= ? AND worker <= ? AND " + database.seldomFalse(HELD)
+                + orderBy("worker")
                 + limit(Integer.MAX_VALUE);
-        register = "INSERT INTO " + workers + " (cluster, worker, lease_end) VALUES (" + cluster + ", ?, " + time + " + ?)";
+        register = "INSERT INTO " + workers + " (cluster, worker, lease_end) VALUES (" + cluster + ", ?, " + time
+                + " + ?)";
         renew = "UPDATE " + workers + " SET lease_end = " + time + " + ? WHERE " + ours + " AND worker = ?";
         release = "DELETE FROM " + workers + " WHERE " + ours + " AND worker = ?";
         allWorkers = "SELECT worker FROM " + workers + " WHERE " + ours;
-        pause = "INSERT INTO " + paused + " (cluster, task) VALUES (" + cluster + ", ?)" + database.unlessItIsThere("cluster, task", "task");
+        pause = "INSERT INTO " + paused + " (cluster, task) VALUES (" + cluster + ", ?)"
+                + database.unlessItIsThere("cluster, task", "task");
         resume = "DELETE FROM " + paused + " WHERE " + ours + " AND task = ?";
         allPaused = "SELECT task FROM " + paused + " WHERE " + ours;
-        expire =
-                "DELETE FROM " + workers + " WHERE " + ours + " AND lease_end <= " + time + " AND " + time + " <= ?";
+        expire = "DELETE FROM " + workers + " WHERE " + ours + " AND lease_end <= " + time + " AND " + time + " <= ?";
     }
 
     /**
@@ -287,16 +289,18 @@ final class Sql {
     String abandoned(int atMost) {
         String unregistered = HELD + " AND worker NOT IN (SELECT w.worker FROM " + workers + " w WHERE w." + ours + ")";
         return first(
-                "SELECT id, " + PAYLOAD_SIZE + " FROM " + indexed(tasks, "_held") + " WHERE " + ours + " AND worker >= '' AND "
-                        + database.seldomFalse(unregistered + " AND " + sealed.condition()) + orderBy("worker"),
+                "SELECT id, " + PAYLOAD_SIZE + " FROM " + indexed(tasks, "_held") + " WHERE " + ours
+                        + " AND worker >= '' AND " + database.seldomFalse(unregistered + " AND " + sealed.condition())
+                        + orderBy("worker"),
                 atMost);
     }
 
     /** Selects id and payload size of waiting tasks whose time to live is over. */
     String outdated(int atMost) {
         return first(
-                "SELECT id, " + PAYLOAD_SIZE + " FROM " + indexed(tasks, "_expires") + " WHERE " + ours + " AND outdated_at BETWEEN "
-                        + EARLIEST + " AND " + time + " AND " + database.seldomFalse(sealed.condition()) + orderBy("outdated_at"),
+                "SELECT id, " + PAYLOAD_SIZE + " FROM " + indexed(tasks, "_expires") + " WHERE " + ours
+                        + " AND outdated_at BETWEEN " + EARLIEST + " AND " + time + " AND "
+                        + database.seldomFalse(sealed.condition()) + orderBy("outdated_at"),
                 atMost);
     }
 
@@ -328,8 +332,7 @@ final class Sql {
      * of first attempts and names; node, twice.
      */
     String claim(int atMost, boolean start) {
-        String begun = "CASE WHEN attempts = '" + TaskRows.NO_ATTEMPTS + "'"
-                + (start ? "" : " AND FALSE") + " THEN ";
+        String begun = "CASE WHEN attempts = '" + TaskRows.NO_ATTEMPTS + "'" + (start ? "" : " AND FALSE") + " THEN ";
         String asked = "n FROM asked";
         int estimate = Math.max(atMost, 100); // The same text for all usual sizes.
         String oldest = queue("ctid AS row_id, ready_at", "w.task", "w.signature", time, false);
@@ -345,7 +348,8 @@ final class Sql {
         // An array makes sure that the inner query is run once: a join might run it again, and lock more.
         return "WITH wanted AS (SELECT * FROM unnest((SELECT CAST(? AS text[])), (SELECT CAST(? AS text[])),"
                 + " (SELECT CAST(? AS int8[]))) w (task, signature, left_millis) WHERE task NOT IN (SELECT p.task FROM "
-                + paused + " p WHERE p." + ours + ") AND EXISTS (SELECT 1 FROM " + workers + " WHERE " + ours + " AND worker = ?)),"
+                + paused + " p WHERE p." + ours + ") AND EXISTS (SELECT 1 FROM " + workers + " WHERE " + ours
+                + " AND worker = ?)),"
                 + " asked AS (SELECT CAST(? AS int8) AS n),"
                 + " oldest AS (SELECT * FROM wanted w, LATERAL (" + estimatedAtMost(oldest + limit(asked), estimate)
                 + ") r), filled AS (SELECT task, signature, left_millis FROM oldest GROUP BY 1, 2, 3"
@@ -366,8 +370,7 @@ final class Sql {
      */
     String candidates(int queues, Claim.Window window, int atMost) {
         String columns = "task, id, version, ready_at, CASE WHEN " + isClaimable("?", "?") + " THEN 1 ELSE 0 END";
-        String one =
-                queue(columns, "?", "?", time, window == Claim.Window.NEWEST) + limit(window.size(atMost));
+        String one = queue(columns, "?", "?", time, window == Claim.Window.NEWEST) + limit(window.size(atMost));
         return unionAll(Collections.nCopies(queues, one).stream());
     }
 
@@ -447,7 +450,8 @@ final class Sql {
 
     private String newestOf(StateRange range, String columns, String condition, int rows) {
         return first(
-                "SELECT " + columns + " FROM " + byState(range.inHistory()) + " WHERE " + ours + " AND task = ? AND state_group = '"
+                "SELECT " + columns + " FROM " + byState(range.inHistory()) + " WHERE " + ours
+                        + " AND task = ? AND state_group = '"
                         + range.group() + "'"
                         + (range.filter() == null ? "" : " AND " + database.seldomFalse(range.filter())) + condition
                         + orderBy("task, state_group", "submitted_at DESC, id DESC"),
@@ -512,8 +516,9 @@ final class Sql {
 
     /** Selects the encrypted columns of a row that this node can read. Parameter: id. */
     String sealedValues(boolean inHistory) {
-        return "SELECT id, task, idempotency_key, version, arguments_key, update_key, " + String.join(", ", SealedColumns.NAMES) + " FROM "
-                + (inHistory ? history : tasks) + " WHERE id = ? AND " + sealed.condition();
+        return "SELECT id, task, idempotency_key, version, arguments_key, update_key, "
+                + String.join(", ", SealedColumns.NAMES) + " FROM " + (inHistory ? history : tasks)
+                + " WHERE id = ? AND " + sealed.condition();
     }
 
     /** Parameters: the encrypted columns; key id, twice; id, version. */
@@ -537,11 +542,13 @@ final class Sql {
         // In the history, tasks with an unresolved failure are outside the index range.
         String time = moved ? "retained_since" : "ended_at";
         String ordered = " FROM " + (moved ? indexed(history, "_history_ended") : indexed(tasks, "_ended"))
-                + " WHERE " + ours + " AND " + time + " >= " + EARLIEST + condition + " AND " + database.seldomFalse(ENDED)
+                + " WHERE " + ours + " AND " + time + " >= " + EARLIEST + condition + " AND "
+                + database.seldomFalse(ENDED)
                 + orderBy(time) + limit("?");
         // A statement that locks in H2 reads and sorts all matching rows, whatever its limit.
         String rows = database == Database.H2
-                ? " FROM " + (moved ? history : tasks) + " WHERE id IN (SELECT id" + ordered + ") AND " + ENDED + (condition.isEmpty() ? "" : " AND failed_at IS NULL")
+                ? " FROM " + (moved ? history : tasks) + " WHERE id IN (SELECT id" + ordered + ") AND " + ENDED
+                        + (condition.isEmpty() ? "" : " AND failed_at IS NULL")
                 : ordered;
         return "SELECT " + columns + rows + " FOR UPDATE SKIP LOCKED";
     }
@@ -553,7 +560,10 @@ final class Sql {
 
     /** Time and how many. */
     String endedBefore(boolean moved) {
-        return lockLongestEnded("id, task, idempotency_key", moved, moved ? " AND retained_since < ?" : " AND ended_at < ? AND failed_at IS NULL");
+        return lockLongestEnded(
+                "id, task, idempotency_key",
+                moved,
+                moved ? " AND retained_since < ?" : " AND ended_at < ? AND failed_at IS NULL");
     }
 
     /** New state, id, version, old state. */
@@ -563,7 +573,8 @@ final class Sql {
 
     /** New state, name, old state. */
     String setStateOfAll(String table) {
-        return "UPDATE " + table + " SET state = ? WHERE " + ours + " AND task = ? AND state_group = 'UNKNOWN' AND state = ?";
+        return "UPDATE " + table + " SET state = ? WHERE " + ours
+                + " AND task = ? AND state_group = 'UNKNOWN' AND state = ?";
     }
 
     /** For one id, as MariaDB would search a small table from end to end for several, and cannot be told an index here. */
@@ -574,8 +585,8 @@ final class Sql {
     /** Statements that fail unless the tables and their columns are there. */
     List<String> probes() {
         return List.of(
-                "SELECT " + ALL_COLUMNS + ", ready_at, outdated_at, signature_hash, state_group, failed_task FROM " + tasks
-                        + " WHERE 1 = 0",
+                "SELECT " + ALL_COLUMNS + ", ready_at, outdated_at, signature_hash, state_group, failed_task FROM "
+                        + tasks + " WHERE 1 = 0",
                 "SELECT " + COLUMNS + ", state_group, failed_task, retained_since FROM " + history + " WHERE 1 = 0",
                 "SELECT cluster, task, idempotency_key, id FROM " + keys + " WHERE 1 = 0",
                 "SELECT cluster, worker, lease_end FROM " + workers + " WHERE 1 = 0",
