@@ -13,8 +13,6 @@ spring:
       mode: always
       # Nodes that start together may both create a table; the second one's error means that it is there.
       continue-on-error: true
-  lifecycle:
-    timeout-per-shutdown-phase: 20s
   mvc:
     problemdetails:
       enabled: true

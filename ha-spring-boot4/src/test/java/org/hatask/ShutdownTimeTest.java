@@ -123,6 +123,7 @@ class ShutdownTimeTest {
 
                 // Accepts connections and never answers.
                 try (ServerSocket silent = new ServerSocket(zooKeeperAnswers ? 0 : zooKeeper.getPort())) {
+                    assertThat(silent.isBound()).isTrue();
                     process.destroy();
 
                     assertThat(process.waitFor(30, TimeUnit.SECONDS))

@@ -3,6 +3,8 @@ package org.hatask.lifecycle;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.hatask.cluster.ClusterState;
@@ -14,8 +16,6 @@ import org.hatask.cluster.Node;
 import org.hatask.cluster.NodeState;
 import org.hatask.cluster.Orders;
 import org.hatask.coordination.groups.StoreGroups;
-import org.hatask.dispatch.Dispatcher;
-import org.hatask.dispatch.RoleRouter;
 import org.hatask.execute.Drains;
 import org.hatask.execute.TaskDefinition;
 import org.hatask.execute.TaskExecutor;
@@ -54,7 +54,8 @@ public final class NodeLifecycle implements SmartLifecycle {
     private final StoreGroups groups;
     private final TaskExecutor executor;
     private final LinkTransport transport;
-    private final Dispatcher dispatcher;
+    private final Consumer<Duration> awaitCalls;
+    private final Predicate<TaskDefinition> runsElsewhere;
     private final Drains.Limits limits;
     private final boolean operated;
     private volatile Runnable beforeLeaving = () -> {};
@@ -63,6 +64,8 @@ public final class NodeLifecycle implements SmartLifecycle {
     /**
      * @param self describes this node; asked at the start, when the port is known
      * @param admission waits until this node may join, and fails the startup if it may not
+     * @param awaitCalls blocks until the calls that this node has made have finished, at most for the given time
+     * @param runsElsewhere whether another node is up and can execute a task
      * @param operated whether the operator alone decides who is master
      */
     public NodeLifecycle(
@@ -76,7 +79,8 @@ public final class NodeLifecycle implements SmartLifecycle {
             StoreGroups groups,
             TaskExecutor executor,
             LinkTransport transport,
-            Dispatcher dispatcher,
+            Consumer<Duration> awaitCalls,
+            Predicate<TaskDefinition> runsElsewhere,
             Drains.Limits limits,
             boolean operated) {
         this.clusterName = clusterName;
@@ -89,7 +93,8 @@ public final class NodeLifecycle implements SmartLifecycle {
         this.groups = groups;
         this.executor = executor;
         this.transport = transport;
-        this.dispatcher = dispatcher;
+        this.awaitCalls = awaitCalls;
+        this.runsElsewhere = runsElsewhere;
         this.limits = limits;
         this.operated = operated;
     }
@@ -134,7 +139,7 @@ public final class NodeLifecycle implements SmartLifecycle {
         long handedOver = System.nanoTime();
         await(drained, until(end));
         transport.goAway();
-        dispatcher.awaitCalls(until(drainEnd));
+        awaitCalls.accept(until(drainEnd));
 
         await(inBackground(beforeLeaving), until(end));
         await(inBackground(membership::leave), until(end).plus(SHORTEST_LEAVE));
@@ -172,7 +177,7 @@ public final class NodeLifecycle implements SmartLifecycle {
 
         @Override
         public boolean canExecute(TaskDefinition task) {
-            return RoleRouter.anotherNodeCanExecute(cluster.view(), task);
+            return runsElsewhere.test(task);
         }
 
         @Override

@@ -744,8 +744,8 @@ public final class LinkTransport implements TaskTransport {
     }
 
     /**
-     * Tells all peers, now and when they connect, to send no more calls. Calls that still come are the executor's to refuse,
-     * and everything under way goes on.
+     * Notifies all peers, now and when they connect, to send no more calls. A stopping node calls this after its drain. The executor
+     * refuses calls that still arrive.
      */
     public void goAway() {
         leaving = true;

@@ -22,6 +22,7 @@ import org.hatask.dispatch.LoadBalancerNodeChooser;
 import org.hatask.dispatch.NodeChooser;
 import org.hatask.dispatch.NodeLoads;
 import org.hatask.dispatch.RetryBudget;
+import org.hatask.dispatch.RoleRouter;
 import org.hatask.dispatch.Strategies;
 import org.hatask.dispatch.TaskLoadBalancer;
 import org.hatask.durable.DurableSchedules;
@@ -444,7 +445,8 @@ public class HaAutoConfiguration {
                 groups,
                 executor,
                 transport,
-                dispatcher,
+                dispatcher::awaitCalls,
+                task -> RoleRouter.anotherNodeCanExecute(cluster.view(), task),
                 HaCoordinationAutoConfiguration.drainLimits(properties, environment),
                 properties.strategy() == HaProperties.Strategy.MANUAL);
     }
