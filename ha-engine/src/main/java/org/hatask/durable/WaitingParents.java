@@ -74,8 +74,10 @@ final class WaitingParents {
         boolean draining = executor.drains().isActive() || view.self().state() == NodeState.DRAINED;
         Set<String> names = Set.of();
         if (draining && !waits.isEmpty()) {
-            List<String> ids =
-                    waits.values().stream().map(Wait::childId).limit(MAX_LOOKUPS).toList();
+            List<String> ids = waits.values().stream()
+                    .map(Wait::childId)
+                    .limit(MAX_LOOKUPS)
+                    .toList();
             TaskRegistry registry = parts.registry().get();
             names = store.summaries(ids).stream()
                     .filter(child -> !child.state().isFinal())

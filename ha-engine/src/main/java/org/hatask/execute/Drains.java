@@ -252,7 +252,8 @@ public final class Drains {
     }
 
     private boolean mayBeNestedHere(Attempt call) {
-        return running.stream().anyMatch(entry -> entry.hasBegun() && entry.details().depth() < call.depth());
+        return running.stream()
+                .anyMatch(entry -> entry.hasBegun() && entry.details().depth() < call.depth());
     }
 
     private boolean masterAdmits(Attempt attempt, boolean stored, long now) {

@@ -35,11 +35,7 @@ public final class GroupRole implements GroupListener {
      * @param executor looked up late, as it knows the mastership
      * @param audience told of what was gained and lost
      */
-    public GroupRole(
-            Supplier<TaskExecutor> executor,
-            Audience audience,
-            ClusterState cluster,
-            Drains.Limits limits) {
+    public GroupRole(Supplier<TaskExecutor> executor, Audience audience, ClusterState cluster, Drains.Limits limits) {
         this.executor = executor;
         this.audience = audience;
         this.cluster = cluster;

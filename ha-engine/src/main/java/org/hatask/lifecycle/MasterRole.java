@@ -249,16 +249,14 @@ public final class MasterRole implements MastershipListener, Supervised {
     /** Two nodes with the beans of a primary would be worse than none: the hand-over waits, and says so. */
     private void warnWhenLate(CompletableFuture<Void> laidDown, long epoch) {
         Duration late = limits.total().multipliedBy(2);
-        laidDown.copy()
-                .orTimeout(late.toMillis(), TimeUnit.MILLISECONDS)
-                .whenComplete((done, error) -> {
-                    if (error instanceof TimeoutException) {
-                        log.error(
-                                "The duties of the master of epoch {} are still being laid down after {}s, and the mastership"
-                                        + " is not handed over before: a bean does not stop. To end it, end this process",
-                                epoch,
-                                late.toSeconds());
-                    }
-                });
+        laidDown.copy().orTimeout(late.toMillis(), TimeUnit.MILLISECONDS).whenComplete((done, error) -> {
+            if (error instanceof TimeoutException) {
+                log.error(
+                        "The duties of the master of epoch {} are still being laid down after {}s, and the mastership"
+                                + " is not handed over before: a bean does not stop. To end it, end this process",
+                        epoch,
+                        late.toSeconds());
+            }
+        });
     }
 }

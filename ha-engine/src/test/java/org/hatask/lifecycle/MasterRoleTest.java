@@ -164,10 +164,7 @@ class MasterRoleTest {
 
     private MasterRole role(MasterDuties which) {
         return new MasterRole(
-                () -> new MasterRole.Parts(executor, election, operations, which),
-                audience,
-                dutiesThread::add,
-                LIMITS);
+                () -> new MasterRole.Parts(executor, election, operations, which), audience, dutiesThread::add, LIMITS);
     }
 
     private void runDuties() {
