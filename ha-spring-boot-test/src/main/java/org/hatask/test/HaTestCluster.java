@@ -121,7 +121,7 @@ public final class HaTestCluster {
     NodeProcess startProcess(HaTestNode node, List<String> more) {
         List<String> properties = new ArrayList<>(List.of(
                 "ha.enabled=true",
-                "ha.task-store.encrypt=false", // The tasks of a test cluster stay in memory.
+                "ha.task-store.encrypt=false", // Encryption would need the key of production.
                 "ha.cluster=" + name,
                 "ha.node.id=" + node.id(),
                 "spring.datasource.generate-unique-name=false",

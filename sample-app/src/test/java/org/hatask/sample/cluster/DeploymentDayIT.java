@@ -40,8 +40,8 @@ import org.springframework.jdbc.core.JdbcTemplate;
 class DeploymentDayIT extends ProcessTest {
 
     private static final Duration GRACE_PERIOD = Duration.ofSeconds(30);
-    private static final int JOB_SECONDS = 120;
-    private static final int EXPORTS = 4;
+    private static final int JOB_SECONDS = 45;
+    private static final int EXPORTS_PER_DEPLOYMENT = 2;
     private static final int SLOW_CALL_MILLIS = 8_000;
 
     private static final List<String> FIRST = List.of("--tick.name=tick", "--poll.cron=0/2 * * * * *");
@@ -64,6 +64,7 @@ class DeploymentDayIT extends ProcessTest {
     private JdbcTemplate jdbc;
     private int started;
     private int stopped;
+    private int closings;
 
     @Test
     void everyPlannedTimeAndEveryTaskFinishesAndNoCallFails() throws Exception {
@@ -75,11 +76,13 @@ class DeploymentDayIT extends ProcessTest {
         jdbc.execute("CREATE TABLE effect (kind TEXT, id TEXT)");
         inService.addAll(List.of(start(FIRST), start(FIRST)));
         ScheduledExecutorService traffic = startTraffic();
-        startLongJobs();
 
+        startLongJobs();
         rollOut(SECOND);
         runCanary();
+        startLongJobs();
         rollOut(FIRST);
+        startLongJobs();
         scaleToZeroAndBack();
 
         long end = Instant.now().getEpochSecond();
@@ -89,7 +92,8 @@ class DeploymentDayIT extends ProcessTest {
         requests.forEach(CompletableFuture::join);
         say("%d orders; the slowest took %d ms", orders.get(), slowestOrderMillis.get());
         assertThat(failures).isEmpty();
-        assertThatLongJobsFinish();
+        assertThatJobsFinish("export", closings * EXPORTS_PER_DEPLOYMENT);
+        assertThatJobsFinish("close", closings);
         await().atMost(PATIENCE).until(() -> count("ha_task WHERE task = 'confirm' AND state <> 'SUCCEEDED'") == 0);
         assertThat(ids("confirm")).doesNotHaveDuplicates().hasSize(orders.get());
         assertThatEachTimeRanOnce("tick", 2, end);
@@ -98,10 +102,11 @@ class DeploymentDayIT extends ProcessTest {
     }
 
     private void startLongJobs() {
-        for (int i = 0; i < EXPORTS; i++) {
+        for (int i = 0; i < EXPORTS_PER_DEPLOYMENT; i++) {
             post(inService.get(0), "/exports?seconds=" + JOB_SECONDS).join();
         }
         post(inService.get(0), "/closings?seconds=" + JOB_SECONDS).join();
+        closings++;
     }
 
     /** Starts a new node before each old one stops. A slow call is running on the master whenever a node gets its signal. */
@@ -210,13 +215,9 @@ class DeploymentDayIT extends ProcessTest {
     }
 
     /** A job continues from its checkpoint, so each stop repeats at most one of its steps. */
-    private void assertThatLongJobsFinish() {
-        await().atMost(PATIENCE).untilAsserted(() -> {
-            assertThat(ids("export")).doesNotHaveDuplicates().hasSize(EXPORTS);
-            assertThat(ids("close")).hasSize(1);
-        });
-        assertThat(ids("export step").size()).isBetween(EXPORTS * JOB_SECONDS, EXPORTS * (JOB_SECONDS + stopped));
-        assertThat(ids("close step").size()).isBetween(JOB_SECONDS, JOB_SECONDS + stopped);
+    private void assertThatJobsFinish(String kind, int jobs) {
+        await().atMost(PATIENCE).untilAsserted(() -> assertThat(ids(kind)).doesNotHaveDuplicates().hasSize(jobs));
+        assertThat(ids(kind + " step").size()).isBetween(jobs * JOB_SECONDS, jobs * (JOB_SECONDS + stopped));
     }
 
     private void assertThatEachTimeRanOnce(String schedule, int periodSeconds, long end) {
