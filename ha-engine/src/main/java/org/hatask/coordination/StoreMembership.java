@@ -149,8 +149,9 @@ public final class StoreMembership implements Membership, OwnRecord.Watcher {
     /** Shows or clears the problem that the store denies access to the cluster's records. */
     public static void reportAccess(Store store, Answer answer) {
         if (answer.result() == Answer.Result.REFUSED) {
-            String text = store.name() + " refuses access below " + store.paths().root() + " (" + answer.detail()
-                    + "): check ha.zookeeper.auth against the ACLs of the existing nodes";
+            String text =
+                    store.name() + " refuses access below " + store.paths().root() + " (" + answer.detail()
+                            + "): check ha.zookeeper.auth against the ACLs of the existing nodes";
             if (store.problems().show(ACCESS, text)) {
                 log.warn("[{}] {}", store.cluster(), text);
             }

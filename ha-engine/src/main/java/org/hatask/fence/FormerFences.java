@@ -92,7 +92,8 @@ final class FormerFences {
         });
         for (Map.Entry<String, Long> row : rows.entrySet()) {
             long floor = row.getValue();
-            if (row.getKey().length() <= JdbcFence.MAX_NAME_LENGTH && committed.getOrDefault(row.getKey(), -1L) < floor) {
+            if (row.getKey().length() <= JdbcFence.MAX_NAME_LENGTH
+                    && committed.getOrDefault(row.getKey(), -1L) < floor) {
                 raiseRow(own, row.getKey(), floor, durable);
             }
         }

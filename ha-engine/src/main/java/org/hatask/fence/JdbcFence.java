@@ -192,7 +192,8 @@ public class JdbcFence implements InitializingBean {
             } catch (SQLException e) {
                 throw new FenceBlockedException(
                         "Fence '" + name + "' cannot be passed, because raising the fences of an earlier version of the"
-                                + " application failed: " + e.getMessage() + ". The calling transaction writes nothing.",
+                                + " application failed: " + e.getMessage()
+                                + ". The calling transaction writes nothing.",
                         "Try again later.",
                         e);
             }

@@ -8,9 +8,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.IntStream;
-import org.hatask.cluster.Placements;
 import org.hatask.cluster.Node;
 import org.hatask.cluster.NodeTasks;
+import org.hatask.cluster.Placements;
 import org.hatask.coordination.SimulatedNode.Mutation;
 import org.hatask.coordination.StoreElection.Strategy;
 import org.hatask.coordination.jdbc.SimulatedDatabase;
@@ -143,6 +143,7 @@ class DeclarationGateTest {
         pass(Duration.ofSeconds(2));
 
         assertThat(next.way.store().problems().summary())
-                .contains("[n1]: task 'service.task4711' has role ANY or WORKER here, but role MASTER without a group there.");
+                .contains(
+                        "[n1]: task 'service.task4711' has role ANY or WORKER here, but role MASTER without a group there.");
     }
 }

@@ -15,12 +15,12 @@ import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.hatask.cluster.Assignment;
-import org.hatask.cluster.Placements;
 import org.hatask.cluster.Master;
 import org.hatask.cluster.Node;
 import org.hatask.cluster.OperatorAction.Kind;
 import org.hatask.cluster.Orders;
 import org.hatask.cluster.Partition;
+import org.hatask.cluster.Placements;
 import org.hatask.coordination.SimulatedNode.Mutation;
 import org.hatask.coordination.StoreElection.Strategy;
 import org.hatask.durable.SimulatedSchedule;
@@ -246,7 +246,8 @@ final class SimulatedCluster {
     }
 
     private boolean isRestoring() {
-        return !server.isUp() || simulation.now() - lossNanos <= SESSION.multipliedBy(4).toNanos();
+        return !server.isUp()
+                || simulation.now() - lossNanos <= SESSION.multipliedBy(4).toNanos();
     }
 
     private void recordsLost() {
@@ -469,7 +470,17 @@ final class SimulatedCluster {
     private void startAnother(String id) {
         Placements version = mayChangeVersion() && simulation.chance(0.3) ? anyVersion() : deployed;
         SimulatedNode node = new SimulatedNode(
-                simulation, server, links, strategy, mutation, id, ++starts, version, this::wrong, this::tell, this::leads);
+                simulation,
+                server,
+                links,
+                strategy,
+                mutation,
+                id,
+                ++starts,
+                version,
+                this::wrong,
+                this::tell,
+                this::leads);
         tell(id + " started, " + node.node.incarnation() + ", version " + SimulatedVersions.ALL.indexOf(version));
         nodes.put(id, node);
         processes.removeIf(process -> process.process.isDead());

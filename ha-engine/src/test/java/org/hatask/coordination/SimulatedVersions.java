@@ -7,8 +7,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
-import org.hatask.cluster.Placements;
 import org.hatask.cluster.Partition;
+import org.hatask.cluster.Placements;
 import org.jspecify.annotations.Nullable;
 
 /** The versions of the simulated application, and the rules that must hold between their nodes. */

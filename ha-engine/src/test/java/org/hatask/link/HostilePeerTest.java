@@ -382,7 +382,16 @@ class HostilePeerTest {
                 new Frame.Call(1, "java.lang.Runtime.exec", "String(String)", "t", 1, 0, 0, 1000, Map.of(), unreadable),
                 new Frame.Call(2, "echo", "String(Object)", "t", 1, 0, 0, 1000, Map.of(), unreadable),
                 new Frame.Call(
-                        3, "echo", "String(String)", "t", 1, 0, 0, 1000, Map.of(PendingCall.PLACEMENT, "accounts#1"), unreadable))) {
+                        3,
+                        "echo",
+                        "String(String)",
+                        "t",
+                        1,
+                        0,
+                        0,
+                        1000,
+                        Map.of(PendingCall.PLACEMENT, "accounts#1"),
+                        unreadable))) {
             byte[] frame = FrameCodec.encode(call);
             client.send(sealed(sender, frame));
             assertThat(((Frame.Refused) client.answer(reader)).refusal()).isEqualTo(Refusal.UNKNOWN_TASK);

@@ -15,11 +15,11 @@ import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 import org.hatask.cluster.Assignment;
 import org.hatask.cluster.ClusterState;
-import org.hatask.cluster.Placements;
 import org.hatask.cluster.FenceFloors;
 import org.hatask.cluster.Master;
 import org.hatask.cluster.Node;
 import org.hatask.cluster.Partition;
+import org.hatask.cluster.Placements;
 import org.hatask.coordination.Answer;
 import org.hatask.coordination.CandidateQueue;
 import org.hatask.coordination.Entry;
@@ -156,7 +156,8 @@ public final class DeclarationGate implements Store {
         }
         connected.complete(session.timeout());
         // A session executes its requests in order. The tickets are read after the record, so they include every ticket
-        // that the compare-and-set does not detect. The epochs are read last, so they include all epochs of departed nodes.
+        // that the compare-and-set does not detect. The epochs are read last, so they include all epochs of departed
+        // nodes.
         CompletableFuture<Answer> record = session.read(List.of(paths.declarations()));
         CompletableFuture<@Nullable List<String>> tickets = session.names(paths.declarations(), null);
         CompletableFuture<Answer> epochs = session.read(List.of(paths.epoch(), paths.master(), paths.groups()));
@@ -195,7 +196,9 @@ public final class DeclarationGate implements Store {
         Entry entry = read.entry(0);
         if (entry == null || names == null || epochs.entry(0) == null) {
             boolean missing = read.isMissing(0) || epochs.isMissing(0);
-            if (read.result() == Answer.Result.REFUSED || !read.unreadable().isEmpty() || epochs.unreadable().contains(0)) {
+            if (read.result() == Answer.Result.REFUSED
+                    || !read.unreadable().isEmpty()
+                    || epochs.unreadable().contains(0)) {
                 return CompletableFuture.completedFuture(after(Answer.not(Answer.Result.REFUSED, 0, "NOAUTH")));
             }
             return missing
@@ -217,7 +220,8 @@ public final class DeclarationGate implements Store {
         if (rejectIfConflicting(own, stored, tickets)) {
             return CompletableFuture.completedFuture(Next.RETRY_LATER);
         }
-        // A living node of the same version already keeps conflicting nodes out. The record then stays unchanged, so that many
+        // A living node of the same version already keeps conflicting nodes out. The record then stays unchanged, so
+        // that many
         // nodes can join at once without failing each other's compare-and-set.
         Optional<Ticket> twin = tickets.stream()
                 .filter(other -> other.version().equals(ticket.version())

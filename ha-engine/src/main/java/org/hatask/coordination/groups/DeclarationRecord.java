@@ -10,8 +10,8 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.ToLongFunction;
-import org.hatask.cluster.Placements;
 import org.hatask.cluster.Partition;
+import org.hatask.cluster.Placements;
 import org.hatask.coordination.Records;
 
 /**
@@ -127,7 +127,8 @@ record DeclarationRecord(Map<String, Version> versions, Map<String, List<Long>> 
         return new DeclarationRecord(kept, raised);
     }
 
-    private static void raise(Map<String, List<Long>> floors, String group, int count, ToLongFunction<Partition> floor) {
+    private static void raise(
+            Map<String, List<Long>> floors, String group, int count, ToLongFunction<Partition> floor) {
         int partitions = Math.max(count, floors.getOrDefault(group, List.of()).size());
         List<Long> epochs = new ArrayList<>();
         for (int number = 0; number < partitions; number++) {
