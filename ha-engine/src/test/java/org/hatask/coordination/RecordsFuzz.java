@@ -1,5 +1,7 @@
 package org.hatask.coordination;
 
+import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
+
 import com.code_intelligence.jazzer.junit.DictionaryEntries;
 import com.code_intelligence.jazzer.junit.FuzzTest;
 import java.time.Duration;
@@ -12,7 +14,6 @@ import org.hatask.durable.TaskFailure;
 import org.hatask.durable.TaskJson;
 import org.hatask.durable.TaskRecord;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Timeout;
 
 /** Whatever stands in a znode is understood or as good as nothing; and every step can be made from a task that is understood. */
 @Tag("fuzz")
@@ -35,9 +36,12 @@ class RecordsFuzz {
         "\"cancelRequested\":true",
         "null"
     })
-    @Timeout(10) // For each input.
     @FuzzTest(maxDuration = "20s")
     void recordsAreUnderstoodOrAsGoodAsNothing(byte[] input) {
+        assertTimeoutPreemptively(Duration.ofSeconds(10), () -> process(input));
+    }
+
+    private static void process(byte[] input) {
         Records.readNode(input)
                 .ifPresent(node -> Records.readNode(Records.write(node)).orElseThrow());
         Records.readMaster(input)

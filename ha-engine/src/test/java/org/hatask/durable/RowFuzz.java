@@ -1,6 +1,7 @@
 package org.hatask.durable;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
 import com.code_intelligence.jazzer.junit.DictionaryEntries;
 import com.code_intelligence.jazzer.junit.FuzzTest;
@@ -26,7 +27,6 @@ import org.hatask.tracing.PropagatedContext;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Timeout;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
@@ -89,9 +89,12 @@ class RowFuzz {
         "SUCCEEDED",
         "PARKED"
     })
-    @Timeout(10) // For each input.
     @FuzzTest(maxDuration = "20s")
     void aRowIsProcessedOrRefusedInTime(byte[] input) {
+        assertTimeoutPreemptively(Duration.ofSeconds(10), () -> process(input));
+    }
+
+    private static void process(byte[] input) {
         if (input.length == 0) {
             return;
         }

@@ -1,8 +1,11 @@
 package org.hatask.execute;
 
+import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
+
 import com.code_intelligence.jazzer.junit.DictionaryEntries;
 import com.code_intelligence.jazzer.junit.FuzzTest;
 import java.math.BigInteger;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -12,7 +15,6 @@ import org.hatask.HaTask;
 import org.hatask.TaskArgumentException;
 import org.hatask.TaskResultException;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Timeout;
 
 /** Arguments, results and errors from the wire are values of the declared types or refused as such. */
 @Tag("fuzz")
@@ -56,9 +58,12 @@ class ArgumentFuzz {
         "\"others\":[",
         "\"unknown\":{\"a\":[{"
     })
-    @Timeout(10) // For each input.
     @FuzzTest(maxDuration = "20s")
     void jsonIsUnderstoodOrRefused(byte[] input) {
+        assertTimeoutPreemptively(Duration.ofSeconds(10), () -> process(input));
+    }
+
+    private static void process(byte[] input) {
         try {
             Object[] arguments = CODEC.readArguments(BOOK, input);
             if (arguments[0] != null && !(arguments[0] instanceof Trade)

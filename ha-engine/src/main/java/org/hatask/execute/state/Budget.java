@@ -46,6 +46,9 @@ final class Budget {
     /** A real cycle repeats its work until the stack overflows, which takes about so many rounds. */
     private static final long ROUNDS = 1000;
 
+    /** Steps from which the result of walking an object is remembered. */
+    private static final long LARGE = 1000;
+
     /** Hash tables keep colliding keys of one of these classes in a balanced tree. */
     private static final Set<Class<?>> SIMPLE_KEYS = Set.of(String.class, Integer.class, Long.class, UUID.class);
 
@@ -60,6 +63,11 @@ final class Budget {
     private @Nullable Set<Object> path;
 
     private boolean metCycle;
+
+    /** The large objects of the current walk. With them, an exponential walk exhausts the budget at once. */
+    private @Nullable Map<Object, Walked> walked;
+
+    private record Walked(long charged, long steps) {}
 
     Budget(AllowedClasses allowed, int inputLength, int divisor) {
         this.allowed = allowed;
@@ -98,6 +106,7 @@ final class Budget {
     /** Charges an operation on a value, and returns the steps of the worst case. */
     long run(Operation operation, @Nullable Object value) throws NotPortableException {
         metCycle = false;
+        walked = null;
         long steps = walk(operation, value, 0);
         if (metCycle && steps > limit / ROUNDS) {
             throw tooExpensive();
@@ -118,9 +127,24 @@ final class Budget {
             throw new NotPortableException("contains itself or is nested too deeply to be hashed, compared or printed:"
                     + " use a List, or ids as set elements and map keys");
         }
-        if (JdkTypes.isOfJdk(value.getClass())) {
-            return 1 + walkContent(operation, value, depth + 1);
+        Walked known = walked == null ? null : walked.get(value);
+        if (known != null) {
+            charge(known.charged());
+            return known.steps();
         }
+        long before = spent;
+        long steps = JdkTypes.isOfJdk(value.getClass())
+                ? 1 + walkContent(operation, value, depth + 1)
+                : walkFields(operation, value, depth);
+        if (spent - before >= LARGE) {
+            Map<Object, Walked> large = walked == null ? new IdentityHashMap<>() : walked;
+            large.put(value, new Walked(spent - before, steps));
+            walked = large;
+        }
+        return steps;
+    }
+
+    private long walkFields(Operation operation, Object value, int depth) throws NotPortableException {
         Operation.Reads reads = operation.reads(value.getClass());
         if (reads.isOverridden() && operation != Operation.PRINT && allowed.isForeignException(value.getClass())) {
             throw new NotPortableException("is a foreign exception with its own hashCode, equals or compareTo, used as"
