@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 import com.code_intelligence.jazzer.junit.DictionaryEntries;
 import com.code_intelligence.jazzer.junit.FuzzTest;
 import com.fasterxml.jackson.databind.JsonNode;
+import com.zaxxer.hikari.HikariDataSource;
 import io.micrometer.context.ContextRegistry;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -54,13 +55,15 @@ class RowFuzz {
     /** The columns with a format of their own come first, so that the seeds keep their meaning when columns are added. */
     private static final String FIRST = "'ARGUMENTS', 'RESULT', 'CHECKPOINT', 'FAILURE', 'ATTEMPTS', 'RECURRENCE'";
 
+    private static HikariDataSource database;
     private static JdbcTemplate jdbc;
     private static JdbcTaskStore store;
     private static List<Map<String, Object>> columns;
 
     @BeforeAll
     static void open() {
-        DriverManagerDataSource database = new DriverManagerDataSource("jdbc:h2:mem:rows;DB_CLOSE_DELAY=-1", "sa", "");
+        database = JdbcTaskStoreConformanceTest.newPool(
+                new DriverManagerDataSource("jdbc:h2:mem:rows;DB_CLOSE_DELAY=-1;QUERY_CACHE_SIZE=200", "sa", ""));
         jdbc = new JdbcTemplate(database);
         store = new JdbcTaskStore(database, JdbcTaskStoreConformanceTest.settings());
         store.afterPropertiesSet();
@@ -73,6 +76,7 @@ class RowFuzz {
     @AfterAll
     static void close() {
         store.close();
+        database.close();
     }
 
     @DictionaryEntries({
