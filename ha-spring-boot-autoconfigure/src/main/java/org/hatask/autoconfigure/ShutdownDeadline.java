@@ -165,7 +165,9 @@ final class ShutdownDeadline
             Thread.currentThread().interrupt();
         }
         if (closing.isAlive()) {
-            log.warn("Bean {} did not close in time, probably because its store is unreachable. The shutdown continues", name);
+            log.warn(
+                    "Bean {} did not close in time, probably because its store is unreachable. The shutdown continues",
+                    name);
         }
     }
 
