@@ -1,5 +1,6 @@
 package org.hatask;
 
+import java.nio.file.Files;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -75,7 +76,7 @@ class NetworkingTest {
 
     private static List<String> tls() throws Exception {
         TestCertificates certificates =
-                new TestCertificates(directory).authority("ca").issue("node", "ca", "ip:127.0.0.1,dns:localhost");
+                new TestCertificates(Files.createTempDirectory(directory, "tls")).authority("ca").issue("node", "ca", "ip:127.0.0.1,dns:localhost");
         return List.of(
                 "server.ssl.key-store=" + certificates.keyStore("node"),
                 "server.ssl.key-store-password=" + TestCertificates.PASSWORD,

@@ -1,5 +1,6 @@
 package org.hatask.durable.jdbc;
 
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -77,7 +78,7 @@ final class Connections implements AutoCloseable {
     }
 
     Duration clockOffset() {
-        return clockOffset.get();
+        return Objects.requireNonNull(clockOffset.get());
     }
 
     void setClockOffset(Duration offset) {
@@ -136,7 +137,7 @@ final class Connections implements AutoCloseable {
 
     private Sql sqlFor(Connection connection) throws SQLException {
         Sql known = sql;
-        Duration offset = clockOffset.get();
+        Duration offset = clockOffset();
         if (known == null || !known.clockOffset.equals(offset)) {
             known = Sql.of(connection, settings, offset);
             sql = known;
