@@ -78,8 +78,12 @@ class FullHeapTest {
             return CompletableFuture.completedFuture(cluster.self().id());
         }
 
-        /** @param smallest the size in bytes of the smallest allocation that must fail */
-        @HaTask(role = Role.MASTER, delivery = Delivery.DURABLE)
+        /**
+         * Must not start again on the next master, which shares its heap with the test.
+         *
+         * @param smallest the size in bytes of the smallest allocation that must fail
+         */
+        @HaTask(role = Role.MASTER, delivery = Delivery.DURABLE, onNodeLoss = NodeLoss.FAIL)
         public CompletableFuture<String> fillHeap(int smallest) {
             fillAndHold(smallest);
             return CompletableFuture.completedFuture("freed");
