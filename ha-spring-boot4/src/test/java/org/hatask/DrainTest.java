@@ -230,8 +230,9 @@ class DrainTest {
     void theLastNodeStaysMasterForTheNestedCallsOfItsTasks(HaTestCluster cluster) throws Exception {
         cluster.stop("n2");
         assertThat(desk.group(List.of())).isEqualTo("n1");
-        CompletableFuture<String> call = waiting(() ->
-                desk.stored(List.of("wait", "stored", "master", "group", "storedMaster")).join());
+        CompletableFuture<String> call =
+                waiting(() -> desk.stored(List.of("wait", "stored", "master", "group", "storedMaster"))
+                        .join());
 
         CompletableFuture<?> stopped = stopping(cluster, "n1");
 

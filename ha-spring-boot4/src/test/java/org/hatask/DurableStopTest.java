@@ -127,7 +127,8 @@ class DurableStopTest {
         TaskStore store(DataSource dataSource, Environment environment) {
             String node = environment.getRequiredProperty("ha.node.id");
             JdbcTaskStore real = new JdbcTaskStore(
-                    dataSource, new JdbcStoreSettings("desk", "ha_task", "shop", 10_000, Duration.ofSeconds(30), false));
+                    dataSource,
+                    new JdbcStoreSettings("desk", "ha_task", "shop", 10_000, Duration.ofSeconds(30), false));
             real.afterPropertiesSet();
             FlakyStore line = new FlakyStore(real);
             Claims claims = new Claims(line.store());

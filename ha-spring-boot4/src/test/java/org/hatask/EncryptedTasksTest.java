@@ -98,20 +98,25 @@ class EncryptedTasksTest {
                 .isThrownBy(() -> tasks.result(id, Void.class).get(60, TimeUnit.SECONDS))
                 .withRootCauseInstanceOf(IllegalStateException.class)
                 .withMessageContaining(SECRET);
-        assertThat(tasks.list("bank.pay", Set.of(TaskState.FAILED), 10).toString()).contains("Account " + SECRET);
+        assertThat(tasks.list("bank.pay", Set.of(TaskState.FAILED), 10).toString())
+                .contains("Account " + SECRET);
         assertThat(tables()).contains(id).doesNotContain(SECRET);
     }
 
     @Test
     @Proof
     void waitingTasksAndSchedulesSurviveAMistakeTheMigrationAndANewKey() {
-        start().prepare("bank.pay", SECRET + "-once").startAfter(Duration.ofDays(30)).submit();
-        nodes.bean("n1", HaSchedules.class).put("bank.pay", "rent", Timing.atRate(Duration.ofDays(30)), SECRET + "-rent");
+        start().prepare("bank.pay", SECRET + "-once")
+                .startAfter(Duration.ofDays(30))
+                .submit();
+        nodes.bean("n1", HaSchedules.class)
+                .put("bank.pay", "rent", Timing.atRate(Duration.ofDays(30)), SECRET + "-rent");
         nodes.stop("n1");
         assertThat(tables()).contains(SECRET);
 
         start(ENCRYPT);
-        await().untilAsserted(() -> assertThat(nodes.bean("n1", HaEndpoint.class).report().status().toString())
+        await().untilAsserted(() -> assertThat(
+                        nodes.bean("n1", HaEndpoint.class).report().status().toString())
                 .contains("At least 2 durable tasks are not encrypted with a key of this node"));
         nodes.stop("n1");
 

@@ -33,7 +33,11 @@ import org.springframework.stereotype.Component;
 /** Tasks that catch the engine's interrupt and return, as most Java code does. */
 @HaClusterTest(
         classes = InterruptedTasksTest.Application.class,
-        properties = {"ha.dispatch.timeout=2s", "spring.lifecycle.timeout-per-shutdown-phase=1s", "management.endpoints.web.exposure.include=ha"})
+        properties = {
+            "ha.dispatch.timeout=2s",
+            "spring.lifecycle.timeout-per-shutdown-phase=1s",
+            "management.endpoints.web.exposure.include=ha"
+        })
 @Timeout(120)
 class InterruptedTasksTest {
 
@@ -182,7 +186,9 @@ class InterruptedTasksTest {
 
     @Test
     void aScheduledRunContinuesWithItsIdAfterARestart() {
-        nodes.master().bean(HaSchedules.class).put("jobs.plain", "s", Timing.atRate(Duration.ofSeconds(1)), "scheduled");
+        nodes.master()
+                .bean(HaSchedules.class)
+                .put("jobs.plain", "s", Timing.atRate(Duration.ofSeconds(1)), "scheduled");
 
         nodes.restart(nodeOfStart(1, "scheduled"));
         nodeOfStart(2, "scheduled");

@@ -1,6 +1,5 @@
 package org.hatask;
 
-import java.nio.file.Files;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -8,6 +7,7 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -75,8 +75,9 @@ class NetworkingTest {
             List.of("management.server.port=0", "management.server.address=127.0.0.1"));
 
     private static List<String> tls() throws Exception {
-        TestCertificates certificates =
-                new TestCertificates(Files.createTempDirectory(directory, "tls")).authority("ca").issue("node", "ca", "ip:127.0.0.1,dns:localhost");
+        TestCertificates certificates = new TestCertificates(Files.createTempDirectory(directory, "tls"))
+                .authority("ca")
+                .issue("node", "ca", "ip:127.0.0.1,dns:localhost");
         return List.of(
                 "server.ssl.key-store=" + certificates.keyStore("node"),
                 "server.ssl.key-store-password=" + TestCertificates.PASSWORD,

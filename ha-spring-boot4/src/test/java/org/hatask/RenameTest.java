@@ -157,7 +157,11 @@ class RenameTest {
 
         nodes.start("canary", "bean=old", "cron=0 0 0 29 2 *");
         HaSchedules old = nodes.bean("n1", HaSchedules.class);
-        patiently().until(() -> old.find("old.count", "").orElseThrow().next().toString().contains("-02-29T"));
+        patiently().until(() -> old.find("old.count", "")
+                .orElseThrow()
+                .next()
+                .toString()
+                .contains("-02-29T"));
         assertThat(run(nodes, "tomorrow").statusCode()).isEqualTo(400);
         assertThat(run(nodes, "2999-01-01T00:00:00Z").body()).contains("in the future");
         assertThat(run(nodes, "2020-03-01T03:00+01:00").statusCode()).isEqualTo(200);

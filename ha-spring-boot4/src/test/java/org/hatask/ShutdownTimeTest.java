@@ -99,7 +99,8 @@ class ShutdownTimeTest {
         Path log = directory.resolve("node.log");
         try (TestingServer zooKeeper = TestZooKeeper.start(200)) {
             Process process = new ProcessBuilder(
-                            Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                            Path.of(System.getProperty("java.home"), "bin", "java")
+                                    .toString(),
                             "-XX:TieredStopAtLevel=1",
                             "-cp",
                             System.getProperty("java.class.path"),
@@ -112,11 +113,16 @@ class ShutdownTimeTest {
                     .start();
             try {
                 Matcher port = await().atMost(Duration.ofMinutes(2))
-                        .until(() -> Pattern.compile("port (\\d+) is open").matcher(Files.readString(log)), Matcher::find);
+                        .until(
+                                () -> Pattern.compile("port (\\d+) is open").matcher(Files.readString(log)),
+                                Matcher::find);
                 CompletableFuture<HttpResponse<Void>> stored = get(port.group(1), "/stored");
                 var unused = get(port.group(1), "/direct");
                 await().until(() -> Files.readString(log).contains("stored is running")
-                        && Files.readAllLines(log).stream().filter("direct is running"::equals).count() == 2);
+                        && Files.readAllLines(log).stream()
+                                        .filter("direct is running"::equals)
+                                        .count()
+                                == 2);
                 if (!zooKeeperAnswers) {
                     zooKeeper.stop();
                 }

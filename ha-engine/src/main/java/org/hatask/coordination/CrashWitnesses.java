@@ -114,7 +114,8 @@ public final class CrashWitnesses {
         Set<String> members = members();
         List.copyOf(refusing).stream().filter(each -> !members.contains(each)).forEach(this::withdraw);
         records.entrySet()
-                .removeIf(each -> !members.contains(each.getKey()) && each.getValue().isGone());
+                .removeIf(each ->
+                        !members.contains(each.getKey()) && each.getValue().isGone());
     }
 
     private void evaluate() {
@@ -122,7 +123,8 @@ public final class CrashWitnesses {
         Map<String, Set<String>> witnesses = readWitnesses(members);
         answer(witnesses.remove(self()));
         witnesses.forEach((member, all) -> copy.get(path(member, member))
-                .ifPresent(answer -> all.removeAll(List.of(new String(answer.value(), StandardCharsets.UTF_8).split(SEPARATOR)))));
+                .ifPresent(answer ->
+                        all.removeAll(List.of(new String(answer.value(), StandardCharsets.UTF_8).split(SEPARATOR)))));
 
         boolean alone = members.stream()
                 .allMatch(member -> member.equals(self())

@@ -68,7 +68,11 @@ public final class CrashTakeover implements LinkTransport.Attendant {
      * @param groups told on the master of the cluster that the process of a master of groups is gone
      */
     public CrashTakeover(
-            ClusterState cluster, MasterElection election, Consumer<Node> groups, CrashWitnesses witnesses, LinkTransport transport) {
+            ClusterState cluster,
+            MasterElection election,
+            Consumer<Node> groups,
+            CrashWitnesses witnesses,
+            LinkTransport transport) {
         this(cluster, election, groups, witnesses::report, transport::attend, node -> transport.links().stream()
                 .anyMatch(link -> link.dialled() && link.incarnation().equals(node.incarnation())));
     }
@@ -78,7 +82,12 @@ public final class CrashTakeover implements LinkTransport.Attendant {
      * @param linked whether this node has opened a link to that one, which still stands
      */
     public CrashTakeover(
-            ClusterState cluster, MasterElection election, Consumer<Node> groups, BiConsumer<Node, Boolean> neighbours, Links links, Predicate<Node> linked) {
+            ClusterState cluster,
+            MasterElection election,
+            Consumer<Node> groups,
+            BiConsumer<Node, Boolean> neighbours,
+            Links links,
+            Predicate<Node> linked) {
         this.cluster = cluster;
         this.election = election;
         this.groups = groups;
@@ -90,8 +99,10 @@ public final class CrashTakeover implements LinkTransport.Attendant {
 
     private synchronized void look() {
         ClusterView view = cluster.view();
-        List<Node> targets =
-                Stream.of(masters(view).stream(), successors(view), neighbours(view)).flatMap(nodes -> nodes).distinct().toList();
+        List<Node> targets = Stream.of(masters(view).stream(), successors(view), neighbours(view))
+                .flatMap(nodes -> nodes)
+                .distinct()
+                .toList();
         Set<String> incarnations = targets.stream().map(Node::incarnation).collect(Collectors.toSet());
         reached.retainAll(incarnations);
         complained.retainAll(incarnations);
@@ -142,7 +153,8 @@ public final class CrashTakeover implements LinkTransport.Attendant {
     public void gone(Node target) {
         boolean known;
         synchronized (this) {
-            if (reached.contains(target.incarnation()) && neighbours(cluster.view()).anyMatch(target::isSameProcessAs)) {
+            if (reached.contains(target.incarnation())
+                    && neighbours(cluster.view()).anyMatch(target::isSameProcessAs)) {
                 neighbours.accept(target, true);
             }
             if (masters(cluster.view()).stream().noneMatch(target::isSameProcessAs)) {

@@ -246,7 +246,9 @@ public final class LinkTransport implements TaskTransport {
 
     @Override
     public CompletableFuture<Outcome> send(Node target, Attempt attempt, byte[] arguments) {
-        return start(target, PendingCall.of(callIds.incrementAndGet(), attempt, arguments).to(target));
+        return start(
+                target,
+                PendingCall.of(callIds.incrementAndGet(), attempt, arguments).to(target));
     }
 
     @Override
@@ -418,7 +420,9 @@ public final class LinkTransport implements TaskTransport {
         }
 
         private void complain(String reason) {
-            if (!ended.get() && !peer.isLeaving() && complaints.isNew(Handshake.Peer.of(target), reason, System.nanoTime())) {
+            if (!ended.get()
+                    && !peer.isLeaving()
+                    && complaints.isNew(Handshake.Peer.of(target), reason, System.nanoTime())) {
                 log.warn("No link to {}: {}", target, reason);
             }
         }

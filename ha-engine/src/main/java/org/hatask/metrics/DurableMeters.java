@@ -52,7 +52,8 @@ public final class DurableMeters implements SmartLifecycle, AutoCloseable {
             Gauge.builder("ha.durable.failures", () -> manager.failures().stream()
                             .mapToInt(TaskFailures::count)
                             .sum())
-                    .description("Failed, parked and lost runs that neither a later success nor an operator has resolved")
+                    .description(
+                            "Failed, parked and lost runs that neither a later success nor an operator has resolved")
                     .register(registry.get());
         }
         running = true;

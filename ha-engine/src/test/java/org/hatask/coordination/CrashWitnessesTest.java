@@ -46,9 +46,9 @@ class CrashWitnessesTest {
 
     private void awaitRecords(int count) {
         MemoryStore store = stores.get(0);
-        await().ignoreExceptions()
-                .untilAsserted(() -> assertThat(store.session().names(store.paths().refused(), null).join())
-                        .hasSize(count));
+        await().ignoreExceptions().untilAsserted(() -> assertThat(
+                        store.session().names(store.paths().refused(), null).join())
+                .hasSize(count));
     }
 
     @Test

@@ -138,14 +138,18 @@ abstract class JdbcTaskStoreConformanceTest extends TaskStoreConformanceTest {
         List<String> ids = new ArrayList<>();
         for (String column : List.of("id", "task", "signature", "state", "submitted_by", "progress", "cluster")) {
             TaskRecord task = submit(task("mail").build(newest));
-            jdbc.update("UPDATE ha_task SET " + column + " = ? WHERE id = ?", column.equals("cluster") ? "x\nFORGED" : forged, task.id());
+            jdbc.update(
+                    "UPDATE ha_task SET " + column + " = ? WHERE id = ?",
+                    column.equals("cluster") ? "x\nFORGED" : forged,
+                    task.id());
             ids.add(column.equals("id") ? forged : task.id());
         }
         jdbc.update("INSERT INTO ha_task_paused (cluster, task) VALUES ('shop', ?)", forged);
         newest.register(forged, LEASE);
 
         open(pool, settings()).afterPropertiesSet();
-        List<Object> read = new ArrayList<>(List.of(newest.waiting(), newest.counts(), newest.paused(), newest.workers()));
+        List<Object> read =
+                new ArrayList<>(List.of(newest.waiting(), newest.counts(), newest.paused(), newest.workers()));
         newest.find(ids).forEach(task -> read.add(task.view()));
 
         assertThat(output).contains("contains a control character", "x  FORGED FORGED FORGED [2J");
@@ -164,7 +168,8 @@ abstract class JdbcTaskStoreConformanceTest extends TaskStoreConformanceTest {
         newest.register("w.1", Duration.ZERO);
         TaskRecord keyed = submit(task("mail").key("k").build(newest));
         TaskRecord outdated = submit(task("mail").timeToLive(Duration.ZERO).build(newest));
-        TaskRecord ended = change(submit(task("mail").key("ended").build(newest)).cancel(newest.now()));
+        TaskRecord ended =
+                change(submit(task("mail").key("ended").build(newest)).cancel(newest.now()));
         change(submit(task("mail").build(newest)).leasedTo(new Lease("gone.1", "n1")));
         newest.pause("mail");
         List<TaskRecord> before = newest.list(new TaskQuery(null, Set.of(), null, 10));
@@ -884,7 +889,8 @@ abstract class JdbcTaskStoreConformanceTest extends TaskStoreConformanceTest {
             }
         };
         String table = "late" + System.nanoTime() % 1_000_000;
-        JdbcTaskStore store = open(late, new JdbcStoreSettings("ledger", table, "shop", 1000, Duration.ofSeconds(30), true));
+        JdbcTaskStore store =
+                open(late, new JdbcStoreSettings("ledger", table, "shop", 1000, Duration.ofSeconds(30), true));
         store.afterPropertiesSet();
 
         reachable.set(true);

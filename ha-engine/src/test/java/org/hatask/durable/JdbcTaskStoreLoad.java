@@ -43,7 +43,8 @@ final class JdbcTaskStoreLoad {
                     .execute(pool);
             JdbcTemplate jdbc = new JdbcTemplate(pool);
             JdbcTaskStore store = new JdbcTaskStore(
-                    pool, new JdbcStoreSettings("dataSource", "ha_task", "shop", 1024 * 1024, Duration.ofSeconds(30), false));
+                    pool,
+                    new JdbcStoreSettings("dataSource", "ha_task", "shop", 1024 * 1024, Duration.ofSeconds(30), false));
             JdbcTaskStoreLoad load = new JdbcTaskStoreLoad(store, jdbc, tasks, threads);
             load.run(100); // for the compiler
             System.out.printf(

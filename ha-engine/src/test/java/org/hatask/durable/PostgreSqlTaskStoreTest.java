@@ -157,7 +157,8 @@ class PostgreSqlTaskStoreTest extends DatabaseServerTaskStoreTest {
 
     @Test
     void aNodeThatStartsDoesNotWaitForAnOpenSubmission(CapturedOutput output) {
-        JdbcStoreSettings creating = new JdbcStoreSettings("ledger", "ha_task", "shop", 1000, Duration.ofSeconds(30), true);
+        JdbcStoreSettings creating =
+                new JdbcStoreSettings("ledger", "ha_task", "shop", 1000, Duration.ofSeconds(30), true);
         transaction.executeWithoutResult(status -> {
             submit(task("mail").build(newest));
             assertThat(inOtherThread(() -> open(pool, creating).paused())).isEmpty();
@@ -168,7 +169,8 @@ class PostgreSqlTaskStoreTest extends DatabaseServerTaskStoreTest {
 
     @Test
     void aMissingIndexIsReportedWhileItsTableIsBusyAndCreatedLater(CapturedOutput output) {
-        JdbcStoreSettings creating = new JdbcStoreSettings("ledger", "ha_task", "shop", 1000, Duration.ofSeconds(30), true);
+        JdbcStoreSettings creating =
+                new JdbcStoreSettings("ledger", "ha_task", "shop", 1000, Duration.ofSeconds(30), true);
         jdbc.execute("DROP INDEX ha_task_held");
         transaction.executeWithoutResult(status -> {
             submit(task("mail").build(newest));

@@ -97,7 +97,11 @@ class CrashTakeoverTest {
     @Test
     void aNodeOfALargeClusterKeepsFewLinksEvenWithoutAMaster() {
         List<Node> many = new ArrayList<>(oldestFirst.subList(1, 5));
-        IntStream.range(10, 100).forEach(i -> many.add(aNode("m" + i, "j" + i).at("http://host:90" + i).startedAt(Instant.ofEpochSecond(i)).build()));
+        IntStream.range(10, 100)
+                .forEach(i -> many.add(aNode("m" + i, "j" + i)
+                        .at("http://host:90" + i)
+                        .startedAt(Instant.ofEpochSecond(i))
+                        .build()));
         cluster.setMaster(null);
         cluster.setMembers(many, Orders.NONE);
         assertThat(attended).extracting(Node::incarnation).containsExactly("i1", "i2", "j10", "j11", "j12");

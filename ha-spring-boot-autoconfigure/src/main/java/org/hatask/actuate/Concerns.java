@@ -268,12 +268,13 @@ final class Concerns {
                         null,
                         "Resume them"));
         durable.longRuns()
-                .forEach(run -> warn(
-                        Runbook.LONG_RUN,
-                        run.node(),
-                        "has been running task " + run.task() + " (" + run.id() + ") for unusually long",
-                        run.startedAt().plus(run.expected()),
-                        "Check its progress or take a thread dump. Cancel it if it hangs; set slowAfter if the time is normal"));
+                .forEach(
+                        run -> warn(
+                                Runbook.LONG_RUN,
+                                run.node(),
+                                "has been running task " + run.task() + " (" + run.id() + ") for unusually long",
+                                run.startedAt().plus(run.expected()),
+                                "Check its progress or take a thread dump. Cancel it if it hangs; set slowAfter if the time is normal"));
         durable.unrunnable()
                 .forEach(tasks -> warn(
                         Runbook.DURABLE_TASKS_WITHOUT_NODE,

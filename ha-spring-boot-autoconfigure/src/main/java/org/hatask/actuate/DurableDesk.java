@@ -208,7 +208,8 @@ public final class DurableDesk {
             String by, @Nullable String action, @Nullable String id, @Nullable String task, @Nullable String state) {
         // A scheduled run can fail on a node that has no task store.
         if ("dismiss".equalsIgnoreCase(action) && id == null && state == null && task != null && !task.isBlank()) {
-            return response(whenTheStoreAnswers(() -> bulkCommands.run(new Object(), () -> dismissAll(by, task.strip()))));
+            return response(
+                    whenTheStoreAnswers(() -> bulkCommands.run(new Object(), () -> dismissAll(by, task.strip()))));
         }
         if (!manager.isRunning()) {
             return answer(404, manager.absence());
@@ -218,7 +219,9 @@ public final class DurableDesk {
             case "cancel", "retry" -> change(by, what, id, task, state);
             case "dismiss" ->
                 id == null || id.isBlank() || task != null || state != null
-                        ? answer(400, "Give either 'id', to dismiss the failure of one task, or 'task', to dismiss all of this name.")
+                        ? answer(
+                                400,
+                                "Give either 'id', to dismiss the failure of one task, or 'task', to dismiss all of this name.")
                         : response(whenTheStoreAnswers(() -> dismiss(by, id.strip())));
             case "pause", "resume" ->
                 task == null || task.isBlank()
@@ -321,7 +324,9 @@ public final class DurableDesk {
         try {
             scheduled = time == null ? null : ZonedDateTime.parse(time.strip()).toInstant();
         } catch (DateTimeException e) {
-            return answer(400, "'time' must be a past time with an offset, such as 2026-03-01T02:00:00Z or 2026-03-01T03:00+01:00.");
+            return answer(
+                    400,
+                    "'time' must be a past time with an offset, such as 2026-03-01T02:00:00Z or 2026-03-01T03:00+01:00.");
         }
         try {
             return steer(
@@ -431,7 +436,8 @@ public final class DurableDesk {
         TaskManager.Changed result = manager.dismissAll(task, MOST_CHANGED);
         log.info("{} failures of task '{}' were dismissed by {}", result.changed(), shown(task), shown(by));
         return new Answer(
-                "Dismissed: " + result.changed() + "." + (result.more() ? " There may be more: repeat the command." : ""),
+                "Dismissed: " + result.changed() + "."
+                        + (result.more() ? " There may be more: repeat the command." : ""),
                 null,
                 result.changed(),
                 result.more());

@@ -302,7 +302,8 @@ public class HaCoordinationAutoConfiguration {
 
     static Drains.Limits drainLimits(HaProperties properties, Environment environment) {
         return new Drains.Limits(
-                ShutdownDeadline.drainTimeout(environment), properties.election().waitTime());
+                ShutdownDeadline.drainTimeout(environment),
+                properties.election().waitTime());
     }
 
     /** Listeners of the application are told on the thread that tells them everything. */

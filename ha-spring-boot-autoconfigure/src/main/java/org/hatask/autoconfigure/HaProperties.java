@@ -121,7 +121,10 @@ public record HaProperties(
         byte[] key = security.keyBytes();
         return key == null
                 ? Encryption.NONE
-                : new Encryption(mode, Stream.concat(Stream.of(key), security.acceptedKeyBytes().stream()).toList());
+                : new Encryption(
+                        mode,
+                        Stream.concat(Stream.of(key), security.acceptedKeyBytes().stream())
+                                .toList());
     }
 
     /** While one develops and tests, unless it is said. */

@@ -43,11 +43,7 @@ public class HaStandbyAutoConfiguration {
     ColdStandby haColdStandby(
             ConfigurableApplicationContext context, PrimaryOnlyBeans marked, Environment environment) {
         return new ColdStandby(
-                context,
-                marked,
-                ShutdownDeadline.drainTimeout(environment),
-                Clock.systemUTC(),
-                System::nanoTime);
+                context, marked, ShutdownDeadline.drainTimeout(environment), Clock.systemUTC(), System::nanoTime);
     }
 
     /** A request that needs a bean of the primary is for another node: service unavailable, unless the application says else. */

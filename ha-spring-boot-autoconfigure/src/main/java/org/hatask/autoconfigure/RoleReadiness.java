@@ -64,7 +64,10 @@ final class RoleReadiness implements ClusterListener, SmartInitializingSingleton
         ClusterView view = cluster.view();
         joined |= view.isJoined();
         stopping |= view.self().state() == NodeState.DRAINING;
-        boolean now = joined && !cluster.isRejected() && view.self().state() != NodeState.DRAINED && roleTakesTraffic.getAsBoolean();
+        boolean now = joined
+                && !cluster.isRejected()
+                && view.self().state() != NodeState.DRAINED
+                && roleTakesTraffic.getAsBoolean();
         if (started && !stopping && now != ready) {
             ready = now;
             AvailabilityChangeEvent.publish(

@@ -229,7 +229,8 @@ class ConcernsTest {
 
     @Test
     void aStoreOfDurableTasksThatDoesNotAnswerKeepsThemFromRunning() {
-        durable = new DurableOutlook(new StoreSilence(NOON, "connection refused"), Map.of(), List.of(), List.of(), List.of(), 0);
+        durable = new DurableOutlook(
+                new StoreSilence(NOON, "connection refused"), Map.of(), List.of(), List.of(), List.of(), 0);
 
         HaReport.Status status = judge(member("n1", "a", "UP", WELL));
 
@@ -246,7 +247,10 @@ class ConcernsTest {
         durable = new DurableOutlook(
                 null,
                 Map.of("desk.confirm", 300L),
-                List.of(new UnrunnableTasks("desk.old", "void()", 2, "no node has a task of this name")), List.of(), List.of(), 0);
+                List.of(new UnrunnableTasks("desk.old", "void()", 2, "no node has a task of this name")),
+                List.of(),
+                List.of(),
+                0);
 
         HaReport.Status status = judge(member("n1", "a", "UP", WELL));
 

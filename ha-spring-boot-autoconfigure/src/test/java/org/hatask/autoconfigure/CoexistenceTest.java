@@ -48,7 +48,8 @@ class CoexistenceTest {
                     UtilAutoConfiguration.class))
             .withPropertyValues(
                     TestNodes.KEY,
-                    "ha.zookeeper.connect-string=127.0.0.1:1", "ha.zookeeper.connection-timeout=10ms",
+                    "ha.zookeeper.connect-string=127.0.0.1:1",
+                    "ha.zookeeper.connection-timeout=10ms",
                     "spring.cloud.discovery.client.simple.instances.shop[0].uri=http://shop.example:81");
 
     private final WebApplicationContextRunner withStarter = application.withConfiguration(AutoConfigurations.of(
@@ -102,7 +103,10 @@ class CoexistenceTest {
                         HaAutoConfiguration.class,
                         HaCoordinationAutoConfiguration.class,
                         HaLinkAutoConfiguration.class))
-                .withPropertyValues(TestNodes.KEY, "ha.zookeeper.connect-string=127.0.0.1:1", "ha.zookeeper.connection-timeout=10ms")
+                .withPropertyValues(
+                        TestNodes.KEY,
+                        "ha.zookeeper.connect-string=127.0.0.1:1",
+                        "ha.zookeeper.connection-timeout=10ms")
                 .run(context -> assertThat(context).hasNotFailed().hasSingleBean(NodeChooser.class));
     }
 

@@ -70,7 +70,8 @@ class HaAutoConfigurationTest {
                     UtilAutoConfiguration.class))
             .withPropertyValues(
                     TestNodes.KEY,
-                    "ha.zookeeper.connect-string=127.0.0.1:1", "ha.zookeeper.connection-timeout=10ms",
+                    "ha.zookeeper.connect-string=127.0.0.1:1",
+                    "ha.zookeeper.connection-timeout=10ms",
                     "ha.election.wait=100ms",
                     "ha.cluster=test");
 

@@ -47,7 +47,8 @@ public class HaMetricsAutoConfigurationTest {
             .withUserConfiguration(WithDesk.class)
             .withPropertyValues(
                     TestNodes.KEY,
-                    "ha.zookeeper.connect-string=127.0.0.1:1", "ha.zookeeper.connection-timeout=10ms",
+                    "ha.zookeeper.connect-string=127.0.0.1:1",
+                    "ha.zookeeper.connection-timeout=10ms",
                     "ha.election.wait=100ms",
                     "ha.cluster=test",
                     "ha.task-store.type=memory");

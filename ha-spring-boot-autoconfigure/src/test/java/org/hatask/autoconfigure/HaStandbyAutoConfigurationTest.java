@@ -73,7 +73,8 @@ class HaStandbyAutoConfigurationTest {
             .withConfiguration(Boot.WEB_MVC)
             .withPropertyValues(
                     TestNodes.KEY,
-                    "ha.zookeeper.connect-string=127.0.0.1:1", "ha.zookeeper.connection-timeout=10ms",
+                    "ha.zookeeper.connect-string=127.0.0.1:1",
+                    "ha.zookeeper.connection-timeout=10ms",
                     "ha.election.wait=100ms",
                     "ha.cluster=test");
 

@@ -61,14 +61,16 @@ class HaTaskStoreAutoConfigurationTest {
 
     @Test
     void applicationsWithDifferentNamesShareTheTablesButNotTheirContent() {
-        ApplicationContextRunner shared = withDatabase.withPropertyValues(
-                "spring.datasource.url=jdbc:h2:mem:two-applications;DB_CLOSE_DELAY=-1");
+        ApplicationContextRunner shared =
+                withDatabase.withPropertyValues("spring.datasource.url=jdbc:h2:mem:two-applications;DB_CLOSE_DELAY=-1");
         shared.withPropertyValues("spring.application.name=shop")
                 .run(context -> context.getBean(TaskStore.class).pause("mail"));
         shared.withPropertyValues("spring.application.name=bank")
-                .run(context -> assertThat(context.getBean(TaskStore.class).paused()).isEmpty());
+                .run(context ->
+                        assertThat(context.getBean(TaskStore.class).paused()).isEmpty());
         shared.withPropertyValues("spring.application.name=renamed", "ha.cluster=shop")
-                .run(context -> assertThat(context.getBean(TaskStore.class).paused()).containsExactly("mail"));
+                .run(context ->
+                        assertThat(context.getBean(TaskStore.class).paused()).containsExactly("mail"));
     }
 
     @Test

@@ -1,9 +1,5 @@
 package org.hatask.test;
 
-import org.springframework.boot.test.util.TestPropertyValues;
-import org.springframework.core.env.ConfigurableEnvironment;
-import org.springframework.core.env.Environment;
-import java.util.concurrent.ConcurrentHashMap;
 import static org.awaitility.Awaitility.await;
 
 import java.time.Duration;
@@ -15,6 +11,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import org.hatask.HaCluster;
@@ -29,7 +26,10 @@ import org.hatask.execute.TaskObserver;
 import org.hatask.link.MemoryNetwork;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.boot.test.util.TestPropertyValues;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.core.env.ConfigurableEnvironment;
+import org.springframework.core.env.Environment;
 import org.springframework.test.context.TestContextAnnotationUtils;
 
 /**
@@ -212,7 +212,10 @@ public final class HaTestCluster {
     }
 
     private @Nullable HaTestNode leader() {
-        return nodes.values().stream().filter(node -> node.isMaster() && isOwn(node)).findFirst().orElse(null);
+        return nodes.values().stream()
+                .filter(node -> node.isMaster() && isOwn(node))
+                .findFirst()
+                .orElse(null);
     }
 
     /** Kills the node that leads, and returns it. */

@@ -108,7 +108,10 @@ public final class HaTestNode {
     /** Returns whether the node runs, is reachable, and is not kept out of the cluster because of its declarations. */
     boolean isThere() {
         NodeProcess current = process;
-        return current != null && !current.isDead() && !current.isAway() && !current.context().getBean(ClusterState.class).isRejected();
+        return current != null
+                && !current.isDead()
+                && !current.isAway()
+                && !current.context().getBean(ClusterState.class).isRejected();
     }
 
     /** Returns the name of the cluster that the node joined at its last start; empty before the first. */

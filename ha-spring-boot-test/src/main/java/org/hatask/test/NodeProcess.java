@@ -1,12 +1,12 @@
 package org.hatask.test;
 
-import org.hatask.cluster.NodeState;
-import org.hatask.cluster.ClusterState;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import javax.sql.DataSource;
+import org.hatask.cluster.ClusterState;
+import org.hatask.cluster.NodeState;
 import org.hatask.coordination.memory.MemoryStore;
 import org.hatask.durable.TaskManager;
 import org.hatask.execute.TaskExecutor;

@@ -1,6 +1,5 @@
 package org.hatask.test;
 
-import org.hatask.durable.jdbc.JdbcTaskStore;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
@@ -10,6 +9,7 @@ import org.hatask.durable.MemoryTaskStore;
 import org.hatask.durable.ReservedAccess;
 import org.hatask.durable.StoreUnavailableException;
 import org.hatask.durable.TaskStore;
+import org.hatask.durable.jdbc.JdbcTaskStore;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 
@@ -46,7 +46,9 @@ final class TaskStoreConnection implements BeanPostProcessor {
                 ? new Class<?>[] {TaskStore.class, ReservedAccess.class}
                 : new Class<?>[] {TaskStore.class};
         return (TaskStore) Proxy.newProxyInstance(
-                TaskStore.class.getClassLoader(), types, (proxy, method, arguments) -> invoke(store, method, arguments));
+                TaskStore.class.getClassLoader(),
+                types,
+                (proxy, method, arguments) -> invoke(store, method, arguments));
     }
 
     void setCut(boolean now) {

@@ -116,7 +116,8 @@ class HostileRowsTest {
     @Test
     void aRowThatNamesAForeignClassParksItsTask() {
         String opener = error("{'.type':'org.apache.catalina.connector.ClientAbortException','.with':['m']}");
-        String tree = "{'.type':'tools.jackson.databind.JsonNode','.value':[{'.type':'org.apache.catalina.connector.Connector'}]}";
+        String tree =
+                "{'.type':'tools.jackson.databind.JsonNode','.value':[{'.type':'org.apache.catalina.connector.Connector'}]}";
 
         assertParked("[" + opener + "," + tree + "]", "neither the signature");
     }
@@ -138,7 +139,8 @@ class HostileRowsTest {
                 .id();
         jdbc.update("UPDATE ha_task SET arguments = ?, due_at = 1 WHERE id = ?", arguments(value), id);
 
-        await().atMost(TestNodes.PATIENCE).until(() -> tasks.find(id).orElseThrow().state() == TaskState.PARKED);
+        await().atMost(TestNodes.PATIENCE)
+                .until(() -> tasks.find(id).orElseThrow().state() == TaskState.PARKED);
         assertThat(jdbc.queryForObject("SELECT failure FROM ha_task WHERE id = ?", String.class, id))
                 .contains(reason);
     }
@@ -188,8 +190,9 @@ class HostileRowsTest {
                 afterExceptions.add(name);
             }
             // This exception has a field of the type Object.
-            if (!isRefusedForItsClass(error(
-                    "{'.type':'org.hibernate.UnresolvableObjectException','.with':['m'],'identifier':" + value + "}"))) {
+            if (!isRefusedForItsClass(
+                    error("{'.type':'org.hibernate.UnresolvableObjectException','.with':['m'],'identifier':" + value
+                            + "}"))) {
                 insideException.add(name);
             }
         }
@@ -207,7 +210,8 @@ class HostileRowsTest {
     void noForeignExceptionAcceptsAnObjectOfTheClassThatItsFieldDeclares() throws Exception {
         Set<String> created = new TreeSet<>();
         int tried = 0;
-        for (String name : classPath().stream().filter(HostileRowsTest::isException).toList()) {
+        for (String name :
+                classPath().stream().filter(HostileRowsTest::isException).toList()) {
             for (Field field : ClassUtils.forName(name, null).getDeclaredFields()) {
                 Class<?> type = field.getType();
                 boolean isForeignObject = type.getClassLoader() == getClass().getClassLoader()
@@ -236,7 +240,8 @@ class HostileRowsTest {
     private static List<String> classPath() throws IOException {
         List<String> names = new ArrayList<>();
         for (String root : List.of("org", "com", "io", "jakarta", "net", "tools", "reactor", "ch")) {
-            for (Resource each : new PathMatchingResourcePatternResolver().getResources("classpath*:" + root + "/**/*.class")) {
+            for (Resource each :
+                    new PathMatchingResourcePatternResolver().getResources("classpath*:" + root + "/**/*.class")) {
                 String url = each.getURL().toString();
                 if (url.contains("!/") && !url.endsWith("-info.class")) {
                     names.add(url.substring(url.indexOf("!/") + 2, url.length() - ".class".length())

@@ -177,7 +177,8 @@ class FailedWorkTest {
         String first = tasks().submit("mail", "bob").id();
         await().until(() -> tasks().find(first).orElseThrow().state() == TaskState.FAILED);
         tasks().submit("mail", "eve");
-        awaitConcerns("Task mail has 2 failed, parked or lost runs, such as: java.lang.IllegalStateException: no mailbox eve");
+        awaitConcerns(
+                "Task mail has 2 failed, parked or lost runs, such as: java.lang.IllegalStateException: no mailbox eve");
 
         assertThat(order("dismiss", first, null)).isEqualTo(200);
         assertThat(order("dismiss", first, null)).isEqualTo(409);
@@ -207,7 +208,9 @@ class FailedWorkTest {
             await().atMost(Duration.ofSeconds(30))
                     .until(() -> tasks().find(id).orElseThrow().state().isFinal());
         }
-        await().untilAsserted(() -> assertThat(concerns("n1")).anyMatch(text -> text.startsWith("Task once has 1")).noneMatch(text -> text.startsWith("Task again")));
+        await().untilAsserted(() -> assertThat(concerns("n1"))
+                .anyMatch(text -> text.startsWith("Task once has 1"))
+                .noneMatch(text -> text.startsWith("Task again")));
         assertThat(lines(output, "ERROR", "Durable task once")).hasSize(1);
         assertThat(lines(output, "ERROR", "Durable task again")).isEmpty();
     }
@@ -216,8 +219,10 @@ class FailedWorkTest {
     void aFailedRunWithoutAStoredScheduleIsReportedOnTheMaster(CapturedOutput output) {
         String master = cluster.master().id();
         tickBroken = true;
-        await().untilAsserted(() -> assertThat(concerns(master)).singleElement().asString().contains("the clock stands"));
-        await().untilAsserted(() -> assertThat(lines(output, "ERROR", "scheduled task")).isNotEmpty());
+        await().untilAsserted(() ->
+                assertThat(concerns(master)).singleElement().asString().contains("the clock stands"));
+        await().untilAsserted(() ->
+                assertThat(lines(output, "ERROR", "scheduled task")).isNotEmpty());
         assertThat(output).contains("the clock stands", "Jobs.tick(");
 
         tickBroken = false;
@@ -228,7 +233,8 @@ class FailedWorkTest {
     @Proof
     void aLaterRunResolvesTheFailedRunsOfADurableTaskWithoutAStoredSchedule() {
         durableTickBroken = true;
-        await().untilAsserted(() -> assertThat(concerns("n1")).singleElement().asString().contains("the bell is silent"));
+        await().untilAsserted(() ->
+                assertThat(concerns("n1")).singleElement().asString().contains("the bell is silent"));
         durableTickBroken = false;
         awaitConcerns();
     }

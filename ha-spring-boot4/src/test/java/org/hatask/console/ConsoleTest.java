@@ -194,7 +194,8 @@ class ConsoleTest {
         for (int i = 0; i < 12; i++) {
             durable.submit("desk.confirm", (i % 6 == 5 ? "bad-" : "t-") + i);
         }
-        await().until(() -> durable.list("desk.confirm", Set.of(TaskState.FAILED), 10).size() == 2);
+        await().until(() ->
+                durable.list("desk.confirm", Set.of(TaskState.FAILED), 10).size() == 2);
         nodes.bean("n1", TaskManager.class).dismissAll("desk.confirm", 10);
         durable.submit("desk.report", "2026-11-28");
         callers = Executors.newScheduledThreadPool(3);

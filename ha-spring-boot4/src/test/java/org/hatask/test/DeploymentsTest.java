@@ -242,8 +242,8 @@ class DeploymentsTest {
     }
 
     private void awaitStart(String id, int start) {
-        await().until(
-                        () -> ("start " + start).equals(tasks().find(id).orElseThrow().progress()));
+        await().until(() ->
+                ("start " + start).equals(tasks().find(id).orElseThrow().progress()));
     }
 
     private HaSchedule schedule(String node, String task) {

@@ -182,7 +182,10 @@ class HaClusterTestTest {
         var interrupted = second.run(Reports.class, Reports::once);
         cluster.cut(second.id());
 
-        assertThat(interrupted).failsWithin(SOON).withThrowableThat().withCauseInstanceOf(TaskOutcomeUnknownException.class);
+        assertThat(interrupted)
+                .failsWithin(SOON)
+                .withThrowableThat()
+                .withCauseInstanceOf(TaskOutcomeUnknownException.class);
         assertThat(cluster.master().id()).isNotEqualTo(second.id());
         cluster.resume(second.id());
         assertThat(cluster.master().bean(HaCluster.class).members()).hasSize(3);

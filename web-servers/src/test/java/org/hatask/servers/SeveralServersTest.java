@@ -31,7 +31,8 @@ class SeveralServersTest {
                         "server.port=0",
                         "ha.cluster=several",
                         "ha.security.key=" + NodeProcess.KEY,
-                        "ha.zookeeper.connect-string=127.0.0.1:1", "ha.zookeeper.connection-timeout=10ms",
+                        "ha.zookeeper.connect-string=127.0.0.1:1",
+                        "ha.zookeeper.connection-timeout=10ms",
                         "logging.level.org.apache=OFF")
                 .run()) {
             assertThat(output)

@@ -1,11 +1,11 @@
 package org.hatask.durable.jdbc;
 
-import java.util.Objects;
-import java.util.concurrent.atomic.AtomicReference;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import org.hatask.TaskStoreException;
 import org.hatask.jdbc.ConnectionPool;
 import org.hatask.jdbc.Database;
@@ -63,7 +63,11 @@ final class Connections implements AutoCloseable {
         this(pool, settings, new AtomicBoolean(), new AtomicReference<>(Duration.ZERO));
     }
 
-    private Connections(ConnectionPool pool, JdbcStoreSettings settings, AtomicBoolean tablesChecked, AtomicReference<Duration> clockOffset) {
+    private Connections(
+            ConnectionPool pool,
+            JdbcStoreSettings settings,
+            AtomicBoolean tablesChecked,
+            AtomicReference<Duration> clockOffset) {
         this.clockOffset = clockOffset;
         this.pool = pool;
         this.settings = settings;

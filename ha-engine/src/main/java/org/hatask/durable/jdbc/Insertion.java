@@ -94,7 +94,9 @@ final class Insertion {
             if (attempt == TRIES) {
                 throw new TaskStoreException(
                         "There is a task with the idempotency key of one that was submitted, but it cannot be read: one of "
-                                + others + ". Check the log for a missing encryption key. Otherwise fix the task, or delete it and its row in " + statements.sql().keys + ".",
+                                + others
+                                + ". Check the log for a missing encryption key. Otherwise fix the task, or delete it and its row in "
+                                + statements.sql().keys + ".",
                         null);
             }
         }

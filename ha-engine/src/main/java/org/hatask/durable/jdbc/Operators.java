@@ -250,7 +250,9 @@ final class Operators {
         List<String> others = new ArrayList<>();
         Optional<String> next = clusterAfter("");
         for (; next.isPresent() && others.size() < MAX_CLUSTERS_LOGGED; next = clusterAfter(next.get())) {
-            next.filter(name -> !name.equals(settings.cluster())).map(OneLine::of).ifPresent(others::add);
+            next.filter(name -> !name.equals(settings.cluster()))
+                    .map(OneLine::of)
+                    .ifPresent(others::add);
         }
         if (others.isEmpty()) {
             return;

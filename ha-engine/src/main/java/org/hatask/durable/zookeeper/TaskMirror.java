@@ -39,8 +39,10 @@ final class TaskMirror {
             .reversed();
 
     /** Tasks with an unresolved failure are deleted last. */
-    private static final Comparator<TaskRecord> FIRST_TO_DELETE = Comparator.comparing((TaskRecord task) -> task.failedAt() != null)
-            .thenComparing(TaskMirror::endedAt).thenComparing(TaskRecord::id);
+    private static final Comparator<TaskRecord> FIRST_TO_DELETE = Comparator.comparing(
+                    (TaskRecord task) -> task.failedAt() != null)
+            .thenComparing(TaskMirror::endedAt)
+            .thenComparing(TaskRecord::id);
 
     private final Map<String, TaskRecord> tasks = new HashMap<>();
     private final Map<TaskState, Integer> counts = new EnumMap<>(TaskState.class);

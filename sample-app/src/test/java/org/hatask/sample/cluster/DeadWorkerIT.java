@@ -53,9 +53,15 @@ class DeadWorkerIT extends ProcessTest {
 
         NodeProcess worker = startTask("once");
         NodeProcess master = cluster.node(awaitAgreement().master());
-        NodeProcess second = worker != master ? master : cluster.nodes().stream().filter(node -> node != master).findFirst().orElseThrow();
+        NodeProcess second = worker != master
+                ? master
+                : cluster.nodes().stream()
+                        .filter(node -> node != master)
+                        .findFirst()
+                        .orElseThrow();
         Runnable killBoth = () -> List.of(worker, second).forEach(NodeProcess::kill9);
-        assertThat(timeToRestart("kill -9, together with the master,", worker, killBoth)).isLessThan(BOUND);
+        assertThat(timeToRestart("kill -9, together with the master,", worker, killBoth))
+                .isLessThan(BOUND);
     }
 
     private void start(Database database, String... properties) throws Exception {

@@ -208,7 +208,8 @@ class DeploymentDayIT extends ProcessTest {
                 .build();
         return http.sendAsync(request, HttpResponse.BodyHandlers.ofString()).handle((response, error) -> {
             if (error != null || response.statusCode() != 200) {
-                failures.add(node.id() + path + " at " + Instant.now() + ": " + (error != null ? error : response.body()));
+                failures.add(
+                        node.id() + path + " at " + Instant.now() + ": " + (error != null ? error : response.body()));
             }
             return null;
         });
@@ -216,7 +217,9 @@ class DeploymentDayIT extends ProcessTest {
 
     /** A job continues from its checkpoint, so each stop repeats at most one of its steps. */
     private void assertThatJobsFinish(String kind, int jobs) {
-        await().atMost(PATIENCE).untilAsserted(() -> assertThat(ids(kind)).doesNotHaveDuplicates().hasSize(jobs));
+        await().atMost(PATIENCE)
+                .untilAsserted(
+                        () -> assertThat(ids(kind)).doesNotHaveDuplicates().hasSize(jobs));
         assertThat(ids(kind + " step").size()).isBetween(jobs * JOB_SECONDS, jobs * (JOB_SECONDS + stopped));
     }
 
