@@ -19,9 +19,9 @@ import org.jspecify.annotations.Nullable;
  * @param acceptsTasks false for a pure dispatcher
  * @param weight share of the work relative to others, at least 1
  * @param zone where it stands, or null
- * @param startedAt start of the process by its own clock; for display only
+ * @param startedAt start of the process by its own clock, which may differ from other clocks
  * @param tasks the tasks that it has, see {@link NodeTasks}; null when it does not say, so that it has to be asked
- * @param version of its application, or null where that has none; for display only
+ * @param version of its application, or null where that has none; decides whose schedule settings apply
  */
 public record Node(
         String id,

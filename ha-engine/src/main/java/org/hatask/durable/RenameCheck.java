@@ -52,13 +52,13 @@ final class RenameCheck {
     }
 
     private void check(String old, int signature, List<Node> members) {
-        Recurrence schedule =
-                store.find(old, Schedules.KEY).map(TaskRecord::recurrence).orElse(null);
+        TaskRecord stored = store.find(old, Schedules.KEY).orElse(null);
+        Recurrence schedule = stored == null ? null : stored.recurrence();
         if (schedule != null && schedule.declarations().movedTo() != null) {
             return;
         }
         registry.all().stream()
-                .filter(task -> similarity(task, old, signature, schedule) > 0 && isNew(task, old, members))
+                .filter(task -> similarity(task, old, signature, schedule) > 0 && isNew(task, old, stored, members))
                 .max(Comparator.comparingInt(task -> similarity(task, old, signature, schedule)))
                 .ifPresent(task -> {
                     reported.add(old);
@@ -89,18 +89,34 @@ final class RenameCheck {
         return (same ? 2 : 0) + (related ? 1 : 0);
     }
 
-    /** Returns whether the version with the old name lacks the task. Without a node of that version, the store has to show it. */
-    private boolean isNew(TaskDefinition task, String old, List<Node> members) {
-        List<Map<String, Integer>> oldNodes = members.stream()
-                .map(Node::tasks)
-                .filter(Objects::nonNull)
-                .filter(tasks -> tasks.containsKey(old))
-                .toList();
-        if (!oldNodes.isEmpty()) {
-            return oldNodes.stream().allMatch(tasks -> task.names().stream().noneMatch(tasks::containsKey));
+    /**
+     * Returns whether the task has appeared after the other name. The task of an old node that restarts during the rollout has not.
+     *
+     * @param schedule the schedule of the other name, or null
+     */
+    private boolean isNew(TaskDefinition task, String old, @Nullable TaskRecord schedule, List<Node> members) {
+        List<Node> oldNodes = members.stream().filter(node -> has(node, old)).toList();
+        if (oldNodes.stream().anyMatch(node -> task.names().stream().anyMatch(name -> has(node, name)))) {
+            return false;
         }
-        TaskQuery.Position start = new TaskQuery.Position(Objects.requireNonNull(started), "");
-        return task.names().stream().allMatch(name -> store.list(new TaskQuery(name, Set.of(), start, 1))
-                .isEmpty());
+        // Without an old node, only the store can show that both tasks have existed side by side.
+        Instant since = oldNodes.stream()
+                .map(node -> schedule != null ? schedule.submittedAt() : node.startedAt())
+                .min(Comparator.naturalOrder())
+                .orElse(Objects.requireNonNull(started));
+        return task.names().stream().noneMatch(name -> wasStoredBefore(name, since));
+    }
+
+    private static boolean has(Node node, String task) {
+        return node.tasks() != null && node.tasks().containsKey(task);
+    }
+
+    private boolean wasStoredBefore(String task, Instant time) {
+        // Lists omit a dormant schedule.
+        return store.find(task, Schedules.KEY)
+                        .filter(schedule -> schedule.submittedAt().isBefore(time))
+                        .isPresent()
+                || !store.list(new TaskQuery(task, Set.of(), new TaskQuery.Position(time, ""), 1))
+                        .isEmpty();
     }
 }

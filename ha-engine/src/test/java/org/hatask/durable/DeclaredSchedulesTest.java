@@ -381,6 +381,24 @@ class DeclaredSchedulesTest {
                 .containsOnlyOnce("formerNames = \"mail.send\"");
     }
 
+    @Test
+    void anOldNodeThatRestartsDoesNotReportTheRenameInReverse(CapturedOutput output) {
+        SchedulingNode old = start("1", "two", "send");
+        String signature = task("send").signature();
+        store.submit(List.of(
+                TaskRecord.submitted("d1", "mail.send", signature, "[]", now, "n1", null, Duration.ZERO, null, 1)));
+        now = now.plusSeconds(60);
+        SchedulingNode renamed = start("2", "withoutFormerName", "deliver");
+        Node member = aNode("n2", "i2").at("http://h:1").startedAt(now).build();
+        stop(old);
+        now = now.plusSeconds(60);
+
+        new RenameCheck(store, old.registry)
+                .check(store.waiting(), List.of(member.withTasks(NodeTasks.of(renamed.registry.signatures()))));
+
+        assertThat(output).doesNotContain("formerNames");
+    }
+
     /**
      * Starts and stops nodes in random order, and lets writes fail in the middle of a round. No time may run twice, and the times are those
      * of the highest living version. If all versions have the same times, none may be missing either.
