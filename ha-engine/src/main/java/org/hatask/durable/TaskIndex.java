@@ -164,11 +164,12 @@ final class TaskIndex {
                 groups(group -> (query.task() == null || query.task().equals(group.task()))
                                 && (query.states().isEmpty() || query.states().contains(group.state())))
                         .map(tasks -> after == null ? tasks : tasks.headMap(after, false)),
+                query::wants,
                 query.atMost());
     }
 
     List<TaskRecord> schedules(int atMost) {
-        return newest(groups(Group::schedules), atMost);
+        return newest(groups(Group::schedules), task -> true, atMost);
     }
 
     private Stream<NavigableMap<Position, TaskRecord>> groups(Predicate<Group> wanted) {
@@ -177,8 +178,9 @@ final class TaskIndex {
                 .map(Map.Entry::getValue);
     }
 
-    private static List<TaskRecord> newest(Stream<NavigableMap<Position, TaskRecord>> groups, int atMost) {
-        return groups.flatMap(tasks -> first(tasks.descendingMap().values(), task -> true, atMost).stream())
+    private static List<TaskRecord> newest(
+            Stream<NavigableMap<Position, TaskRecord>> groups, Predicate<TaskRecord> wanted, int atMost) {
+        return groups.flatMap(tasks -> first(tasks.descendingMap().values(), wanted, atMost).stream())
                 .sorted(Comparator.comparing(Position::of, BY_TIME.reversed()))
                 .limit(atMost)
                 .map(TaskRecord::summary)

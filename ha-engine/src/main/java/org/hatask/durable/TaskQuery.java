@@ -30,9 +30,10 @@ public record TaskQuery(
         }
     }
 
-    /** Whether the task is among those asked for. */
+    /** Returns whether the task belongs in the list. A dormant schedule does not, because it is no pending work. */
     public boolean wants(TaskRecord candidate) {
-        return (task == null || task.equals(candidate.task()))
+        return !(candidate.isDormant() && candidate.waitsForItsNextRun())
+                && (task == null || task.equals(candidate.task()))
                 && (states.isEmpty() || states.contains(candidate.state()))
                 && (after == null || after.isBefore(candidate));
     }

@@ -142,7 +142,7 @@ public interface TaskStore extends AutoCloseable {
      */
     List<WaitingTasks> waiting();
 
-    /** Returns one page of {@linkplain TaskRecord#summary summaries}, the last submitted first. */
+    /** Returns one page of {@linkplain TaskRecord#summary summaries} that the query {@linkplain TaskQuery#wants wants}, the last submitted first. */
     List<TaskRecord> list(TaskQuery query);
 
     /** Returns the {@linkplain TaskRecord#summary summaries} of the tasks that have a recurrence, the last submitted first. */

@@ -320,6 +320,19 @@ class DeclaredSchedulesTest {
     }
 
     @Test
+    void listsAndCountsOmitFormerNamesAndEndedSchedules() {
+        SchedulingNode renamed = start("1", "renamed");
+        TaskQuery all = new TaskQuery(null, Set.of(), null, 10);
+        assertThat(store.list(all)).extracting(TaskRecord::task).containsExactly("b");
+
+        start("2");
+        stop(renamed);
+
+        assertThat(store.list(all)).isEmpty();
+        assertThat(store.counts().byTask()).isEmpty();
+    }
+
+    @Test
     void aPauseMovesWithTheSchedule() {
         SchedulingNode old = start("1", "two");
         store.pause("a");
