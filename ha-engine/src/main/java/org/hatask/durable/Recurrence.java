@@ -238,12 +238,21 @@ public record Recurrence(
 
     /** Applies an operator's override. */
     Recurrence ordered(Timing timing, Instant now, boolean inRun) {
-        return changedTo(List.of(timing), now, inRun, declared == null ? timings : declared);
+        return withoutReplacedTimes(now).changedTo(List.of(timing), now, inRun, declared == null ? timings : declared);
     }
 
     /** Removes an operator's override. */
     Recurrence restored(Instant now, boolean inRun) {
-        return declared == null ? this : changedTo(declared, now, inRun, null);
+        return declared == null ? this : withoutReplacedTimes(now).changedTo(declared, now, inRun, null);
+    }
+
+    /** Drops the former times that have passed under an override. Unlike those under a canary, an operator has chosen to skip them. */
+    private Recurrence withoutReplacedTimes(Instant now) {
+        boolean skipped = declared != null
+                && former != null
+                && !former.hasTimesLeft()
+                && !former.next().isAfter(now);
+        return skipped ? with(timings, next, declared, null) : this;
     }
 
     /** Changes the timings. A planned time that is due or has a run stays as it is. */

@@ -299,6 +299,17 @@ class SchedulesTest {
     }
 
     @Test
+    void restoreDoesNotMakeUpForTheTimesThatTheOverrideSkipped() {
+        Schedules node = node(Tasks.of(Jobs.class, "nightly"));
+        node.order("nightly", "", Timing.cron("0 0 0 1 1 *", ZoneOffset.UTC));
+        time.now = at("05T09:00");
+
+        node.order("nightly", "", null);
+
+        assertThat(only("nightly").dueAt()).isEqualTo(at("06T02:00"));
+    }
+
+    @Test
     void aRunOutOfTurnTakesNoPlannedTimeAway() {
         Schedules node = node(Tasks.of(Jobs.class, "nightly"));
         node.run("nightly", "", null);
