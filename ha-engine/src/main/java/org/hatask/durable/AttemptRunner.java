@@ -66,7 +66,6 @@ final class AttemptRunner {
         ENGINE_FAILED
     }
 
-    private volatile boolean shuttingDown;
     /** An error between two steps of a task would leave the task claimed forever, under a lease that is still renewed. */
     private final FirstError errors = new FirstError("the bookkeeping of a durable task");
 
@@ -202,9 +201,6 @@ final class AttemptRunner {
         if (!lease.isHeldBy(held.worker()) || record.cancelRequested() || !hand.begin(held, attempt)) {
             end(held, now -> now.givenBack(store.now()));
             return;
-        }
-        if (shuttingDown) {
-            writer.change(held, stored -> stored.excused(record.attempt()));
         }
         excuseIfShuttingDown(held);
         CompletableFuture<Outcome> outcome;

@@ -115,8 +115,7 @@ final class DeclaredSchedules {
 
     /** Returns the name under which the schedule is stored. */
     private String reconcile(TaskDefinition task) {
-        // Two names have separate schedules if a version without formerNames has run. The one that has not ended
-        // continues.
+        // A version without formerNames creates a second schedule. The oldest one that has not ended continues.
         List<TaskRecord> found = task.names().stream()
                 .map(name -> schedules.follow(task, name, this::current))
                 .flatMap(Optional::stream)

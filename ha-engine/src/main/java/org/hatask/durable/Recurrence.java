@@ -260,8 +260,7 @@ public record Recurrence(
         if (wanted.equals(timings)) {
             return with(timings, next, nowDeclared, former);
         }
-        // A run may start just before its time by this node's estimate of the store's clock, so the time alone is not
-        // enough.
+        // The time alone is not enough: by this node's estimate of the store's clock, a run may start early.
         boolean keepsNext = inRun && !outOfTurn() || !next.isAfter(now);
         if (former != null && former.timings().equals(wanted) && (former.hasTimesLeft() || !keepsNext)) {
             return with(wanted, former.next(), nowDeclared, null);

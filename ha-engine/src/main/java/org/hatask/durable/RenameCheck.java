@@ -63,7 +63,7 @@ final class RenameCheck {
                 .ifPresent(task -> {
                     reported.add(old);
                     log.warn(
-                            "Task {} may be task {} under a new name, which this node does not have. {}. If it was renamed,"
+                            "Task {} may be task {} under a new name. {}. If it was renamed,"
                                     + " add formerNames = \"{}\" to its @HaTask",
                             task,
                             old,

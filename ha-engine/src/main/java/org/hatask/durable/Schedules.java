@@ -83,7 +83,7 @@ public final class Schedules {
         this.missed = missed;
     }
 
-    // ---- what the application declares
+    // ---- declared by the application
 
     Recurrence beginning(TaskDefinition task, Instant now) {
         String arguments = new String(codec.writeArguments(task, new Object[0]), StandardCharsets.UTF_8);
@@ -221,8 +221,8 @@ public final class Schedules {
         for (TaskAttempt attempt : run.attempts()) {
             Instant end = attempt.endedAt();
             if (continues && end != null && attempt.startedAt().isAfter(free.plus(Recurrence.LATE))) {
-                return free; // No node was there to continue the interrupted run, so none was there for this time
-                // either.
+                // No node was there to continue the interrupted run, so none could start this run either.
+                return free;
             }
             continues = attempt.wasCutShort();
             if (end != null && end.isAfter(planned)) {

@@ -228,8 +228,7 @@ final class TaskSupervisor implements ClusterListener {
 
     /** Whether tasks can be taken by others now. */
     private boolean takeAbandoned() {
-        // With default settings, a node that is cut off interrupts its runs within this time after its session has
-        // ended.
+        // With default settings, a cut-off node interrupts its runs within this time after leaving the cluster.
         long toStop = lease.length().toNanos() * 2 / 5;
         possiblyCutOff.values().removeIf(since -> nanoTime.getAsLong() - since >= toStop);
         boolean any = false;

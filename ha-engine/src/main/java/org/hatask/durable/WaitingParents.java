@@ -81,7 +81,7 @@ final class WaitingParents {
             TaskRegistry registry = parts.registry().get();
             names = store.summaries(ids).stream()
                     .filter(child -> !child.state().isFinal())
-                    .flatMap(child -> registry.find(registry.currentName(child.task())).stream())
+                    .flatMap(child -> registry.find(child.task()).stream())
                     .filter(task -> !RoleRouter.anotherNodeCanExecute(view, task))
                     .map(TaskDefinition::name)
                     .collect(Collectors.toSet());

@@ -88,15 +88,15 @@ public final class ZooKeeperTaskStore implements TaskStore {
 
     // Submitting and finding
 
-    /**
-     * Its attempts do not count: their number is bounded, and it must always be possible to write down what became of one. Nor does,
-     * once it is submitted, what the engine adds.
-     */
     @Override
     public boolean encrypts() {
         return true;
     }
 
+    /**
+     * Its attempts do not count: their number is bounded, and it must always be possible to write down what became of one. Nor does,
+     * once it is submitted, what the engine adds.
+     */
     @Override
     public boolean fits(TaskRecord task) {
         return sizeOf(task) <= limits.recordBytes() + (task.version() == 0 ? 0 : StoreLimits.ADDED_BYTES);
@@ -414,13 +414,13 @@ public final class ZooKeeperTaskStore implements TaskStore {
         return mirror.list(task -> task.recurrence() != null, atMost);
     }
 
-    /** Also forgets the oldest of those that are too many. */
     @Override
     public List<FailedRun> failedRuns(int atMostPerName) {
         awaitTruth("list the failed tasks");
         return mirror.failedRuns(atMostPerName);
     }
 
+    /** Also deletes the oldest finished tasks that exceed the limit. */
     @Override
     public int prune(Instant endedBefore, int atMost) {
         Deadline deadline = new Deadline("forget old tasks");
