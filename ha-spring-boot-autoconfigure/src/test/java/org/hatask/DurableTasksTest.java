@@ -280,7 +280,7 @@ class DurableTasksTest {
         assertThat(Duration.between(attempts.get(0).startedAt(), attempts.get(8).startedAt()))
                 .isLessThan(Duration.ofSeconds(8));
         // Not given to it in vain in between.
-        assertThat(output.getAll()).doesNotContainPattern("Task desk.flakySettle .* not in truth");
+        assertThat(output.getAll()).doesNotContainPattern("Task desk.flakySettle .* is marked RUNNING");
         assertThat(attempts)
                 .extracting(TaskAttempt::nodeId)
                 .containsOnly(nodes.master().id());

@@ -83,8 +83,8 @@ final class Reconciliation {
     }
 
     /**
-     * It runs by its record but not in truth. Either this node made the attempt and the store refused its end, not only once; or the
-     * answer that gave the task to this node was lost, and the attempt was never made.
+     * Corrects a record that is RUNNING although no attempt runs. Either the store has repeatedly refused the outcome, or the answer to the
+     * claim was lost and the attempt never started.
      */
     private void putRight(TaskRecord record) {
         boolean made = hand.refused().stream().anyMatch(held -> held.isAttemptOf(record));
@@ -94,9 +94,10 @@ final class Reconciliation {
         // False when it has just ended: then this picture of it was old.
         if (store.replace(List.of(right)).get(0)) {
             log.warn(
-                    "Task {} runs on this node by its record but not in truth, and is {}",
+                    "Task {} is marked RUNNING on this node but {}",
                     record,
-                    made ? "given up" : "given back: it has not begun");
+                    made ? "its outcome could not be stored" : "was never started; releasing it");
+            FailureLog.changed(record, right, null);
         }
     }
 }
