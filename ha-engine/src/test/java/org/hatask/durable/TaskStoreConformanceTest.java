@@ -406,7 +406,8 @@ abstract class TaskStoreConformanceTest {
         Instant later = store.now().plusSeconds(1);
         Recurrence hourly = Recurrence.beginning(
                 List.of(Timing.atRate(Duration.ofHours(1))), ZoneOffset.UTC, Misfire.SKIP, "[]", later, null);
-        submit(TaskRecord.recurring(UUID.randomUUID().toString(), "mail", SIGNATURE, hourly, later, "n1", Schedules.KEY, 1)
+        submit(TaskRecord.recurring(
+                        UUID.randomUUID().toString(), "mail", SIGNATURE, hourly, later, "n1", Schedules.KEY, 1)
                 .dormant());
 
         assertThat(store.list(new TaskQuery(null, Set.of(), null, 1))).containsExactly(waiting.summary());
