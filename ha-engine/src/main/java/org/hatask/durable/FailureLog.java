@@ -32,8 +32,8 @@ final class FailureLog {
                             + " and does not run again unless an operator retries it: " + error;
             try {
                 log.error(line, thrown);
-            } catch (RuntimeException e) {
-                // Printing an exception runs code of the application, which must not fail the engine.
+            } catch (RuntimeException | LinkageError | StackOverflowError e) {
+                // Printing runs code of the application and recurses over the causes. Neither may fail the engine.
                 log.error(line);
             }
         } else if (after.state() == TaskState.RETRY_WAIT && after.failures() > before.failures()) {
