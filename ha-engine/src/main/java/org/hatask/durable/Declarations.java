@@ -32,6 +32,9 @@ public record Declarations(List<Declaration> all, @Nullable String movedTo, long
 
     private static final int MAX_REMEMBERED = 8;
 
+    /** Limits the names and nodes of all declarations together, because comparing declarations takes quadratic time. */
+    private static final int MAX_ENTRIES = 10_000;
+
     /** Matches {@code 7}, {@code v1.2} and {@code 1.2.3-SNAPSHOT}, but no Git hash. */
     private static final Pattern VERSION =
             Pattern.compile("[vV]?(?:(\\d{1,6})|(\\d{1,18}(?:\\.\\d{1,18})+)(?:[-+.].*)?)");
@@ -55,6 +58,7 @@ public record Declarations(List<Declaration> all, @Nullable String movedTo, long
         public Declaration {
             names = List.copyOf(names);
             nodes = List.copyOf(nodes);
+            endedAt = endedAt == null ? null : Times.kept(endedAt);
             Objects.requireNonNull(settings);
             if (names.isEmpty()) {
                 throw new IllegalArgumentException("A declaration needs the name of its task");
@@ -76,6 +80,12 @@ public record Declarations(List<Declaration> all, @Nullable String movedTo, long
 
     public Declarations {
         all = List.copyOf(all);
+        if (all.stream()
+                        .mapToLong(each -> each.names().size() + each.nodes().size())
+                        .sum()
+                > MAX_ENTRIES) {
+            throw new IllegalArgumentException("A schedule lists more than " + MAX_ENTRIES + " names and nodes");
+        }
     }
 
     /** Adds the nodes of a declaration. An unknown declaration becomes the last one. */

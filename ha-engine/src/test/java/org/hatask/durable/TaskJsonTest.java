@@ -5,9 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.ZoneOffset;
 import java.util.List;
 import java.util.Optional;
+import org.hatask.Misfire;
 import org.hatask.TaskState;
+import org.hatask.Timing;
+import org.hatask.durable.Declarations.Declaration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -87,6 +91,21 @@ class TaskJsonTest {
         assertThat(read(json + "{}")).isEmpty();
         assertThat(read(json.substring(0, json.length() - 1))).isEmpty();
         assertThat(RUNNING.state()).isEqualTo(TaskState.RUNNING);
+    }
+
+    @Test
+    void declarationsThatNoNodeCouldReconcileAreUnreadable() {
+        Declaration ended = new Declaration(List.of("mail"), null, "", List.of(), NOW);
+        String json = TaskJson.writeRecurrence(Recurrence.beginning(
+                        List.of(Timing.atRate(Duration.ofDays(1))), ZoneOffset.UTC, Misfire.RUN_ONCE, "[]", NOW, null)
+                .with(new Declarations(List.of(ended), null, 0)));
+
+        assertThat(TaskJson.readRecurrence(json)).isPresent();
+        assertThat(TaskJson.readRecurrence(json.replace("\"endedAt\":\"" + NOW, "\"endedAt\":\"" + Instant.MAX)))
+                .isEmpty();
+        assertThat(TaskJson.readRecurrence(
+                        json.replace("\"nodes\":[", "\"nodes\":[" + "\"n\",".repeat(20_000) + "\"n\"")))
+                .isEmpty();
     }
 
     private static Optional<TaskRecord> read(String json) {

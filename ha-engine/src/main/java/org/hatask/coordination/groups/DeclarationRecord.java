@@ -25,6 +25,9 @@ record DeclarationRecord(Map<String, Version> versions, Map<String, List<Long>> 
 
     static final DeclarationRecord EMPTY = new DeclarationRecord(Map.of(), Map.of());
 
+    /** Bounds the work of {@link #with}. A cluster's other records cannot hold nearly this many partitions. */
+    private static final long MAX_FLOORS_TO_RAISE = 1_000_000;
+
     // The copies reject nulls, which makes a damaged record unreadable.
     DeclarationRecord {
         versions = Map.copyOf(versions);
@@ -100,7 +103,26 @@ record DeclarationRecord(Map<String, Version> versions, Map<String, List<Long>> 
 
     /** Returns the record, or empty if it is damaged. */
     static Optional<DeclarationRecord> read(byte[] json) {
-        return json.length == 0 ? Optional.of(EMPTY) : Records.read(json, DeclarationRecord.class);
+        return json.length == 0
+                ? Optional.of(EMPTY)
+                : Records.read(json, DeclarationRecord.class)
+                        .filter(record -> record.floorsToRaise() <= MAX_FLOORS_TO_RAISE);
+    }
+
+    /** Returns how many floors {@link #with} raises at most. */
+    private long floorsToRaise() {
+        long total = 0;
+        for (Version version : versions.values()) {
+            total += floorCount(floors, Partition.CLUSTER.group(), 1);
+            for (Map.Entry<String, Integer> group : version.groups().entrySet()) {
+                total += floorCount(floors, group.getKey(), group.getValue());
+            }
+        }
+        return total;
+    }
+
+    private static int floorCount(Map<String, List<Long>> floors, String group, int partitions) {
+        return Math.max(partitions, floors.getOrDefault(group, List.of()).size());
     }
 
     /**
@@ -129,7 +151,7 @@ record DeclarationRecord(Map<String, Version> versions, Map<String, List<Long>> 
 
     private static void raise(
             Map<String, List<Long>> floors, String group, int count, ToLongFunction<Partition> floor) {
-        int partitions = Math.max(count, floors.getOrDefault(group, List.of()).size());
+        int partitions = floorCount(floors, group, count);
         List<Long> epochs = new ArrayList<>();
         for (int number = 0; number < partitions; number++) {
             epochs.add(floor.applyAsLong(new Partition(group, number)));
