@@ -5,6 +5,9 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import jakarta.servlet.http.HttpServlet;
+import jakarta.servlet.http.HttpServletRequest;
+import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -28,9 +31,11 @@ import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.actuate.endpoint.jmx.JmxEndpointsSupplier;
 import org.springframework.boot.actuate.endpoint.web.WebEndpointsSupplier;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.boot.web.servlet.ServletRegistrationBean;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Import;
 import org.springframework.web.filter.ForwardedHeaderFilter;
 import org.springframework.web.servlet.DispatcherServlet;
 
@@ -62,6 +67,21 @@ class EndpointOfDevelopersTest {
                 "org.springframework.boot.webmvc.autoconfigure.error.ErrorMvcAutoConfiguration"
             })
     static class WithoutSpringMvc {}
+
+    /** A servlet in the place of Jersey's, below an application path. */
+    @Configuration(proxyBeanMethods = false)
+    @Import({Application.class, WithoutSpringMvc.class})
+    static class WithAnotherServlet {
+
+        @Bean
+        ServletRegistrationBean<HttpServlet> anotherServlet() {
+            HttpServlet servlet = new HttpServlet() {
+                @Override
+                protected void service(HttpServletRequest request, HttpServletResponse response) {}
+            };
+            return new ServletRegistrationBean<>(servlet, "/api/*");
+        }
+    }
 
     @TempDir
     Path directory;
@@ -279,6 +299,20 @@ class EndpointOfDevelopersTest {
                     .isEqualTo("200");
             assertThat(ask(node, "POST", "/actuator/ha", "Host: localhost:8080"))
                     .isNotEqualTo("403");
+        }
+    }
+
+    @Test
+    void commandsAreCheckedForTheirHostWithoutSpringMvcToo() throws Exception {
+        try (ConfigurableApplicationContext node = start(
+                WithAnotherServlet.class, WebApplicationType.SERVLET, "management.endpoints.web.exposure.include=ha")) {
+            for (String path : List.of("/api/actuator/ha", "/api/actuator/%68a;x=y/durable")) {
+                assertThat(ask(node, "POST", path, "Host: evil.example")).isEqualTo("403");
+                assertThat(ask(node, "POST", path, "Host: localhost")).isEqualTo("200");
+                assertThat(ask(node, "GET", path, "Host: evil.example")).isEqualTo("200");
+            }
+            assertThat(ask(node, "POST", "/api/actuator/hats", "Host: evil.example"))
+                    .isEqualTo("200");
         }
     }
 }

@@ -71,7 +71,7 @@ public class HaEndpointAutoConfiguration {
             if (!endpoint.equals(EndpointExposure.ID) || !HaDefaults.hasExposedTheEndpoint(environment)) {
                 return true;
             }
-            return hasGuard(context)
+            return hasExactGuard(context)
                     && (EndpointExposure.of(environment) == EndpointExposure.FULL
                             || context.containsBean("haOverviewExtension")
                                     && HaOverviewExtension.isOverview(operation));
@@ -79,10 +79,10 @@ public class HaEndpointAutoConfiguration {
     }
 
     /**
-     * Returns whether {@link HaEndpointGuardConfiguration} covers the stack that serves the endpoints. In a servlet application without a
-     * {@code DispatcherServlet} bean that stack is Jersey, whatever else is on the class path.
+     * Returns whether {@link HaEndpointGuardConfiguration} matches paths exactly like the stack that serves the endpoints. In a servlet
+     * application without a {@code DispatcherServlet} bean that stack is Jersey, whatever else is on the class path.
      */
-    private static boolean hasGuard(ApplicationContext context) {
+    private static boolean hasExactGuard(ApplicationContext context) {
         if (!context.containsBean("servletContext")) {
             return true;
         }

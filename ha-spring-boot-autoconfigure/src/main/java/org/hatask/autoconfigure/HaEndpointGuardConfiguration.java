@@ -1,5 +1,6 @@
 package org.hatask.autoconfigure;
 
+import jakarta.servlet.Filter;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletRequestWrapper;
 import jakarta.servlet.http.HttpServletResponse;
@@ -7,22 +8,27 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.Collections;
 import java.util.Set;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.hatask.actuate.EndpointGuard;
 import org.hatask.actuate.HaEndpoint;
 import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.actuate.autoconfigure.endpoint.condition.ConditionalOnAvailableEndpoint;
 import org.springframework.boot.actuate.autoconfigure.web.ManagementContextConfiguration;
 import org.springframework.boot.actuate.endpoint.EndpointId;
 import org.springframework.boot.actuate.endpoint.web.PathMappedEndpoints;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnWebApplication;
+import org.springframework.boot.web.servlet.FilterRegistrationBean;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.core.env.ConfigurableEnvironment;
 import org.springframework.http.HttpStatus;
 import org.springframework.http.server.reactive.ServerHttpRequest;
 import org.springframework.util.StringUtils;
+import org.springframework.util.function.SingletonSupplier;
 import org.springframework.web.server.ResponseStatusException;
 import org.springframework.web.server.ServerWebExchange;
 import org.springframework.web.server.WebFilter;
@@ -70,22 +76,63 @@ class HaEndpointGuardConfiguration {
                 @Override
                 public boolean preHandle(HttpServletRequest request, HttpServletResponse response, Object handler)
                         throws IOException {
-                    return switch (guard.answer(seen(request))) {
-                        case ITS_OWN -> true;
-                        case NOT_FOUND -> {
-                            response.sendError(HttpServletResponse.SC_NOT_FOUND);
-                            yield false;
-                        }
-                        case FORBIDDEN -> {
-                            response.sendError(HttpServletResponse.SC_FORBIDDEN);
-                            yield false;
-                        }
-                    };
+                    return ServletGuard.admits(guard, request, response);
                 }
             });
         }
+    }
 
-        /** Who asks by HTTP/1.0 is nginx, which unless it is told to says nothing else of itself. */
+    /** For Jersey, which serves the endpoints in a servlet application without a {@code DispatcherServlet}. */
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.SERVLET)
+    @ConditionalOnMissingBean(type = "org.springframework.web.servlet.DispatcherServlet")
+    static class Jersey {
+
+        /** After Spring Security, and before Jersey if that runs as a filter. */
+        private static final int ORDER = -1;
+
+        /** Looks up the endpoints late, because filters are created before the other beans. */
+        @Bean
+        FilterRegistrationBean<Filter> haEndpointServletFilter(
+                EndpointGuard guard, ObjectProvider<PathMappedEndpoints> endpoints) {
+            Supplier<String> path = SingletonSupplier.of(() -> path(endpoints.getObject()) + "/");
+            FilterRegistrationBean<Filter> registration = new FilterRegistrationBean<>((request, response, chain) -> {
+                HttpServletRequest http = (HttpServletRequest) request;
+                if (!isBelow(path.get(), http) || ServletGuard.admits(guard, http, (HttpServletResponse) response)) {
+                    chain.doFilter(request, response);
+                }
+            });
+            registration.setOrder(ORDER);
+            return registration;
+        }
+
+        /** If Jersey runs as a filter, the container does not separate Jersey's application path from the rest. */
+        private static boolean isBelow(String path, HttpServletRequest request) {
+            String within = request.getPathInfo();
+            return within == null ? (request.getServletPath() + "/").contains(path) : (within + "/").startsWith(path);
+        }
+    }
+
+    /** Applies the guard to a servlet request. A separate class, because reactive applications lack the servlet API. */
+    private static final class ServletGuard {
+
+        /** Returns whether the request may continue. Otherwise an error has been sent. */
+        static boolean admits(EndpointGuard guard, HttpServletRequest request, HttpServletResponse response)
+                throws IOException {
+            return switch (guard.answer(seen(request))) {
+                case ITS_OWN -> true;
+                case NOT_FOUND -> {
+                    response.sendError(HttpServletResponse.SC_NOT_FOUND);
+                    yield false;
+                }
+                case FORBIDDEN -> {
+                    response.sendError(HttpServletResponse.SC_FORBIDDEN);
+                    yield false;
+                }
+            };
+        }
+
+        /** Treats HTTP/1.0 as a proxy: by default, nginx uses that version and adds no header. */
         private static EndpointGuard.Request seen(HttpServletRequest request) {
             HttpServletRequest received = received(request);
             return new EndpointGuard.Request(
@@ -96,7 +143,7 @@ class HaEndpointGuardConfiguration {
                     Collections.list(received.getHeaderNames()).stream());
         }
 
-        /** As it was before any filter: Spring's own for the headers of proxies hides them. */
+        /** Unwraps the request, because Spring's {@code ForwardedHeaderFilter} hides the headers of proxies. */
         private static HttpServletRequest received(HttpServletRequest request) {
             return request instanceof HttpServletRequestWrapper wrapper
                     ? received((HttpServletRequest) wrapper.getRequest())
