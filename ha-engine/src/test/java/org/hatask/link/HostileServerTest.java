@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.hatask.RawHttp;
@@ -103,6 +104,34 @@ class HostileServerTest {
         if (answer.matches("(?s)HTTP/1.1 [0-9]{3} .*")) { // What is no HTTP, Java leaves open.
             awaitClosed(odd);
         }
+    }
+
+    @Test
+    void aTextMessageClosesTheLinkOfTheNodeThatDialled(CapturedOutput output) throws Exception {
+        ServerSocket relay = keep(new ServerSocket(0, 50, InetAddress.getByName("localhost")));
+        CompletableFuture<Outcome> call = node.call(honest.behind(relay.getLocalPort()), "hello");
+        Socket dialler = keep(relay.accept());
+        Socket acceptor = keep(new Socket("localhost", honest.port()));
+        forward(dialler, acceptor);
+        forward(acceptor, dialler);
+        assertThat(TestTasks.get(call)).isEqualTo(new Outcome.Succeeded("hello"));
+
+        dialler.getOutputStream().write(new byte[] {(byte) 0x81, 1, 'x'}); // One WebSocket frame with a text.
+
+        await().atMost(20, TimeUnit.SECONDS).until(() -> node.transport.links().isEmpty());
+        assertThat(output).contains("the peer sent a text message");
+    }
+
+    private static void forward(Socket from, Socket to) {
+        Thread thread = new Thread(() -> {
+            try {
+                from.getInputStream().transferTo(to.getOutputStream());
+            } catch (IOException e) {
+                // The link or the test has ended.
+            }
+        });
+        thread.setDaemon(true);
+        thread.start();
     }
 
     /** A first link may take longer than it is waited for. To a third node, so that the honest one is still to be dialled. */

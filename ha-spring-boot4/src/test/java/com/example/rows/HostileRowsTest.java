@@ -5,6 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import org.hatask.Retry;
+import org.hatask.TaskContext;
+import org.hatask.DurableTask;
 import java.io.IOException;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
@@ -71,6 +74,11 @@ class HostileRowsTest {
         public void place(Map<String, Object> order) {
             throw new Declined(gateway);
         }
+
+        @HaTask(delivery = Delivery.DURABLE, retry = @Retry(maxAttempts = 2))
+        public void resume() {
+            TaskContext.current().checkpoint(Object.class);
+        }
     }
 
     @Configuration(proxyBeanMethods = false)
@@ -124,12 +132,29 @@ class HostileRowsTest {
 
     @Test
     void aRowWithSharedListsInASetParksItsTask() {
+        assertParked(sharedListsInASet(2), "too long to hash");
+    }
+
+    @Test
+    void aCheckpointWithSharedListsInASetFailsItsTaskAfterTheConfiguredAttempts() {
+        String id = tasks.prepare("orders.resume").startAfter(Duration.ofDays(1)).submit().id();
+        String checkpoint = "[" + sharedListsInASet(1).replace('\'', '"') + "]";
+        jdbc.update("UPDATE ha_task SET checkpoint = ?, due_at = 1 WHERE id = ?", checkpoint, id);
+
+        DurableTask failed = await().atMost(TestNodes.PATIENCE)
+                .until(() -> tasks.find(id).orElseThrow(), task -> task.state() == TaskState.FAILED);
+
+        assertThat(failed.attempts()).isEqualTo(2);
+        assertThat(failed.error()).contains("too long to hash");
+    }
+
+    /** @param depth the number of JSON arrays that enclose the set, on which the numbers of references depend */
+    private static String sharedListsInASet(int depth) {
         String lists = "[]";
         for (int level = 60; level > 0; level--) {
-            lists = "[" + lists + ",{'.ref':" + (4 + level) + "}]";
+            lists = "[" + lists + ",{'.ref':" + (depth + 2 + level) + "}]";
         }
-
-        assertParked("{'.type':'java.util.HashSet','.value':[" + lists + "]}", "too long to hash");
+        return "{'.type':'java.util.HashSet','.value':[" + lists + "]}";
     }
 
     private static void assertParked(String value, String reason) {
