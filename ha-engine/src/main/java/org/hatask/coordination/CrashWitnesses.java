@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class CrashWitnesses {
 
-    /** How long a member has to answer its witnesses. */
+    /** How long a member has to answer its witnesses, in addition to the poll interval of the store. */
     static final Duration ANSWER_TIME = Duration.ofMillis(500);
 
     private static final int ENOUGH = 2;
@@ -44,9 +44,10 @@ public final class CrashWitnesses {
     /** The incarnations that refused this node's last connection. */
     private final Set<String> refusing = new HashSet<>();
 
-    /** Since when each incarnation has had enough unanswered witnesses, in nanoseconds. */
-    private final Map<String, Long> unansweredSince = new HashMap<>();
+    /** When the answer of each incarnation with enough unanswered witnesses is due, in nanoseconds. */
+    private final Map<String, Long> answerDue = new HashMap<>();
 
+    /** The incarnations whose death is reported or being confirmed. */
     private final Set<String> reported = new HashSet<>();
     private boolean started;
 
@@ -106,7 +107,7 @@ public final class CrashWitnesses {
         if (!records.isEmpty()) {
             evaluate();
             // A deposed master leaves the members at once, possibly before the other nodes have counted its witnesses.
-            loop.schedule(ANSWER_TIME.multipliedBy(6), this::removeObsoleteRecords);
+            loop.schedule(answerTime().multipliedBy(6), this::removeObsoleteRecords);
         }
     }
 
@@ -122,9 +123,7 @@ public final class CrashWitnesses {
         Set<String> members = members();
         Map<String, Set<String>> witnesses = readWitnesses(members);
         answer(witnesses.remove(self()));
-        witnesses.forEach((member, all) -> copy.get(path(member, member))
-                .ifPresent(answer ->
-                        all.removeAll(List.of(new String(answer.value(), StandardCharsets.UTF_8).split(SEPARATOR)))));
+        witnesses.forEach((member, all) -> all.removeAll(answeredWitnesses(member)));
 
         boolean alone = members.stream()
                 .allMatch(member -> member.equals(self())
@@ -132,19 +131,53 @@ public final class CrashWitnesses {
         witnesses.values().removeIf(all -> all.size() < ENOUGH && !(alone && all.contains(self())));
 
         long now = loop.nanoTime();
-        // Without a session, an answer could not arrive.
-        unansweredSince.keySet().retainAll(store.session() == null ? Set.of() : witnesses.keySet());
-        Set<String> gone = new HashSet<>();
+        StoreSession session = store.session();
+        if (session == null) {
+            answerDue.clear(); // An answer could not arrive.
+            reported.clear();
+            return;
+        }
+        answerDue.keySet().retainAll(witnesses.keySet());
+        reported.retainAll(witnesses.keySet());
         for (String member : witnesses.keySet()) {
-            Long since = unansweredSince.putIfAbsent(member, now);
-            if (since == null) {
-                loop.schedule(ANSWER_TIME, this::evaluate);
-            } else if (now - since >= ANSWER_TIME.toNanos()) {
-                gone.add(member);
+            Long due = answerDue.putIfAbsent(member, now + answerTime().toNanos());
+            if (due == null) {
+                loop.schedule(answerTime(), this::evaluate);
+            } else if (now - due >= 0 && reported.add(member)) {
+                confirm(session, member);
             }
         }
-        reported.retainAll(gone);
-        gone.stream().filter(reported::add).forEach(dead);
+    }
+
+    private Duration answerTime() {
+        return ANSWER_TIME.plus(store.pollInterval());
+    }
+
+    /** Reports the death unless the store has an answer that the local copy lacks. */
+    private void confirm(StoreSession session, String member) {
+        List<String> known = answeredWitnesses(member);
+        session.read(List.of(path(member, member)))
+                .thenAcceptAsync(
+                        read -> {
+                            if (!read.isDone() || !known.equals(parseAnswer(read.entry(0)))) {
+                                reported.remove(member);
+                                loop.schedule(ANSWER_TIME, this::evaluate);
+                            } else if (reported.contains(member)) {
+                                dead.accept(member);
+                            }
+                        },
+                        loop)
+                .whenComplete(loop::reportFailure);
+    }
+
+    private List<String> answeredWitnesses(String member) {
+        return parseAnswer(copy.get(path(member, member)).orElse(null));
+    }
+
+    private static List<String> parseAnswer(@Nullable Entry answer) {
+        return answer == null
+                ? List.of()
+                : List.of(new String(answer.value(), StandardCharsets.UTF_8).split(SEPARATOR));
     }
 
     /** Returns the witnesses of each incarnation. Only members count as witnesses. */

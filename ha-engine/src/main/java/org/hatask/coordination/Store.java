@@ -35,6 +35,11 @@ public interface Store {
     /** How long after an acknowledged write another one proves that the session lives; zero where one is enough. */
     Duration proofDelay();
 
+    /** Returns the longest time between two polls for changes; zero if the store notifies its clients. Called on the loop. */
+    default Duration pollInterval() {
+        return Duration.ZERO;
+    }
+
     /** The session while the store can be reached, else null. After an interruption it is the same object if it still lives. */
     @Nullable
     StoreSession session();

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.hatask.cluster.NodeBuilder.aNode;
 
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -11,10 +12,13 @@ import java.util.stream.IntStream;
 import org.hatask.cluster.ClusterState;
 import org.hatask.cluster.Node;
 import org.hatask.cluster.Orders;
+import org.hatask.coordination.jdbc.SimulatedDatabase;
 import org.hatask.coordination.memory.MemoryServer;
 import org.hatask.coordination.memory.MemoryStore;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A member that a test does not start stands for a process that is dead or frozen: it answers no witness. */
 class CrashWitnessesTest {
@@ -72,6 +76,45 @@ class CrashWitnessesTest {
         second.report(nodes.get(2), true);
         awaitRecords(3);
         assertNoDeath();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aNodeThatPollsADatabaseHasTimeToAnswer(boolean alive) {
+        for (int offset = 0; offset < 500; offset += 50) {
+            reports.clear();
+            Simulation simulation = new Simulation(offset);
+            SimulatedDatabase database = new SimulatedDatabase(simulation, SimulatedCluster.SESSION);
+            database.beSteady();
+            CrashWitnesses witness = start(0, simulation, database);
+            pass(simulation, Duration.ofMillis(offset));
+            if (alive) {
+                start(1, simulation, database);
+            }
+            pass(simulation, Duration.ofSeconds(5).plusMillis(offset * 3L));
+
+            witness.report(nodes.get(1), true);
+            pass(simulation, Duration.ofMillis(1200));
+
+            assertThat(reports).isEqualTo(alive ? List.of() : List.of("i1 on n0"));
+        }
+    }
+
+    private CrashWitnesses start(int index, Simulation simulation, SimulatedDatabase database) {
+        SimulatedWay way = database.way(new SimulatedProcess(simulation));
+        ClusterState state = new ClusterState(nodes.get(index), Runnable::run);
+        CrashWitnesses witnesses = new CrashWitnesses(way.store(), state, dead -> reports.add(dead + " on n" + index));
+        way.start();
+        state.setMembers(nodes.subList(0, 2), Orders.NONE);
+        return witnesses;
+    }
+
+    private static void pass(Simulation simulation, Duration time) {
+        long end = simulation.now() + time.toNanos();
+        simulation.at(end, () -> {});
+        while (simulation.now() < end) {
+            simulation.step();
+        }
     }
 
     @Test

@@ -381,6 +381,11 @@ public final class DeclarationGate implements Store {
     }
 
     @Override
+    public Duration pollInterval() {
+        return store.pollInterval();
+    }
+
+    @Override
     public Copy copy(String path, boolean below, Runnable filled, Runnable changed) {
         return store.copy(path, below, filled, changed);
     }

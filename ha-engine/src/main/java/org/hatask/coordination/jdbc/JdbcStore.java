@@ -350,8 +350,7 @@ public final class JdbcStore implements Store, Coordination {
         CompletableFuture<Boolean> looked = current == null ? DONE : request(current, this::refresh, () -> false);
         looked.thenRun(() -> {
                     loop.schedule(pause, this::look);
-                    Duration latest = LATEST_LOOK_PER_NODE.multipliedBy(sessions.size());
-                    pause = shorter(pause.multipliedBy(2), latest.compareTo(LATEST_LOOK) > 0 ? latest : LATEST_LOOK);
+                    pause = shorter(pause.multipliedBy(2), pollInterval());
                 })
                 .whenComplete(loop::reportFailure);
     }
@@ -555,6 +554,12 @@ public final class JdbcStore implements Store, Coordination {
     @Override
     public Duration sessionTimeout() {
         return settings.sessionTimeout();
+    }
+
+    @Override
+    public Duration pollInterval() {
+        Duration latest = LATEST_LOOK_PER_NODE.multipliedBy(sessions.size());
+        return latest.compareTo(LATEST_LOOK) > 0 ? latest : LATEST_LOOK;
     }
 
     @Override

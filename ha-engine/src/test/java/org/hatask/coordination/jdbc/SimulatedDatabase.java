@@ -36,6 +36,7 @@ public final class SimulatedDatabase implements SimulatedStore, Tables {
     private @Nullable Contents contents;
     private Instant signedAt = Instant.EPOCH;
     private boolean up = true;
+    private boolean steady;
 
     /** What was last made a text, and what came back: once for all who read it. */
     private @Nullable Contents written;
@@ -53,6 +54,11 @@ public final class SimulatedDatabase implements SimulatedStore, Tables {
     /** From now on each question and each answer takes at least this time. */
     public void beSlow(Duration eachWay) {
         least = eachWay;
+    }
+
+    /** Turns off the random long delays. */
+    public void beSteady() {
+        steady = true;
     }
 
     private Instant now() {
@@ -268,7 +274,7 @@ public final class SimulatedDatabase implements SimulatedStore, Tables {
 
         private void carry(Runnable what) {
             Duration most = simulation.chance(0.02) ? FAR.multipliedBy(20) : simulation.chance(0.1) ? FAR : NEAR;
-            simulation.after(least.plus(simulation.between(Duration.ZERO, most)), () -> {
+            simulation.after(least.plus(simulation.between(Duration.ZERO, steady ? NEAR : most)), () -> {
                 if (silent) {
                     delayed.add(what);
                 } else {
