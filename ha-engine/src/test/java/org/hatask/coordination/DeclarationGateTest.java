@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -110,6 +111,31 @@ class DeclarationGateTest {
         assertThat(old.state.view().isJoined()).isFalse();
         assertThat(old.heldEpoch()).isZero();
         assertThat(next.state.view().members()).extracting(Node::id).containsExactly("n2");
+    }
+
+    /** A node releases the durable tasks of every member that disappears from its view. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aRejectedNodeDoesNotTakeLivingMembersForDeparted(boolean database) {
+        createCluster(database, 1);
+        SimulatedNode old = start("n1", OLD);
+        start("n2", new Placements(Map.of("close", ""), Map.of()));
+        pass(SESSION);
+        Set<String> departed = new HashSet<>();
+        old.state.addListener((before, after) -> before.members().stream()
+                .filter(member -> after.member(member.id()).isEmpty())
+                .forEach(member -> departed.add(member.id())));
+
+        old.process.pause();
+        start("n3", NEW);
+        pass(SESSION.multipliedBy(3));
+        old.process.resume();
+        pass(SESSION.multipliedBy(2));
+        start("n4", NEW);
+        pass(SESSION.multipliedBy(2));
+
+        assertThat(old.state.isRejected()).isTrue();
+        assertThat(departed).containsExactly("n1");
     }
 
     @ParameterizedTest

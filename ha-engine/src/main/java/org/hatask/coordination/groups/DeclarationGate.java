@@ -15,6 +15,7 @@ import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 import org.hatask.cluster.Assignment;
 import org.hatask.cluster.ClusterState;
+import org.hatask.cluster.ClusterView;
 import org.hatask.cluster.FenceFloors;
 import org.hatask.cluster.Master;
 import org.hatask.cluster.Node;
@@ -156,8 +157,7 @@ public final class DeclarationGate implements Store {
         }
         connected.complete(session.timeout());
         // A session executes its requests in order. The tickets are read after the record, so they include every ticket
-        // that the compare-and-set does not detect. The epochs are read last, so they include all epochs of departed
-        // nodes.
+        // that the compare-and-set does not detect. The epochs are read last, to include all epochs of departed nodes.
         CompletableFuture<Answer> record = session.read(List.of(paths.declarations()));
         CompletableFuture<@Nullable List<String>> tickets = session.names(paths.declarations(), null);
         CompletableFuture<Answer> epochs = session.read(List.of(paths.epoch(), paths.master(), paths.groups()));
@@ -221,8 +221,7 @@ public final class DeclarationGate implements Store {
             return CompletableFuture.completedFuture(Next.RETRY_LATER);
         }
         // A living node of the same version already keeps conflicting nodes out. The record then stays unchanged, so
-        // that many
-        // nodes can join at once without failing each other's compare-and-set.
+        // that many nodes can join at once without failing each other's compare-and-set.
         Optional<Ticket> twin = tickets.stream()
                 .filter(other -> other.version().equals(ticket.version())
                         && stored.versions().containsKey(ticket.version()))
@@ -316,8 +315,15 @@ public final class DeclarationGate implements Store {
             } else {
                 log.warn("{} Waiting in case those nodes have just stopped", problem);
             }
-            // The last known members include this node, which would otherwise go on reporting itself as healthy.
-            state.setMembers(List.of(), state.view().orders());
+        }
+        // As a member, this node would go on reporting itself as healthy. The other members must stay in the view,
+        // or this node would release their durable tasks.
+        ClusterView view = state.view();
+        if (view.isJoined()) {
+            List<Node> others = view.members().stream()
+                    .filter(node -> !node.isSameProcessAs(view.self()))
+                    .toList();
+            state.setMembers(others, view.orders());
         }
     }
 
