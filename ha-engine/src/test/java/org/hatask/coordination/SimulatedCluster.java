@@ -273,10 +273,12 @@ final class SimulatedCluster {
     private void began(SimulatedNode master, long epoch) {
         checkVersions(master, Partition.CLUSTER, epoch);
         SimulatedNode former = lastMaster;
+        // A node that is alone may lead at once, and another node can appear before its takeover is complete.
         if (former != null
                 && epoch == highestEpoch + 1
                 && former.node.id().equals(master.node.id())
                 && former.process.isDead()
+                && !master.wasAlone()
                 && master.state.view().mayAnotherLead()) {
             long lasted = former.endedNanos() - lastChangeNanos;
             long age = simulation.now() - master.startedNanos();

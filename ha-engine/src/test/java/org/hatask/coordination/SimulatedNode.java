@@ -81,6 +81,7 @@ final class SimulatedNode implements MastershipListener {
     private boolean drains;
 
     private boolean stopping;
+    private boolean wasAlone;
     private final long startedNanos;
     private long endedNanos;
 
@@ -109,6 +110,8 @@ final class SimulatedNode implements MastershipListener {
                 .startedAt(process.now())
                 .build();
         this.state = new ClusterState(node, process, process.clock());
+        state.addObserver(
+                () -> wasAlone |= state.view().isJoined() && !state.view().mayAnotherLead());
         this.gate = new DeclarationGate(
                 way.store(),
                 state,
@@ -184,6 +187,11 @@ final class SimulatedNode implements MastershipListener {
 
     long endedNanos() {
         return endedNanos;
+    }
+
+    /** Returns whether this node has ever been a member without seeing another node that may lead. */
+    boolean wasAlone() {
+        return wasAlone;
     }
 
     boolean isStopping() {
