@@ -49,6 +49,7 @@ public final class CrashWitnesses {
 
     /** The incarnations whose death is reported or being confirmed. */
     private final Set<String> reported = new HashSet<>();
+
     private boolean started;
 
     /**

@@ -9,7 +9,7 @@ public final class MasterAdmission {
 
     private final Mastership mastership;
 
-    /** The epoch that was taken up and is not being handed over; 0 for none. */
+    /** The epoch of the completed promotion, or 0. It stays open during a hand-over, in which {@link Drains} decides. */
     private volatile long openEpoch;
 
     public MasterAdmission(Mastership mastership) {

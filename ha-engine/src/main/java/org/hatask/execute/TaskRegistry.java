@@ -80,7 +80,7 @@ public final class TaskRegistry {
      *
      * @param partitions the partition counts of the groups that have more than one partition
      */
-    public Placements declarations(Map<String, Integer> partitions) {
+    public Placements placements(Map<String, Integer> partitions) {
         Map<String, String> placements = new TreeMap<>();
         all().forEach(task -> task.names().forEach(name -> placements.put(name, task.placement())));
         return new Placements(placements, groups(partitions));

@@ -28,13 +28,13 @@ import org.jspecify.annotations.Nullable;
 final class FormerFences {
 
     private static final Duration NETWORK_TIMEOUT = Duration.ofSeconds(30);
-    private static final int TURN_SECONDS = 10;
+    private static final int LOCK_WAIT_SECONDS = 10;
 
     private final ConnectionSource source;
     private final String table;
     private final FenceWatch watch;
     private final Map<String, FenceFloors> raised = new ConcurrentHashMap<>();
-    private final ReentrantLock turn = new ReentrantLock();
+    private final ReentrantLock raising = new ReentrantLock();
 
     FormerFences(ConnectionSource source, String table, FenceWatch watch) {
         this.source = source;
@@ -52,20 +52,20 @@ final class FormerFences {
         if (floors.groups().isEmpty() || floors.equals(raised.get(name))) {
             return;
         }
-        awaitTurn(name, durable);
+        lock(name, durable);
         try (ConnectionPool pool = new ConnectionPool(source, 1, ConnectionPool.Kind.ON_DEMAND)) {
             if (!floors.equals(raised.get(name))) {
                 pool.execute(NETWORK_TIMEOUT, own -> raiseRows(own, name, floors, durable));
             }
             raised.put(name, floors);
         } finally {
-            turn.unlock();
+            raising.unlock();
         }
     }
 
-    private void awaitTurn(String name, boolean durable) {
+    private void lock(String name, boolean durable) {
         try {
-            if (!turn.tryLock(durable ? Long.MAX_VALUE : TURN_SECONDS, TimeUnit.SECONDS)) {
+            if (!raising.tryLock(durable ? Long.MAX_VALUE : LOCK_WAIT_SECONDS, TimeUnit.SECONDS)) {
                 throw notRaised(name, null);
             }
         } catch (InterruptedException e) {

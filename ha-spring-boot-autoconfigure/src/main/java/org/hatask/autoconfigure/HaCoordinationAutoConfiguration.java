@@ -212,7 +212,7 @@ public class HaCoordinationAutoConfiguration {
                 cluster,
                 () -> beans.getBean(TaskRegistrar.class)
                         .registry()
-                        .declarations(Objects.requireNonNullElse(properties.partitions(), Map.of())),
+                        .placements(Objects.requireNonNullElse(properties.partitions(), Map.of())),
                 store instanceof ZooKeeperStore
                         ? properties.zookeeper().connectionTimeout()
                         : properties.coordination().sessionTimeout());

@@ -264,7 +264,7 @@ public final class HaTestCluster {
         awaitAgreement();
     }
 
-    /** A node that was paused or cut off goes on. Returns when it is a member again. */
+    /** Resumes a node that was paused or cut off. Returns when it is a member again, or is refused for its declarations. */
     public void resume(String id) {
         node(id).running().resume();
         awaitAgreement();
