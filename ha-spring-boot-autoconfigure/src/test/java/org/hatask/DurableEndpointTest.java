@@ -325,7 +325,7 @@ class DurableEndpointTest {
             assertThat(get("?after=" + after).body()).contains("'next'");
         }
         assertThat(get("?after=").statusCode()).isEqualTo(200);
-        assertThat(post("{\"action\": \"explode\"}").body()).contains("cancel, retry, pause, resume");
+        assertThat(post("{\"action\": \"explode\"}").body()).contains("cancel, retry, dismiss, pause, resume");
         assertThat(post("{\"action\": \"cancel\"}").statusCode()).isEqualTo(400);
         assertThat(post("{\"action\": \"pause\"}").statusCode()).isEqualTo(400);
         assertThat(post("{\"action\": \"cancel\", \"id\": \"nobody\"}").statusCode())

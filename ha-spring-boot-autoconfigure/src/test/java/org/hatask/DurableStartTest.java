@@ -58,7 +58,7 @@ class DurableStartTest {
     @Component("desk")
     static class Desk {
 
-        @HaTask(delivery = Delivery.DURABLE, role = Role.WORKER)
+        @HaTask(delivery = Delivery.DURABLE, role = Role.WORKER, onNodeLoss = NodeLoss.FAIL)
         public void note(String trade) {
             RUNS.computeIfAbsent(trade, id -> new AtomicInteger()).incrementAndGet();
         }

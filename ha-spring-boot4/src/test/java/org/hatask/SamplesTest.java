@@ -11,6 +11,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
+import java.sql.PreparedStatement;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.Collections;
@@ -181,7 +182,7 @@ class SamplesTest {
             jdbc.getJdbcTemplate().execute("CREATE ROLE app");
             for (Sample sample : samples) {
                 try {
-                    jdbc.update(sample.text(), Map.of("name", "desk", "epoch", 7L));
+                    jdbc.execute(sample.text(), Map.of("name", "desk", "epoch", 7L), PreparedStatement::execute);
                 } catch (RuntimeException e) {
                     mistakes.add(sample + ": " + e.getMessage());
                 }

@@ -5,9 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import org.hatask.Retry;
-import org.hatask.TaskContext;
-import org.hatask.DurableTask;
 import java.io.IOException;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
@@ -20,9 +17,12 @@ import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.hatask.Delivery;
+import org.hatask.DurableTask;
 import org.hatask.HaTask;
 import org.hatask.HaTasks;
 import org.hatask.Proof;
+import org.hatask.Retry;
+import org.hatask.TaskContext;
 import org.hatask.TaskState;
 import org.hatask.TestNodes;
 import org.hatask.WithoutLogin;
@@ -137,7 +137,10 @@ class HostileRowsTest {
 
     @Test
     void aCheckpointWithSharedListsInASetFailsItsTaskAfterTheConfiguredAttempts() {
-        String id = tasks.prepare("orders.resume").startAfter(Duration.ofDays(1)).submit().id();
+        String id = tasks.prepare("orders.resume")
+                .startAfter(Duration.ofDays(1))
+                .submit()
+                .id();
         String checkpoint = "[" + sharedListsInASet(1).replace('\'', '"') + "]";
         jdbc.update("UPDATE ha_task SET checkpoint = ?, due_at = 1 WHERE id = ?", checkpoint, id);
 
