@@ -71,6 +71,7 @@ class DeadWorkerIT extends ProcessTest {
         List<String> all = new ArrayList<>(List.of(properties));
         all.add("--proof.directory=" + runs);
         all.add("--ha.tasks.[repeatable].role=WORKER");
+        all.add("--ha.tasks.[once].on-node-loss=RERUN");
         startCluster(SESSION, Duration.ofSeconds(20), program(ProofNode.class), database, all.toArray(String[]::new));
     }
 
