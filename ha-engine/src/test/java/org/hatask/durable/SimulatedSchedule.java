@@ -25,8 +25,9 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.scheduling.annotation.Scheduled;
 
 /**
- * A schedule of a simulated cluster, due every second and with {@code onNodeLoss = FAIL}: each planned time has one run, or one that makes up for
- * it, and no run begins while another goes on. The nodes have several versions. Leases, supervisors and records are the real ones; what a node's threads do is played.
+ * A schedule of a simulated cluster that is due every second. Each planned time has one run, or one that makes up for it. With
+ * {@code onNodeLoss = RERUN} a run is repeated until it succeeds or is parked. With {@code FAIL} no run is repeated, and runs never overlap.
+ * The nodes have several versions. Leases, supervisors and records are the real ones; the threads of a node are simulated.
  */
 public final class SimulatedSchedule {
 
@@ -61,11 +62,16 @@ public final class SimulatedSchedule {
     private final Consumer<String> wrong;
     private final Consumer<String> teller;
     private final MemoryTaskStore store;
+    private final NodeLoss onNodeLoss;
     private final List<Worker> workers = new ArrayList<>();
 
     /** The first planned time to which no run has seen yet. */
     private @Nullable Instant expected;
 
+    /** The planned time of the last run, until that run has succeeded. */
+    private @Nullable Instant unfinished;
+
+    private long failedRuns;
     private int started;
 
     /**
@@ -76,6 +82,7 @@ public final class SimulatedSchedule {
         this.simulation = simulation;
         this.wrong = wrong;
         this.teller = teller;
+        this.onNodeLoss = simulation.chance(0.5) ? NodeLoss.RERUN : NodeLoss.FAIL;
         InstantSource time = () -> Instant.EPOCH.plusNanos(simulation.now());
         this.store = new MemoryTaskStore(time.withZone(ZoneOffset.UTC), 1000);
     }
@@ -105,6 +112,18 @@ public final class SimulatedSchedule {
     private void begins(Worker worker, TaskRecord run) {
         Instant planned = run.recurrence().next();
         teller.accept(worker + " runs what was planned for " + planned);
+        if (run.runAttempt() > 1) {
+            if (onNodeLoss == NodeLoss.FAIL || !planned.equals(unfinished)) {
+                wrong.accept(worker + " repeats the run for " + planned);
+            }
+            return;
+        }
+        long failed = run.recurrence().totals().failed();
+        if (unfinished != null && failed == failedRuns) {
+            wrong.accept("the run for " + unfinished + " neither succeeded nor counts as failed");
+        }
+        unfinished = planned;
+        failedRuns = failed;
         if (expected != null && !planned.equals(expected)) {
             wrong.accept(worker + " runs what was planned for " + planned + ", when it was the turn of " + expected);
         }
@@ -176,6 +195,9 @@ public final class SimulatedSchedule {
                 run = null;
                 return;
             }
+            if (onNodeLoss == NodeLoss.RERUN) {
+                return; // A rerun does not wait for the lease of a node that is cut off.
+            }
             workers.stream()
                     .filter(other -> other.process.isRunning() && other.run != null)
                     .filter(other -> other.run.startedAt().isAfter(held.startedAt()))
@@ -197,7 +219,7 @@ public final class SimulatedSchedule {
                     job.names().stream()
                             .collect(Collectors.toMap(
                                     name -> name,
-                                    name -> new ClaimRequest.Claimable(job.signature(), 0, others, NodeLoss.FAIL))),
+                                    name -> new ClaimRequest.Claimable(job.signature(), 0, others, onNodeLoss))),
                     Duration.ofSeconds(1),
                     1,
                     false);
@@ -221,10 +243,13 @@ public final class SimulatedSchedule {
             try {
                 // As ChangeWriter does: other nodes may have changed the declarations during the run.
                 TaskStore its = line.store();
-                its.replace(its.find(List.of(ended.id())).stream()
+                List<Boolean> written = its.replace(its.find(List.of(ended.id())).stream()
                         .filter(kept -> kept.isHeldBy(ended.lease().worker()) && kept.attempt() == ended.attempt())
                         .map(kept -> kept.succeeded(store.now(), "null"))
                         .toList());
+                if (written.contains(true)) {
+                    unfinished = null;
+                }
             } catch (StoreUnavailableException e) {
                 later(Duration.ofMillis(500), () -> write(ended));
             }
