@@ -47,6 +47,10 @@ class EndpointOfDevelopersTest {
     @WithoutLogin
     static class Application {}
 
+    @Configuration(proxyBeanMethods = false)
+    @Import({Application.class, OnNetty.class})
+    static class Reactive {}
+
     /** With the filter that reads the headers of proxies, and hides them from all behind it. */
     @Configuration(proxyBeanMethods = false)
     static class BehindProxy extends Application {
@@ -66,7 +70,13 @@ class EndpointOfDevelopersTest {
                 "org.springframework.boot.webmvc.autoconfigure.DispatcherServletAutoConfiguration",
                 "org.springframework.boot.webmvc.autoconfigure.error.ErrorMvcAutoConfiguration"
             })
-    static class WithoutSpringMvc {}
+    static class WithoutSpringMvc {
+
+        @Bean
+        Boot.ServletPath servletPath() {
+            return () -> "/";
+        }
+    }
 
     /** A servlet in the place of Jersey's, below an application path. */
     @Configuration(proxyBeanMethods = false)
@@ -87,7 +97,7 @@ class EndpointOfDevelopersTest {
     Path directory;
 
     private ConfigurableApplicationContext start(WebApplicationType type, String... properties) throws Exception {
-        return start(Application.class, type, properties);
+        return start(type == WebApplicationType.REACTIVE ? Reactive.class : Application.class, type, properties);
     }
 
     private ConfigurableApplicationContext start(Class<?> application, WebApplicationType type, String... properties)

@@ -18,6 +18,7 @@ import org.springframework.boot.autoconfigure.sql.init.SqlInitializationAutoConf
 import org.springframework.boot.autoconfigure.transaction.TransactionAutoConfiguration;
 import org.springframework.boot.autoconfigure.web.client.RestClientAutoConfiguration;
 import org.springframework.boot.autoconfigure.web.servlet.DispatcherServletAutoConfiguration;
+import org.springframework.boot.autoconfigure.web.servlet.DispatcherServletPath;
 import org.springframework.boot.autoconfigure.web.servlet.WebMvcAutoConfiguration;
 import org.springframework.http.HttpMethod;
 import org.springframework.security.web.util.matcher.RequestMatcher;
@@ -51,6 +52,9 @@ public final class Boot {
             AutoConfigurations.of(DispatcherServletAutoConfiguration.class, WebMvcAutoConfiguration.class);
 
     private Boot() {}
+
+    /** The actuator requires this bean whenever Spring MVC is on the class path. */
+    public interface ServletPath extends DispatcherServletPath {}
 
     /** Customises the registry of meters. */
     public interface MeterCustomizer extends MeterRegistryCustomizer<MeterRegistry> {}
