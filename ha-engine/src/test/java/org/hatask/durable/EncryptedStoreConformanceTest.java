@@ -222,6 +222,19 @@ abstract class EncryptedStoreConformanceTest extends TaskStoreConformanceTest {
     }
 
     @Test
+    void aRedirectedIdempotencyKeyFindsNoOtherTask() {
+        submit(task("mail").key("mine").build(store));
+        submit(task("bill").key("theirs").build(store));
+        TaskRecord theirs = submit(task("mail").key("theirs").build(store));
+
+        jdbc.update("UPDATE ha_task_key SET id = ?", theirs.id());
+
+        assertThat(store.find("mail", "mine")).isEmpty();
+        assertThat(store.find("bill", "theirs")).isEmpty();
+        assertThat(store.find("mail", "theirs")).contains(theirs);
+    }
+
+    @Test
     void aNodeWithoutTheKeyChangesNothingAndReportsIt() {
         List<TaskRecord> tasks = new ArrayList<>(fill(store));
         tasks.add(submitSecret(store));

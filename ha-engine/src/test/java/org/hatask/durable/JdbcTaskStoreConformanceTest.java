@@ -810,6 +810,78 @@ abstract class JdbcTaskStoreConformanceTest extends TaskStoreConformanceTest {
                 .isEqualTo("UNREADABLE:FROZEN");
     }
 
+    @Test
+    void extremeNumbersInOneRowStopNoOtherTask() {
+        register("w.1");
+        List<String> changes = new ArrayList<>();
+        for (long value : new long[] {Long.MAX_VALUE, Long.MAX_VALUE - 1, 1L << 40, -Long.MAX_VALUE, Long.MIN_VALUE}) {
+            for (String column : List.of("version", "submitted_at", "due_at", "expires_at", "ended_at", "failed_at")) {
+                changes.add(column + " = " + value);
+            }
+            jdbc.update("INSERT INTO ha_task_worker (cluster, worker, lease_end) VALUES ('shop', ?, ?)", "w" + value, value);
+        }
+        for (String column : List.of("max_attempts", "attempts_before", "failures", "node_deaths")) {
+            changes.addAll(List.of(column + " = " + Integer.MAX_VALUE, column + " = " + Integer.MIN_VALUE));
+        }
+        for (String change : changes) {
+            for (String state : List.of(
+                    "state = 'PENDING'",
+                    "state = 'LEASED', worker = 'gone', node_id = 'n9'",
+                    change.startsWith("ended_at") ? "state = 'FAILED'" : "state = 'FAILED', ended_at = 1")) {
+                corrupt("ha_task", state + ", " + change, submit(task("mail").build(newest)));
+            }
+        }
+        TaskRecord honest = submit(task("mail").build(newest));
+
+        // Lists come last, because they quarantine the rows that the other statements must survive.
+        assertThat(newest.counts().oldestDue()).isPositive();
+        assertThat(newest.waiting()).isNotEmpty();
+        assertThat(newest.failedRuns(100)).isNotEmpty();
+        assertThat(newest.claim(request("w.1", ALL, 200)))
+                .extracting(TaskRecord::id)
+                .contains(honest.id());
+        newest.release("w.1");
+        newest.expire(newest.now().plusSeconds(60));
+        Instant now = newest.now();
+        assertThat(newest.replace(newest.abandoned(200).stream()
+                        .map(task -> task.state() == TaskState.LEASED ? task.givenBack(now) : task.lost(now, "lost", 3))
+                        .toList()))
+                .containsOnly(true);
+        newest.replace(
+                newest.outdated(200).stream().map(task -> task.expired(now)).toList());
+        newest.tidy();
+        assertThat(newest.prune(now.minusSeconds(60), 200)).isPositive();
+        assertThat(newest.list(new TaskQuery(null, Set.of(), null, 200)))
+                .extracting(TaskRecord::id)
+                .contains(honest.id());
+        assertThat(find(honest.id()).state().isHeld()).isFalse();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aRowWhoseIdIsInTheHistoryIsQuarantinedAndTheOthersFinish(boolean alreadyEnded) {
+        TaskRecord old = change(submit(task("mail").build(newest)).cancel(newest.now()));
+        newest.tidy();
+        TaskRecord planted = submit(task("mail").build(newest));
+        TaskRecord honest = submit(task("mail").build(newest));
+        corrupt("ha_task_history", "version = 1, id = '" + planted.id() + "'", old);
+        assertThat(newest.summaries(List.of(planted.id()))).hasSize(1);
+
+        if (alreadyEnded) {
+            corrupt("ha_task", "state = 'CANCELLED', ended_at = 1", planted);
+            change(honest.cancel(newest.now()));
+        } else {
+            assertThat(newest.replace(List.of(planted.cancel(newest.now()), honest.cancel(newest.now()))))
+                    .endsWith(true);
+        }
+        newest.tidy();
+
+        assertThat(jdbc.queryForObject("SELECT state FROM ha_task", String.class))
+                .startsWith("UNREADABLE:");
+        assertThat(jdbc.queryForList("SELECT state FROM ha_task_history", String.class))
+                .containsExactly("CANCELLED", "CANCELLED");
+    }
+
     private void corrupt(String table, String how, TaskRecord task) {
         assertThat(jdbc.update("UPDATE " + table + " SET " + how + " WHERE id = ?", task.id()))
                 .isEqualTo(1);

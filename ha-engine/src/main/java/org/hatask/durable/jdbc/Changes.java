@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.IntStream;
+import org.hatask.TaskStoreException;
 import org.hatask.durable.TaskRecord;
 
 /** Puts records in the place of those that they were made from, many in one batch. */
@@ -18,10 +19,12 @@ final class Changes {
 
     private final Connections connections;
     private final History history;
+    private final SetAside setAside;
 
-    Changes(Connections connections, History history) {
+    Changes(Connections connections, History history, SetAside setAside) {
         this.connections = connections;
         this.history = history;
+        this.setAside = setAside;
     }
 
     /** @return for each whether it was changed */
@@ -84,14 +87,27 @@ final class Changes {
                 sorted.stream().filter(task -> task.state().isFinal()).toList();
         List<TaskRecord> open =
                 sorted.stream().filter(task -> !task.state().isFinal()).toList();
-        Set<String> replaced = ended.isEmpty() || open.isEmpty()
-                ? connections.statement(statements -> changeAll(statements, open, ended))
-                : connections.transaction(statements -> changeAll(statements, open, ended));
+        Set<String> replaced;
+        try {
+            replaced = changeAll(open, ended);
+        } catch (TaskStoreException e) {
+            Set<String> duplicates = setAside.markDuplicates(
+                    () -> ended.stream().map(TaskRecord::id).toList(), e);
+            List<TaskRecord> others = new ArrayList<>(ended);
+            others.removeIf(task -> duplicates.contains(task.id()));
+            replaced = changeAll(open, others);
+        }
         boolean[] done = new boolean[sorted.size()];
         for (int i = 0; i < done.length; i++) {
             done[i] = replaced.contains(sorted.get(i).id());
         }
         return done;
+    }
+
+    private Set<String> changeAll(List<TaskRecord> open, List<TaskRecord> ended) {
+        return ended.isEmpty() || open.isEmpty()
+                ? connections.statement(statements -> changeAll(statements, open, ended))
+                : connections.transaction(statements -> changeAll(statements, open, ended));
     }
 
     /** @return ids of those that were changed */

@@ -4,6 +4,7 @@ import java.sql.SQLException;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import org.hatask.TaskStoreException;
 import org.hatask.durable.TaskRecord;
 
 /** Moves tasks that have ended out of the way, back when somebody retries them, and deletes them in the end. */
@@ -15,20 +16,30 @@ final class History {
     private static final int MOST_ROUNDS = 20;
 
     private final Connections connections;
+    private final SetAside setAside;
 
-    History(Connections connections) {
+    History(Connections connections, SetAside setAside) {
         this.connections = connections;
+        this.setAside = setAside;
     }
 
     /** Moves finished tasks to the history and skips locked rows. Returns whether more may be left. */
     boolean moveEnded() {
         for (int round = 0; round < MOST_ROUNDS; round++) {
-            int moved = connections.transaction(History::moveSome);
-            if (moved < AT_ONCE) {
-                return false;
+            try {
+                if (connections.transaction(History::moveSome) < AT_ONCE) {
+                    return false;
+                }
+            } catch (TaskStoreException e) {
+                setAside.markDuplicates(() -> connections.transaction(History::lockEnded), e);
             }
         }
         return true;
+    }
+
+    private static List<String> lockEnded(Statements statements) throws SQLException {
+        return statements.query(
+                statements.sql().lockEnded(), parameters -> parameters.number(AT_ONCE), row -> row.getString(1));
     }
 
     private static int moveSome(Statements statements) throws SQLException {
@@ -36,8 +47,7 @@ final class History {
         if (sql.database.returnsWhatItChanged()) {
             return statements.update(sql.moveAndCount(), parameters -> parameters.number(AT_ONCE));
         }
-        List<String> ids =
-                statements.query(sql.lockEnded(), parameters -> parameters.number(AT_ONCE), row -> row.getString(1));
+        List<String> ids = lockEnded(statements);
         if (!ids.isEmpty()) {
             List<String> padded = Lists.padded(ids);
             statements.update(sql.copyToHistory(padded.size()), parameters -> parameters.texts(padded));

@@ -102,10 +102,10 @@ public final class JdbcTaskStore implements TaskStore, ReservedAccess, Initializ
         clock = forWorker
                 ? new DatabaseClock(() -> connections.once(JdbcTaskStore::millis), System::nanoTime)
                 : reserved.clock;
-        history = new History(connections);
-        changes = new Changes(connections, history);
-        keyScan = forWorker ? new KeyScan(pools.requests(), System::nanoTime) : reserved.keyScan;
         setAside = new SetAside(connections, settings);
+        history = new History(connections, setAside);
+        changes = new Changes(connections, history, setAside);
+        keyScan = forWorker ? new KeyScan(pools.requests(), System::nanoTime) : reserved.keyScan;
         operators = new Operators(connections, setAside);
     }
 
@@ -246,7 +246,10 @@ public final class JdbcTaskStore implements TaskStore, ReservedAccess, Initializ
                 statements.sql().ownerOf,
                 parameters -> wanted.bind(parameters, statements.sql().database),
                 row -> row.getString(1)));
-        return find(owners).stream().findFirst();
+        // The table of keys is not authenticated, so its row may point to another task.
+        return find(owners).stream()
+                .filter(found -> task.equals(found.task()) && key.equals(found.key()))
+                .findFirst();
     }
 
     @Override

@@ -177,7 +177,9 @@ final class Operators {
         return connections.once(statements -> statements.query(
                 statements.sql().failedRuns(atMost),
                 parameters -> Sql.bindNameAfter(Sql.bindNameAfter(parameters, name), name),
-                row -> new FailedRun(row.getString(1), row.getString(2), Instant.ofEpochMilli(row.getLong(3)))));
+                // The age of a time long before 1970 would overflow in milliseconds.
+                row -> new FailedRun(
+                        row.getString(1), row.getString(2), Instant.ofEpochMilli(Math.max(0, row.getLong(3))))));
     }
 
     List<TaskRecord> list(TaskQuery query) {

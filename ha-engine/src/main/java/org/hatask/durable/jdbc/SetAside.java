@@ -1,8 +1,13 @@
 package org.hatask.durable.jdbc;
 
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.hatask.TaskStoreException;
 import org.hatask.cluster.OneLine;
+import org.hatask.durable.StoreUnavailableException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -40,6 +45,38 @@ final class SetAside {
         return marked;
     }
 
+    /**
+     * Quarantines those of the tasks that cannot move to the history, because the history already has their id.
+     *
+     * @param failure the error of the statement that tried to move them
+     * @return the ids of these tasks; never empty
+     * @throws TaskStoreException the given failure, if it has another cause
+     */
+    Set<String> markDuplicates(Supplier<List<String>> ids, TaskStoreException failure) {
+        if (failure instanceof StoreUnavailableException) {
+            throw failure;
+        }
+        List<TaskRows.Unreadable> rows = new ArrayList<>();
+        for (List<String> some : Lists.parts(ids.get(), Sql.MAX_LIST)) {
+            rows.addAll(connections.once(statements -> statements.query(
+                    statements.sql().duplicates(some.size()),
+                    parameters -> parameters.texts(some),
+                    row -> new TaskRows.Unreadable(
+                            row.getString(1),
+                            row.getLong(2),
+                            row.getString(3),
+                            row.getString(4),
+                            "the history has another row with its id"))));
+        }
+        if (rows.isEmpty()) {
+            throw failure;
+        }
+        mark(rows.stream()
+                .filter(row -> !row.state().startsWith(TaskRows.SET_ASIDE))
+                .toList());
+        return rows.stream().map(TaskRows.Unreadable::id).collect(Collectors.toSet());
+    }
+
     private int mark(TaskRows.Unreadable row) {
         String state = TaskRows.SET_ASIDE + row.state();
         int marked = connections.transaction(statements -> {
@@ -50,6 +87,9 @@ final class SetAside {
                         .text(row.id())
                         .number(row.version())
                         .text(row.state()));
+                if (hit > 0) {
+                    break;
+                }
             }
             return hit;
         });

@@ -196,7 +196,8 @@ final class Sql {
                 + database.unlessItIsThere("cluster, task, idempotency_key", "id");
         deleteKey = "DELETE FROM " + keys + " WHERE " + ours + " AND task = ? AND idempotency_key = ?";
         ownerOf = "SELECT id FROM " + keys + " WHERE " + ours + " AND task = ? AND idempotency_key = ?";
-        moveBack = "DELETE FROM " + history + " WHERE id = ? AND version = ?";
+        moveBack = "DELETE FROM " + history + " WHERE id = ? AND version = ? AND NOT EXISTS (SELECT 1 FROM " + tasks
+                + " t WHERE t.id = " + history + ".id)";
         // Uses an ordered range instead of an equality.
         // PostgreSQL reads the whole table if it estimates that the value of an equality is common.
         heldBy = "SELECT " + SUMMARY + ", worker, node_id FROM " + indexed(tasks, "_held")
@@ -354,7 +355,8 @@ final class Sql {
                 + " oldest AS (SELECT * FROM wanted w, LATERAL (" + estimatedAtMost(oldest + limit(asked), estimate)
                 + ") r), filled AS (SELECT task, signature, left_millis FROM oldest GROUP BY 1, 2, 3"
                 + " HAVING COUNT(*) = (SELECT " + asked + "))"
-                + " UPDATE " + tasks + " SET version = version + 1, worker = ?, node_id = ?, state = " + begun
+                + " UPDATE " + tasks + " SET version = LEAST(version, " + TaskRows.MAX_VERSION + ") + 1,"
+                + " worker = ?, node_id = ?, state = " + begun
                 + "'RUNNING' ELSE 'LEASED' END, attempts = " + begun
                 + "(CAST(? AS text[]))[array_position(CAST(? AS text[]), task)] ELSE attempts END, last_node_id = "
                 + begun + "? ELSE last_node_id END WHERE id = ANY (ARRAY(SELECT l.id FROM (" + candidates
@@ -376,9 +378,10 @@ final class Sql {
 
     /** Locks those candidates that are unchanged and not locked. Parameters: ids; each id with its version; worker; how many. */
     String lockCandidates(int ids) {
+        String version = database == Database.H2 ? "CAST(? AS BIGINT)" : "? + 0";
         return "SELECT " + ALL_COLUMNS + " FROM " + tasks + database.keptTo("PRIMARY") + " WHERE id IN (" + list(ids)
-                + ") AND version = CASE id" + " WHEN ? THEN ? + 0".repeat(ids) + " END AND EXISTS (SELECT 1 FROM "
-                + workers + " w WHERE w." + ours + " AND w.worker = ?) ORDER BY id LIMIT ? FOR UPDATE SKIP LOCKED";
+                + ") AND version = CASE id" + (" WHEN ? THEN " + version).repeat(ids)
+                + " END AND EXISTS (SELECT 1 FROM " + workers + " w WHERE w." + ours + " AND w.worker = ?) ORDER BY id LIMIT ? FOR UPDATE SKIP LOCKED";
     }
 
     /** Selects name, signature and hash of the next queue. Parameters: {@link #bindNameAfter}, or a name and the lowest hash. */
@@ -400,7 +403,7 @@ final class Sql {
 
     /** Selects for how many milliseconds the first task of a queue has been due. Parameters: name, signature. */
     String oldestDue() {
-        return "SELECT " + time + " - MIN(ready_at) FROM ("
+        return "SELECT " + time + " - MIN(GREATEST(ready_at, 0)) FROM ("
                 + first(queue("ready_at, outdated_at", "?", "?", time, false), Claim.SKIPPED_AT_MOST)
                 + ") q WHERE " + isNotOutdated();
     }
@@ -551,6 +554,12 @@ final class Sql {
                         + (condition.isEmpty() ? "" : " AND failed_at IS NULL")
                 : ordered;
         return "SELECT " + columns + rows + " FOR UPDATE SKIP LOCKED";
+    }
+
+    /** Selects id, version, name and state of those tasks whose id is also in the history. Parameters: ids. */
+    String duplicates(int ids) {
+        return "SELECT t.id, t.version, t.task, t.state FROM " + tasks + " t JOIN " + history
+                + " h ON h.id = t.id WHERE t.id IN (" + list(ids) + ")";
     }
 
     String copyToHistory(int ids) {

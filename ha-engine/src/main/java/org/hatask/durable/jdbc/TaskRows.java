@@ -5,6 +5,7 @@ import java.sql.SQLException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -26,6 +27,9 @@ final class TaskRows {
 
     /** The attempts of a task that has not been begun. */
     static final String NO_ATTEMPTS = "[]";
+
+    /** No task is changed this often. A row with a higher version is quarantined before the version can overflow. */
+    static final long MAX_VERSION = Long.MAX_VALUE / 2;
 
     private final List<TaskRecord> tasks = new ArrayList<>();
     private final List<Unreadable> unreadable = new ArrayList<>();
@@ -71,6 +75,9 @@ final class TaskRows {
             Statements.Binder binder = parameters -> parameters.texts(padded).texts(padded);
             rows.addAll(payloads ? of(statements, statement, binder) : summaries(statements, statement, binder));
         }
+        // A restored or planted row may have the id of a row in the other table.
+        Set<String> seen = new HashSet<>();
+        rows.tasks.removeIf(task -> !seen.add(task.id()));
         return rows;
     }
 
@@ -120,6 +127,10 @@ final class TaskRows {
     }
 
     private static TaskRecord read(ResultSet row, boolean payloads, SealedColumns sealed) throws SQLException {
+        long version = row.getLong("version");
+        if (version < 0 || version > MAX_VERSION) {
+            throw new IllegalArgumentException("its version is out of range");
+        }
         TaskState state =
                 state(row.getString("state")).orElseThrow(() -> new IllegalArgumentException("its state is unknown"));
         List<TaskAttempt> attempts = attempts(Objects.requireNonNull(sealed.read(row, "attempts", payloads)));
@@ -127,7 +138,7 @@ final class TaskRows {
         String recurrence = sealed.read(row, "recurrence", payloads);
         return new TaskRecord(
                 row.getString("id"),
-                row.getLong("version"),
+                version,
                 row.getString("task"),
                 row.getString("signature"),
                 Objects.requireNonNull(sealed.read(row, "arguments", payloads)),

@@ -212,7 +212,10 @@ public final class ZooKeeperTaskStore implements TaskStore {
         }
         String id = deadline.get(keeper.fetchText(layout.key(task, key)));
         if (id != null) {
-            return find(List.of(id)).stream().findFirst();
+            // The znode of a key is not authenticated, so it may point to another task.
+            return find(List.of(id)).stream()
+                    .filter(found -> task.equals(found.task()) && key.equals(found.key()))
+                    .findFirst();
         }
         // There is none, or the connection got lost: when it is back, memory knows.
         deadline.awaitTruth();
