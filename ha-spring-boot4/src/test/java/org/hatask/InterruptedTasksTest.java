@@ -11,6 +11,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.RejectedExecutionException;
 import org.hatask.actuate.HaEndpoint;
 import org.hatask.autoconfigure.HaEndpointAutoConfiguration;
 import org.hatask.durable.TaskAttempt;
@@ -26,8 +27,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
+import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
+import org.springframework.context.event.ContextClosedEvent;
 import org.springframework.stereotype.Component;
 
 /** Tasks that catch the engine's interrupt and return, as most Java code does. */
@@ -112,6 +115,28 @@ class InterruptedTasksTest {
         @HaTask(delivery = Delivery.DURABLE, role = Role.WORKER)
         public void parent(String job) {
             self.getObject().direct(job);
+        }
+
+        @HaTask(delivery = Delivery.DURABLE, role = Role.MASTER)
+        public void wrapping(String job) {
+            try {
+                self.getObject().onWorker(job);
+            } catch (HaException e) {
+                throw new IllegalStateException(e);
+            }
+        }
+
+        @HaTask(role = Role.WORKER, timeout = "1m")
+        public void onWorker(String job) {
+            work(job);
+        }
+
+        @HaTask(delivery = Delivery.DURABLE)
+        public void rejected(String job) {
+            work(job);
+            if (starts(job).size() == 1) {
+                throw new IllegalStateException(new RejectedExecutionException("The executor is shut down"));
+            }
         }
 
         private void work(String job) {
@@ -271,6 +296,38 @@ class InterruptedTasksTest {
         assertThat(awaitState(id, TaskState.SUCCEEDED).attempts())
                 .extracting(TaskAttempt::end)
                 .containsExactly(TaskAttempt.End.INTERRUPTED, TaskAttempt.End.SUCCEEDED);
+    }
+
+    @Test
+    @Proof
+    void aDurableTaskWhoseDirectCallLosesItsNodeStartsAgainUpToThePoisonLimit() {
+        String id = submit("jobs.wrapping", "callee");
+
+        for (int start = 1; start <= 2; start++) {
+            String node = nodeOfStart(start, "callee");
+            nodes.kill(node);
+            nodes.restart(node);
+        }
+
+        assertThat(awaitState(id, TaskState.PARKED).attempts())
+                .extracting(TaskAttempt::end)
+                .containsExactly(TaskAttempt.End.LOST, TaskAttempt.End.LOST);
+    }
+
+    @Test
+    void aRejectedExecutionIsAnInterruptionOnlyDuringAShutdown() {
+        gate("running").countDown();
+        awaitState(submit("jobs.rejected", "running"), TaskState.FAILED);
+
+        String id = submit("jobs.rejected", "stopping");
+        String node = nodeOfStart(1, "stopping");
+        ApplicationContext context = nodes.node(node).context();
+        // Spring's executors shut down on this event, before any lifecycle stops.
+        context.publishEvent(new ContextClosedEvent(context));
+        gate("stopping").countDown();
+
+        assertThat(awaitState(id, TaskState.SUCCEEDED).lastNode()).isNotEqualTo(node);
+        nodes.restart(node);
     }
 
     @Test

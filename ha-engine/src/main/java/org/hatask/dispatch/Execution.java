@@ -1,5 +1,6 @@
 package org.hatask.dispatch;
 
+import java.net.ConnectException;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -555,7 +556,11 @@ final class Execution {
         boolean entitled = task.isRun()
                 ? !unknown.timedOut()
                 : unknown.cause() == Outcome.Unknown.Cause.INTERRUPTED && retry.allowsAnother(1);
-        return entitled && task.onNodeLoss() == NodeLoss.RERUN && reruns < MAX_RERUNS;
+        return entitled && mayRerun();
+    }
+
+    private boolean mayRerun() {
+        return task.onNodeLoss() == NodeLoss.RERUN && reruns < MAX_RERUNS;
     }
 
     private boolean mayRepeat(Outcome.Unknown unknown, HaException error) {
@@ -589,7 +594,9 @@ final class Execution {
         if (outcome instanceof Outcome.Succeeded succeeded) {
             succeeded(succeeded);
         } else if (outcome instanceof Outcome.Failed failed) {
-            again(node, failed.error(), Ending.FAILED, retry.covers(failed), true);
+            boolean rerun = task.isRun() && mayRerun() && (failed.isInterruptedCall() || failed.isLostCall());
+            reruns += rerun ? 1 : 0;
+            again(node, failed.error(), Ending.FAILED, rerun || retry.covers(failed), !rerun);
         } else if (outcome instanceof Outcome.Unknown unknown) {
             HaException error = unknownError(node, unknown);
             boolean rerun = isRerun(unknown);
@@ -679,9 +686,11 @@ final class Execution {
         HaException error = unknown.timedOut()
                 ? new TaskTimeoutException(message, taskId, node.id(), null)
                 : new TaskOutcomeUnknownException(message, taskId, node.id(), null);
+        // A durable task or scheduled run that fails with this exception counts as interrupted or lost, too.
         if (unknown.cause() == Outcome.Unknown.Cause.INTERRUPTED) {
-            // A durable task that fails with this exception counts as interrupted, too.
             error.addSuppressed(new InterruptedException(unknown.reason()));
+        } else if (unknown.cause() == Outcome.Unknown.Cause.LOST) {
+            error.addSuppressed(new ConnectException(unknown.reason()));
         }
         return error;
     }

@@ -3,12 +3,9 @@ package org.hatask.durable;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.UnaryOperator;
-import java.util.stream.Stream;
 import org.hatask.StaleEpochException;
-import org.hatask.TaskOutcomeUnknownException;
 import org.hatask.TaskState;
 import org.hatask.TaskTimeoutException;
 import org.hatask.dispatch.RetryPolicy;
@@ -52,8 +49,15 @@ final class AttemptEnds {
         if (outcome instanceof Outcome.Succeeded succeeded) {
             return succeeded(task, succeeded);
         }
-        if (outcome instanceof Outcome.Failed failed && isInterruptedCall(failed.error())) {
+        if (outcome instanceof Outcome.Failed failed && failed.isInterruptedCall()) {
             return record -> record.interrupted(store.now(), "A task that it had called was interrupted.");
+        }
+        if (outcome instanceof Outcome.Failed failed
+                && failed.isLostCall()
+                && held.record().rerunsOnNodeLoss()) {
+            // This counts towards the poison limit, because the call may have killed the node.
+            return record -> record.lost(
+                    store.now(), "A task that it had called lost its node.", TaskSupervisor.DEATHS_TO_PARK);
         }
         if (outcome instanceof Outcome.Failed failed) {
             UnaryOperator<TaskRecord> failure = failed(task, failed);
@@ -87,26 +91,13 @@ final class AttemptEnds {
                                 + ", which stopped or could not renew its lease.");
     }
 
-    /** Returns whether the task failed because the engine interrupted one of its direct calls, on any node. */
-    private static boolean isInterruptedCall(Throwable error) {
-        return causes(error)
-                .filter(TaskOutcomeUnknownException.class::isInstance)
-                .flatMap(unknown -> Stream.of(unknown.getSuppressed()))
-                .anyMatch(InterruptedException.class::isInstance);
-    }
-
-    /** The limit ends a cycle of causes. */
-    private static Stream<Throwable> causes(Throwable error) {
-        return Stream.iterate(error, Objects::nonNull, Throwable::getCause).limit(20);
-    }
-
     /**
      * Returns whether the fence may have refused the task before this node was notified of its demotion. A second refusal in the same
      * epoch is a failure: the node is still master, so the fence would refuse every attempt.
      */
     private static boolean isFirstFenceRefusal(TaskRecord record, Outcome.Failed failed) {
         return record.epoch() != 0
-                && causes(failed.error()).anyMatch(StaleEpochException.class::isInstance)
+                && failed.isCausedBy(StaleEpochException.class)
                 && record.attempts().stream()
                         .noneMatch(earlier -> earlier.epoch() == record.epoch() && FENCED.equals(earlier.error()));
     }

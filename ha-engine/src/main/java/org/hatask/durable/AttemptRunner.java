@@ -3,7 +3,12 @@ package org.hatask.durable;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
@@ -12,6 +17,8 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.UnaryOperator;
+import org.hatask.NoMasterException;
+import org.hatask.NoNodeAvailableException;
 import org.hatask.Role;
 import org.hatask.TaskState;
 import org.hatask.cluster.Partition;
@@ -42,6 +49,13 @@ final class AttemptRunner {
     /** An attempt that was told to stop at its timeout is given up after this. */
     private static final Duration DEAF_AFTER = Duration.ofSeconds(2);
 
+    /** The exceptions that a shutdown causes in a task: the application's executors close, and other nodes stop too. */
+    private static final List<Class<? extends Throwable>> SHUTDOWN_ERRORS = List.of(
+            RejectedExecutionException.class,
+            CancellationException.class,
+            NoNodeAvailableException.class,
+            NoMasterException.class);
+
     private final TaskStore store;
     private final WorkerLease lease;
     private final Hand hand;
@@ -58,6 +72,9 @@ final class AttemptRunner {
     private final ChangeWriter writer;
     private final LongAdder superseded = new LongAdder();
     private final AtomicReference<Stopping> stopping = new AtomicReference<>(Stopping.NO);
+
+    /** The names of the tasks that have failed because this node is shutting down. */
+    private final Set<String> leftToOthers = ConcurrentHashMap.newKeySet();
 
     /** Whether this node stops, and why. A failure of the engine counts towards the poison limit, because a task may have caused it. */
     private enum Stopping {
@@ -126,6 +143,11 @@ final class AttemptRunner {
         });
     }
 
+    /** Returns whether this node would start an attempt of the task now. */
+    boolean admits(TaskDefinition task) {
+        return !leftToOthers.contains(task.name()) && executor.admits(task, partition(task));
+    }
+
     /** Groups that have a master for each key have no durable tasks. */
     static Partition partition(TaskDefinition task) {
         return task.group().isEmpty() ? Partition.CLUSTER : new Partition(task.group(), 0);
@@ -144,7 +166,7 @@ final class AttemptRunner {
         boolean entitled = task.role() != Role.MASTER || epoch != 0 && (!begun || given.epoch() == epoch);
         if (!lease.isHeldBy(held.worker())) {
             end(held, record -> record.givenBack(store.now()));
-        } else if (!entitled || !executor.admits(task, partition(task))) {
+        } else if (!entitled || !admits(task)) {
             end(held, record -> record.givenBack(store.now().plus(pollInterval)));
         } else if (begun) {
             execute(held, epoch);
@@ -230,6 +252,13 @@ final class AttemptRunner {
 
     /** Results and exceptions of the application have code of their own, which may fail. */
     private UnaryOperator<TaskRecord> stepAfter(TaskInHand held, @Nullable Outcome outcome, @Nullable Throwable error) {
+        if (stopping.get() != Stopping.NO
+                && outcome instanceof Outcome.Failed failed
+                && SHUTDOWN_ERRORS.stream().anyMatch(failed::isCausedBy)) {
+            leftToOthers.add(held.task().name());
+            String type = failed.error().getClass().getName();
+            return stepAfter(held, Outcome.Unknown.interrupted("the shutdown of its node caused a " + type), null);
+        }
         boolean interrupted = outcome instanceof Outcome.Cancelled
                 || outcome instanceof Outcome.Unknown unknown && unknown.cause() == Outcome.Unknown.Cause.INTERRUPTED;
         if (interrupted && stopping.get() == Stopping.ENGINE_FAILED) {

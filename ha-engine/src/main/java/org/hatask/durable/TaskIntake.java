@@ -153,9 +153,7 @@ final class TaskIntake {
     private Map<String, ClaimRequest.Claimable> executable(ClusterView view) {
         Map<String, ClaimRequest.Claimable> executable = new HashMap<>();
         for (TaskDefinition task : registry.all()) {
-            if (task.isRecorded()
-                    && hasRole(view, task)
-                    && parts.executor().admits(task, AttemptRunner.partition(task))) {
+            if (task.isRecorded() && hasRole(view, task) && runner.admits(task)) {
                 executable.put(
                         task.name(),
                         new ClaimRequest.Claimable(

@@ -351,8 +351,8 @@ public record TaskRecord(
     }
 
     /**
-     * By a supervisor when its worker is gone, or by a worker that stops while the method still runs: RUNNING → PENDING, FAILED or
-     * PARKED.
+     * By a supervisor when its worker is gone, or by a worker that stops while the method still runs or whose nested call has lost
+     * its node: RUNNING → PENDING, FAILED or PARKED.
      *
      * @param why in words
      * @param deathsToPark with how many dead nodes a task is parked
@@ -366,8 +366,8 @@ public record TaskRecord(
             if (counts && change.nodeDeaths >= deathsToPark && !cancelRequested) {
                 change.failure = new TaskFailure(
                         TaskFailure.Kind.POISON,
-                        change.nodeDeaths + " nodes died while they executed it, the last one in attempt " + attempt()
-                                + ". Retry it when it is sure not to kill another.",
+                        change.nodeDeaths + " nodes died while they executed it or its calls, the last one in attempt "
+                                + attempt() + ". Retry it when it is sure not to kill another.",
                         null);
                 change.release(TaskState.PARKED, now);
             } else {

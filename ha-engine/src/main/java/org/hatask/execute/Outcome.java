@@ -1,8 +1,12 @@
 package org.hatask.execute;
 
+import java.net.ConnectException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.hatask.TaskOutcomeUnknownException;
 import org.hatask.TaskResultException;
 import org.jspecify.annotations.Nullable;
 
@@ -64,6 +68,32 @@ public sealed interface Outcome {
         /** The failure of an exception that was thrown in this process. */
         public static Failed of(Throwable error) {
             return new Failed(error, TypeNames.of(error));
+        }
+
+        /** Returns whether the exception or one of its causes has this type. */
+        public boolean isCausedBy(Class<? extends Throwable> type) {
+            return causes().anyMatch(type::isInstance);
+        }
+
+        /** Returns whether the task failed because the engine interrupted one of its direct calls, on any node. */
+        public boolean isInterruptedCall() {
+            return hasUnknownCall(InterruptedException.class);
+        }
+
+        /** Returns whether the task failed because one of its direct calls lost its node. */
+        public boolean isLostCall() {
+            return hasUnknownCall(ConnectException.class);
+        }
+
+        private boolean hasUnknownCall(Class<? extends Throwable> mark) {
+            return causes().filter(TaskOutcomeUnknownException.class::isInstance)
+                    .flatMap(unknown -> Stream.of(unknown.getSuppressed()))
+                    .anyMatch(mark::isInstance);
+        }
+
+        /** The limit ends a cycle of causes. */
+        private Stream<Throwable> causes() {
+            return Stream.iterate(error, Objects::nonNull, Throwable::getCause).limit(20);
         }
 
         @Override

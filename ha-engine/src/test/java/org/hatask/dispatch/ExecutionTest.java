@@ -1135,6 +1135,18 @@ class ExecutionTest {
     }
 
     @Test
+    void aScheduledRunRestartsWhenItsNestedCallLosesItsNode() {
+        Execution nested = execution("any", false, TaskDefinition.NO_LIMIT);
+        nested.judge(tried(nested.next()).node(), DIED);
+        Throwable lost = ((Step.Throw) nested.next()).error();
+        Execution run = execution(Tasks.of(Desk.class, "any").asRun(), false, null);
+
+        run.judge(tried(run.next()).node(), Outcome.Failed.of(new IllegalStateException(lost)));
+
+        assertThat(run.next()).isInstanceOf(Step.Try.class);
+    }
+
+    @Test
     void aTaskWithoutATimeoutGivesItsNestedCallsTheirOwn() {
         Step.Try nested = tried(execution("any", false, TaskDefinition.NO_LIMIT).next());
 

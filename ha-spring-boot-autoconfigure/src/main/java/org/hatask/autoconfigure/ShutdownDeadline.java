@@ -92,6 +92,8 @@ final class ShutdownDeadline
         if (event.getApplicationContext() != context) {
             return;
         }
+        // Spring's executors close on this event, so durable tasks must see the shutdown before the lifecycles stop.
+        context.getBeanProvider(TaskManager.class).ifAvailable(TaskManager::stop);
         Environment environment = context.getEnvironment();
         drainEnd = System.nanoTime() + drainTimeout(environment).toNanos();
         if (!Binder.get(environment).bind(PROPERTY, Duration.class).isBound()) {
