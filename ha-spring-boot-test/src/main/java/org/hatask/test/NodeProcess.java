@@ -183,6 +183,7 @@ final class NodeProcess {
                 return; // The application has closed it.
             }
             context.getBean(TaskExecutor.class).close();
+            releaseWorker();
             context.getBeansOfType(DataSource.class, false, false).values().forEach(this::closePool);
         } catch (RuntimeException e) {
             log.warn("Node {} does not end as it should", id, e);
@@ -190,6 +191,14 @@ final class NodeProcess {
             halted.complete(null);
             context.close();
             closed.complete(null);
+        }
+    }
+
+    private void releaseWorker() {
+        try {
+            tasks.releaseWorker();
+        } catch (RuntimeException e) {
+            log.warn("The lease of node {} could not be released and has to expire: {}", id, e.toString());
         }
     }
 

@@ -27,6 +27,9 @@ final class TaskStoreConnection implements BeanPostProcessor {
 
     private volatile boolean cut;
 
+    /** Releases the node's latest registration as a worker. */
+    private volatile Runnable release = () -> {};
+
     TaskStoreConnection(MovableClock clock) {
         this.clock = clock;
     }
@@ -60,6 +63,11 @@ final class TaskStoreConnection implements BeanPostProcessor {
         discarded = new MemoryTaskStore(Clock.systemUTC(), Integer.MAX_VALUE);
     }
 
+    /** Ends the lease of a killed node, which would otherwise have to expire. */
+    void releaseWorker() {
+        release.run();
+    }
+
     private @Nullable Object invoke(TaskStore store, Method method, @Nullable Object @Nullable [] arguments)
             throws Throwable {
         if (method.getDeclaringClass() == ReservedAccess.class) {
@@ -71,6 +79,9 @@ final class TaskStoreConnection implements BeanPostProcessor {
         TaskStore afterKill = discarded;
         if (afterKill == null && cut && !LOCAL.contains(method.getName())) {
             throw new StoreUnavailableException("This node is cut off from the task store.", null);
+        }
+        if (afterKill == null && method.getName().equals("register") && arguments != null) {
+            release = () -> store.release(String.valueOf(arguments[0]));
         }
         try {
             return method.invoke(afterKill != null ? afterKill : store, arguments);

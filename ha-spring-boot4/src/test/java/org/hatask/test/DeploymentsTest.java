@@ -25,6 +25,7 @@ import org.hatask.Role;
 import org.hatask.TaskContext;
 import org.hatask.TaskState;
 import org.hatask.autoconfigure.HaTaskStoreAutoConfiguration;
+import org.hatask.durable.TaskStore;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -201,6 +202,19 @@ class DeploymentsTest {
         cluster.stop("canary");
 
         await().until(() -> cron("n1").equals(NIGHTLY));
+    }
+
+    @Test
+    void aNodeThatHasEndedLeavesNoLeaseToWaitFor() {
+        TaskStore store = cluster.node("n1").bean(TaskStore.class);
+        await().until(() -> store.workers().size() == 2);
+        cluster.moveClock(Duration.ofSeconds(2));
+
+        cluster.stop("n1");
+        cluster.kill("n2");
+        cluster.restart("n1");
+
+        assertThat(cluster.node("n1").bean(TaskStore.class).workers()).hasSize(1);
     }
 
     @Test
