@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param dueAt when it begins; earlier or later than {@code next} where an operator lets it run now, or it is tried again
  * @param last the last attempt, which may go on; null before the first
  * @param totals since it was made
- * @param paused whether an operator has paused this one by its id; its task may be paused as a whole besides
+ * @param paused whether an operator has paused this schedule or its whole task
  */
 public record HaSchedule(
         String task,

@@ -56,8 +56,8 @@ final class AttemptEnds {
                 && failed.isLostCall()
                 && held.record().rerunsOnNodeLoss()) {
             // This counts towards the poison limit, because the call may have killed the node.
-            return record -> record.lost(
-                    store.now(), "A task that it had called lost its node.", TaskSupervisor.DEATHS_TO_PARK);
+            return record ->
+                    record.lost(store.now(), "A task that it had called lost its node.", TaskSupervisor.DEATHS_TO_PARK);
         }
         if (outcome instanceof Outcome.Failed failed) {
             UnaryOperator<TaskRecord> failure = failed(task, failed);

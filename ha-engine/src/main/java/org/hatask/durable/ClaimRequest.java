@@ -41,11 +41,6 @@ public record ClaimRequest(
         public Claimable {
             others = Set.copyOf(others);
         }
-
-        /** Creates a claimable task with the default {@link NodeLoss#RERUN}. */
-        public Claimable(String signature, long epoch, Set<String> others) {
-            this(signature, epoch, others, NodeLoss.RERUN);
-        }
     }
 
     /** Whether the worker wants the task, which is due. */

@@ -26,8 +26,8 @@ final class FailureLog {
         String error = OneLine.of(failure.message(), TaskFailure.MAX_MESSAGE);
         if (after.failedAt() != null && !after.failedAt().equals(before.failedAt())) {
             String line = before.recurrence() != null
-                    ? "Scheduled run " + before.runId() + " of task " + before.task() + " failed and is not repeated: "
-                            + error
+                    ? "Scheduled run " + before.runId() + " of task " + before.task() + ", planned for "
+                            + before.recurrence().scheduledTime() + ", failed and is not repeated: " + error
                     : "Durable task " + before.task() + " " + before.id() + " is " + after.state()
                             + " and does not run again unless an operator retries it: " + error;
             try {

@@ -26,6 +26,7 @@ import org.jspecify.annotations.Nullable;
  * @param declared the timings of the application while an operator overrides them; null otherwise
  * @param former the timings that were in force before, until a time of the new timings has run
  * @param totals the totals of the runs so far
+ * @param failedFor the latest scheduled time of a run whose failure is or was unresolved; null if no run has failed
  * @param paused whether an operator has paused this schedule by its id
  * @param declarations the nodes that declare the schedule; none for a schedule of {@link org.hatask.HaSchedules}
  */
@@ -39,6 +40,7 @@ public record Recurrence(
         @Nullable List<Timing> declared,
         @Nullable Former former,
         HaSchedule.Totals totals,
+        @Nullable Instant failedFor,
         boolean paused,
         Declarations declarations) {
 
@@ -127,7 +129,7 @@ public record Recurrence(
                 ? now.plus(initialDelay)
                 : following(timings, zone, now, now, now);
         return new Recurrence(
-                timings, zone, misfire, arguments, first, null, null, null, NO_RUNS, false, Declarations.NONE);
+                timings, zone, misfire, arguments, first, null, null, null, NO_RUNS, null, false, Declarations.NONE);
     }
 
     /** Returns the time for which the current or coming run is made. */
@@ -181,7 +183,30 @@ public record Recurrence(
                 totals.missed() + missed,
                 missed > 0 ? next : totals.missedFrom());
         return new Recurrence(
-                timings, zone, misfire, arguments, next, manual, declared, former, counted, paused, declarations);
+                timings,
+                zone,
+                misfire,
+                arguments,
+                next,
+                manual,
+                declared,
+                former,
+                counted,
+                failedFor,
+                paused,
+                declarations);
+    }
+
+    /** Returns whether the current run is for the time of the failed run, or for a later time. */
+    boolean coversFailedRun() {
+        return failedFor == null || !scheduledTime().isBefore(failedFor);
+    }
+
+    /** Notes that the current run has failed. */
+    Recurrence failing() {
+        Instant time = scheduledTime();
+        return new Recurrence(
+                timings, zone, misfire, arguments, next, manual, declared, former, totals, time, paused, declarations);
     }
 
     /** Counts the planned times that have passed, including {@code next}. */
@@ -211,13 +236,35 @@ public record Recurrence(
     /** Pauses or resumes the schedule. Times that pass during a pause are missed times. */
     Recurrence pausing(boolean pause) {
         return new Recurrence(
-                timings, zone, misfire, arguments, next, manual, declared, former, totals, pause, declarations);
+                timings,
+                zone,
+                misfire,
+                arguments,
+                next,
+                manual,
+                declared,
+                former,
+                totals,
+                failedFor,
+                pause,
+                declarations);
     }
 
     /** Makes the coming run an additional one for this time, or with null the next planned run. */
     Recurrence runningFor(@Nullable Instant time) {
         return new Recurrence(
-                timings, zone, misfire, arguments, next, time, declared, former, totals, paused, declarations);
+                timings,
+                zone,
+                misfire,
+                arguments,
+                next,
+                time,
+                declared,
+                former,
+                totals,
+                failedFor,
+                paused,
+                declarations);
     }
 
     /** Drops the times that have passed. */
@@ -236,9 +283,19 @@ public record Recurrence(
         return changed.with(newMisfire, newArguments);
     }
 
-    /** Applies an operator's override. */
+    /** Applies an operator's override. A cron expression without a zone gets the zone that the application declares. */
     Recurrence ordered(Timing timing, Instant now, boolean inRun) {
-        return withoutReplacedTimes(now).changedTo(List.of(timing), now, inRun, declared == null ? timings : declared);
+        List<Timing> own = declared == null ? timings : declared;
+        String cron = timing.cron();
+        Timing zoned = cron == null || timing.zone() != null
+                ? timing
+                : own.stream()
+                        .map(Timing::zone)
+                        .filter(Objects::nonNull)
+                        .findFirst()
+                        .map(ownZone -> Timing.cron(cron, ownZone))
+                        .orElse(timing);
+        return withoutReplacedTimes(now).changedTo(List.of(zoned), now, inRun, own);
     }
 
     /** Removes an operator's override. */
@@ -279,12 +336,23 @@ public record Recurrence(
 
     Recurrence with(Declarations changed) {
         return new Recurrence(
-                timings, zone, misfire, arguments, next, manual, declared, former, totals, paused, changed);
+                timings, zone, misfire, arguments, next, manual, declared, former, totals, failedFor, paused, changed);
     }
 
     private Recurrence with(Misfire newMisfire, String newArguments) {
         return new Recurrence(
-                timings, zone, newMisfire, newArguments, next, manual, declared, former, totals, paused, declarations);
+                timings,
+                zone,
+                newMisfire,
+                newArguments,
+                next,
+                manual,
+                declared,
+                former,
+                totals,
+                failedFor,
+                paused,
+                declarations);
     }
 
     private Recurrence with(
@@ -299,6 +367,7 @@ public record Recurrence(
                 newDeclared,
                 newFormer,
                 totals,
+                failedFor,
                 paused,
                 declarations);
     }

@@ -292,9 +292,11 @@ public final class Schedules {
     /** Lists the schedules, those of {@code @Scheduled} first. */
     public List<HaSchedule> list(int atMost) {
         Map<String, HaSchedule> schedules = new LinkedHashMap<>();
+        Set<String> paused = store.paused();
         for (TaskDefinition task : registry.all()) {
             if (task.isPlanned()) {
-                record(task.name(), "").ifPresent(record -> schedules.put(record.id(), view(record, task.name())));
+                record(task.name(), "")
+                        .ifPresent(record -> schedules.put(record.id(), view(record, task.name(), paused)));
             }
         }
         List<TaskRecord> stored = store.schedules(atMost);
@@ -305,7 +307,7 @@ public final class Schedules {
         }
         stored.stream()
                 .filter(record -> !record.isDormant())
-                .forEach(record -> schedules.putIfAbsent(record.id(), view(record)));
+                .forEach(record -> schedules.putIfAbsent(record.id(), view(record, record.task(), paused)));
         return schedules.values().stream().limit(atMost).toList();
     }
 
@@ -326,7 +328,7 @@ public final class Schedules {
      * @param time the scheduled time of the run; null for now
      * @return empty if there is no such schedule
      * @throws IllegalArgumentException if the time is in the future
-     * @throws IllegalStateException if a run is in progress
+     * @throws IllegalStateException if another run is in progress or waits to start
      */
     public Optional<HaSchedule> run(String task, String id, @Nullable Instant time) {
         Instant now = store.now();
@@ -340,9 +342,14 @@ public final class Schedules {
             }
             return record.runningFor(time != null ? time : now, now);
         });
-        if (started.isEmpty() && record(task, id).isPresent()) {
+        TaskRecord busy = started.isEmpty() ? record(task, id).orElse(null) : null;
+        if (busy != null) {
+            String state = busy.state().isHeld()
+                    ? "is in progress"
+                    : isPaused(task, store.paused()) ? "waits until the task is resumed" : "waits to start";
             throw new IllegalStateException(
-                    "A run of this schedule is in progress, and runs do not overlap. Try again when it has finished.");
+                    "The run for " + busy.scheduledTime().orElseThrow() + " " + state
+                            + ", and runs do not overlap. Try again when it has finished.");
         }
         return started;
     }
@@ -423,6 +430,14 @@ public final class Schedules {
     }
 
     private HaSchedule view(TaskRecord record, String task) {
+        return view(record, task, store.paused());
+    }
+
+    private boolean isPaused(String task, Set<String> pausedTasks) {
+        return registry.names(task).stream().anyMatch(pausedTasks::contains);
+    }
+
+    private HaSchedule view(TaskRecord record, String task, Set<String> pausedTasks) {
         Recurrence schedule = record.recurrence();
         if (schedule == null) {
             throw new IllegalArgumentException(record + " is no schedule");
@@ -448,6 +463,6 @@ public final class Schedules {
                                 last.end() == null ? null : last.end().name(),
                                 last.error()),
                 schedule.totals(),
-                schedule.paused());
+                schedule.paused() || isPaused(task, pausedTasks));
     }
 }

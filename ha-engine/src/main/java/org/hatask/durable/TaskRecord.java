@@ -42,8 +42,9 @@ import org.jspecify.annotations.Nullable;
  * @param result as JSON; null before it succeeded
  * @param failure why it failed or was laid aside; null otherwise
  * @param endedAt when it became final; null before
- * @param failedAt when a run failed for good or was parked; null if none did, a later run succeeded or an operator dismissed the
- *     failure. Until then the failure is unresolved: the status reports it, and retention does not delete the task
+ * @param failedAt when a run failed for good or was parked; null if none did, a run for the same or a later time succeeded, or an
+ *     operator dismissed the failure. Until then the failure is unresolved: the status reports it, and retention does not delete
+ *     the task
  * @param recurrence what makes it a schedule, which waits for its next time instead of ending; null for any other task
  */
 public record TaskRecord(
@@ -268,11 +269,6 @@ public record TaskRecord(
             change.state = TaskState.LEASED;
             change.lease = holder;
         });
-    }
-
-    /** Starts an attempt with the default {@link NodeLoss#RERUN}. */
-    public TaskRecord started(Instant now, long epoch) {
-        return started(now, epoch, NodeLoss.RERUN);
     }
 
     /** By its worker, before the method is called: LEASED → RUNNING. */
@@ -765,9 +761,14 @@ public record TaskRecord(
         /** Nobody has it in hand any more. */
         void release(TaskState next, Instant at) {
             lease = null;
+            boolean coversFailure = failedAt == null || recurrence == null || recurrence.coversFailedRun();
             if (next == TaskState.FAILED || next == TaskState.PARKED) {
                 failedAt = at;
-            } else if (next == TaskState.SUCCEEDED || next == TaskState.CANCELLED && recurrence == null) {
+                if (recurrence != null && coversFailure) {
+                    recurrence = recurrence.failing();
+                }
+            } else if (next == TaskState.SUCCEEDED && coversFailure
+                    || next == TaskState.CANCELLED && recurrence == null) {
                 failedAt = null;
             }
             if (recurrence != null && !next.isOpen()) {

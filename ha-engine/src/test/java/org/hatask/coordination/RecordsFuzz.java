@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.function.UnaryOperator;
+import org.hatask.NodeLoss;
 import org.hatask.TaskState;
 import org.hatask.durable.Lease;
 import org.hatask.durable.TaskFailure;
@@ -72,7 +73,11 @@ class RecordsFuzz {
         return switch (state) {
             case PENDING, RETRY_WAIT ->
                 List.of(task -> task.leasedTo(LEASE), task -> task.expired(NOW), task -> task.cancel(NOW));
-            case LEASED -> List.of(task -> task.started(NOW, 1), task -> task.givenBack(NOW), task -> task.cancel(NOW));
+            case LEASED ->
+                List.of(
+                        task -> task.started(NOW, 1, NodeLoss.RERUN),
+                        task -> task.givenBack(NOW),
+                        task -> task.cancel(NOW));
             case RUNNING ->
                 List.of(
                         task -> task.lost(NOW, "gone", 2),

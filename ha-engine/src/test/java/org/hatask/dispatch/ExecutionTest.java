@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.hatask.cluster.NodeBuilder.aNode;
 
 import java.io.IOException;
+import java.net.ConnectException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -791,7 +792,8 @@ class ExecutionTest {
 
         Throwable error = thrown(execution.next());
         assertThat(error).isInstanceOf(TaskOutcomeUnknownException.class);
-        assertThat(error.getSuppressed()).hasSize(1).allMatch(NoNodeAvailableException.class::isInstance);
+        assertThat(error.getSuppressed())
+                .hasExactlyElementsOfTypes(ConnectException.class, NoNodeAvailableException.class);
     }
 
     @Test

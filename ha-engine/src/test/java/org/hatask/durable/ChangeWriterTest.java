@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import org.hatask.NodeLoss;
 import org.hatask.TaskState;
 import org.hatask.TaskStoreException;
 import org.hatask.durable.FlakyStore.Line;
@@ -56,7 +57,7 @@ class ChangeWriterTest {
     }
 
     private CompletableFuture<Boolean> start(TaskInHand held) {
-        return writer.change(held, record -> record.started(store.now(), 0));
+        return writer.change(held, record -> record.started(store.now(), 0, NodeLoss.RERUN));
     }
 
     private CompletableFuture<Boolean> succeed(TaskInHand held) {
@@ -153,7 +154,7 @@ class ChangeWriterTest {
         get(start(held));
         store.replace(List.of(kept("a").lost(store.now(), "it died", 2)));
         store.replace(List.of(kept("a").leasedTo(LEASE)));
-        store.replace(List.of(kept("a").started(store.now(), 0)));
+        store.replace(List.of(kept("a").started(store.now(), 0, NodeLoss.RERUN)));
 
         assertThat(get(succeed(held))).isFalse();
         assertThat(kept("a").state()).isEqualTo(TaskState.RUNNING);
@@ -236,7 +237,7 @@ class ChangeWriterTest {
         TaskInHand held = held("a");
 
         try (ChangeWriter interrupted = new ChangeWriter(gone, "interrupted")) {
-            assertThat(get(interrupted.change(held, record -> record.started(store.now(), 0))))
+            assertThat(get(interrupted.change(held, record -> record.started(store.now(), 0, NodeLoss.RERUN))))
                     .isFalse();
         }
     }

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.IntStream;
+import org.hatask.NodeLoss;
 import org.junit.jupiter.api.Test;
 
 /** In which order nodes try to take a task. */
@@ -23,7 +24,7 @@ class ClaimRequestTest {
         others.remove(node);
         return new ClaimRequest(
                 new Lease(node + ".1", node),
-                Map.of("mail", new ClaimRequest.Claimable("()void", 0, others)),
+                Map.of("mail", new ClaimRequest.Claimable("()void", 0, others, NodeLoss.RERUN)),
                 Duration.ZERO,
                 10,
                 false);
@@ -56,7 +57,7 @@ class ClaimRequestTest {
         List<String> first = new ArrayList<>();
         for (int i = 0; i < 100; i++) {
             TaskRecord failed = task(i).leasedTo(new Lease("n1.1", "n1"))
-                    .started(DUE, 0)
+                    .started(DUE, 0, NodeLoss.RERUN)
                     .failed(DUE, new TaskFailure(TaskFailure.Kind.THREW, "no", null), Duration.ZERO);
             List.of("n2", "n3").stream()
                     .filter(node -> by(node).turn(failed).equals(DUE))

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
+import org.hatask.NodeLoss;
 import org.hatask.Proof;
 import org.hatask.TaskState;
 import org.hatask.durable.jdbc.JdbcTaskStore;
@@ -83,7 +84,7 @@ abstract class DatabaseServerTaskStoreTest extends JdbcTaskStoreConformanceTest 
         register("w.1");
         TaskRecord task = submit(task("mail").build(newest));
         TaskRecord running =
-                change(change(task.leasedTo(new Lease("w.1", "n1"))).started(newest.now(), 0));
+                change(change(task.leasedTo(new Lease("w.1", "n1"))).started(newest.now(), 0, NodeLoss.RERUN));
         TaskInHand held = new TaskInHand("w.1", mock(TaskDefinition.class), running, 0);
         try (LossyRelay relay = new LossyRelay(server);
                 HikariDataSource lossy = newPool(relay.dataSource())) {

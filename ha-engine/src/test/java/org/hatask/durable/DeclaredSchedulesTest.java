@@ -25,6 +25,7 @@ import org.hatask.Delivery;
 import org.hatask.HaSchedule;
 import org.hatask.HaTask;
 import org.hatask.Misfire;
+import org.hatask.NodeLoss;
 import org.hatask.Timing;
 import org.hatask.cluster.ClusterState;
 import org.hatask.cluster.Node;
@@ -164,7 +165,8 @@ class DeclaredSchedulesTest {
         for (SchedulingNode node : living) {
             Map<String, ClaimRequest.Claimable> wanted = node.registry.signatures().entrySet().stream()
                     .collect(Collectors.toMap(
-                            Map.Entry::getKey, task -> new ClaimRequest.Claimable(task.getValue(), 0, Set.of())));
+                            Map.Entry::getKey,
+                            task -> new ClaimRequest.Claimable(task.getValue(), 0, Set.of(), NodeLoss.RERUN)));
             ClaimRequest request = new ClaimRequest(new Lease(node.worker, "n"), wanted, Duration.ZERO, 1, false);
             for (List<TaskRecord> due = store.claim(request); !due.isEmpty(); due = store.claim(request)) {
                 runs.add(due.get(0).scheduledTime().orElseThrow());

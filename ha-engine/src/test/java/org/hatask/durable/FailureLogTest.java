@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
 import java.time.Instant;
+import org.hatask.NodeLoss;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.boot.test.system.CapturedOutput;
@@ -22,7 +23,7 @@ class FailureLogTest {
         Instant now = Instant.parse("2026-01-01T00:00:00Z");
         TaskRecord running = TaskRecord.submitted("t1", "mail", "()", "[]", now, "n1", null, Duration.ZERO, null, 1)
                 .leasedTo(new Lease("w.1", "n1"))
-                .started(now, 0);
+                .started(now, 0, NodeLoss.RERUN);
         TaskRecord failed = running.failed(now, new TaskFailure(TaskFailure.Kind.THREW, "no mailbox", null), null);
 
         FailureLog.changed(running, failed, chain);

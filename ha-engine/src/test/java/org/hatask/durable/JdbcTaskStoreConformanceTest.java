@@ -27,6 +27,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import javax.sql.DataSource;
+import org.hatask.NodeLoss;
 import org.hatask.TaskState;
 import org.hatask.TaskStoreException;
 import org.hatask.durable.jdbc.JdbcStoreSettings;
@@ -473,7 +474,7 @@ abstract class JdbcTaskStoreConformanceTest extends TaskStoreConformanceTest {
     void aCharacterThatTheDatabaseCannotKeepDoesNotKeepATaskFromEnding() {
         register("w.1");
         TaskRecord running = change(change(submit(task("mail").build(newest)).leasedTo(new Lease("w.1", "n1")))
-                .started(newest.now(), 0));
+                .started(newest.now(), 0, NodeLoss.RERUN));
         assertThat(newest.replace(List.of(running.reported("half\0way", null)))).containsExactly(true);
         assertThat(find(running.id()).progress()).isEqualTo("half way");
         assertThat(newest.find(List.of("\0"))).isEmpty();
@@ -540,7 +541,7 @@ abstract class JdbcTaskStoreConformanceTest extends TaskStoreConformanceTest {
         TaskRecord claimed = newest.claim(request("w.1", ALL, 10)).get(0);
         assertThat(claimed)
                 .isEqualTo(task.leasedTo(new Lease("w.1", "n1"))
-                        .started(claimed.attempts().get(0).startedAt(), WANTED.epoch())
+                        .started(claimed.attempts().get(0).startedAt(), WANTED.epoch(), NodeLoss.RERUN)
                         .withVersion(task.version() + 1));
         assertThat(find(task.id())).isEqualTo(claimed);
     }
@@ -549,7 +550,7 @@ abstract class JdbcTaskStoreConformanceTest extends TaskStoreConformanceTest {
     void aTaskThatIsRetriedComesBackFromTheHistory() {
         register("w.1");
         TaskRecord running = change(change(submit(task("mail").build(newest)).leasedTo(new Lease("w.1", "n1")))
-                .started(newest.now(), 0));
+                .started(newest.now(), 0, NodeLoss.RERUN));
         TaskRecord failed =
                 change(running.failed(newest.now(), new TaskFailure(TaskFailure.Kind.THREW, "no", null), null));
         newest.tidy();

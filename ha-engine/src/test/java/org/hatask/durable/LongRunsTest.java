@@ -12,6 +12,7 @@ import java.util.function.UnaryOperator;
 import org.hatask.Delivery;
 import org.hatask.HaTask;
 import org.hatask.Misfire;
+import org.hatask.NodeLoss;
 import org.hatask.Timing;
 import org.hatask.execute.TaskExecutor;
 import org.hatask.execute.TaskRegistry;
@@ -44,7 +45,7 @@ class LongRunsTest {
     }
 
     private void start(String id) {
-        change(id, task -> task.leasedTo(new Lease("w.1", "n2")).started(now, 0));
+        change(id, task -> task.leasedTo(new Lease("w.1", "n2")).started(now, 0, NodeLoss.RERUN));
     }
 
     private void change(String id, UnaryOperator<TaskRecord> step) {

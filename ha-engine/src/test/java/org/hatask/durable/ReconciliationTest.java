@@ -8,6 +8,7 @@ import static org.mockito.Mockito.when;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
+import org.hatask.NodeLoss;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.boot.test.system.CapturedOutput;
@@ -22,7 +23,7 @@ class ReconciliationTest {
         TaskRecord running = TaskRecord.submitted(
                         "d1", "mail", "()void", "[]", store.now(), "n1", null, Duration.ZERO, null, 1)
                 .leasedTo(new Lease("w.1", "n1"))
-                .started(store.now(), 0);
+                .started(store.now(), 0, NodeLoss.RERUN);
         store.submit(List.of(running));
         WorkerLease lease = mock();
         when(lease.worker()).thenReturn("w.1");

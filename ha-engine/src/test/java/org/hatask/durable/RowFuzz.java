@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
 import org.hatask.HaTask;
+import org.hatask.NodeLoss;
 import org.hatask.TaskResultException;
 import org.hatask.TaskState;
 import org.hatask.durable.jdbc.JdbcTaskStore;
@@ -118,7 +119,8 @@ class RowFuzz {
         store.list(new TaskQuery(null, EnumSet.allOf(TaskState.class), null, 10))
                 .forEach(TaskRecord::view);
         store.find(List.of("t1")).forEach(RowFuzz::decode);
-        Map<String, ClaimRequest.Claimable> wanted = Map.of("work", new ClaimRequest.Claimable("()", 0, Set.of()));
+        Map<String, ClaimRequest.Claimable> wanted =
+                Map.of("work", new ClaimRequest.Claimable("()", 0, Set.of(), NodeLoss.RERUN));
         store.claim(TaskStoreConformanceTest.request("w.1", wanted, 1)).forEach(RowFuzz::run);
     }
 
@@ -134,7 +136,7 @@ class RowFuzz {
 
     private static void run(TaskRecord claimed) {
         Instant now = store.now();
-        TaskRecord running = claimed.state() == TaskState.RUNNING ? claimed : claimed.started(now, 0);
+        TaskRecord running = claimed.state() == TaskState.RUNNING ? claimed : claimed.started(now, 0, NodeLoss.RERUN);
         store.replace(List.of(running.succeeded(now, "[1]")));
     }
 

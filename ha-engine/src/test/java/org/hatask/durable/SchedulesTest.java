@@ -441,7 +441,7 @@ class SchedulesTest {
         Schedules node = node(Tasks.of(Jobs.class, "nightly"));
         time.now = at("02T02:00").minusMillis(3); // The estimate of the store's clock is behind.
         change(only("nightly").id(), found -> found.leasedTo(new Lease("w.1", "n1"))
-                .started(time.now, 0));
+                .started(time.now, 0, NodeLoss.RERUN));
 
         node.order("nightly", "", Timing.cron("0 0 0 29 2 *", ZoneOffset.UTC));
 
@@ -501,7 +501,7 @@ class SchedulesTest {
         assertThat(only("nightly").scheduledTime()).contains(at("01T02:00"));
         assertThatIllegalStateException()
                 .isThrownBy(() -> node.run("nightly", "", at("01T03:00")))
-                .withMessageContaining("in progress");
+                .withMessageContaining("waits to start");
         run(node, "nightly", Duration.ofMinutes(1));
         assertThat(only("nightly").scheduledTime()).contains(at("02T02:00"));
         run(node, "nightly", Duration.ofMinutes(1));
@@ -509,6 +509,53 @@ class SchedulesTest {
         assertThat(only("nightly").scheduledTime())
                 .as("the time of the command")
                 .contains(time.now);
+    }
+
+    @Test
+    void aChangeWithoutAZoneKeepsTheDeclaredZone() {
+        Schedules node = node();
+        node.put(Tasks.of(Jobs.class, "nightly"), "a", Timing.cron("0 0 2 * * *", ZoneId.of("Europe/Berlin")), "[]");
+        node.order("nightly", "a", Timing.cron("0 0 3 * * *", ZoneId.of("Asia/Tokyo")));
+
+        node.order("nightly", "a", new Timing("0 0 4 * * *", null, null, null));
+
+        assertThat(only("nightly").dueAt()).isEqualTo(at("02T02:00"));
+    }
+
+    @Test
+    void onlyARunForTheSameOrALaterTimeResolvesAFailure(CapturedOutput output) {
+        Schedules node = node(Tasks.of(Jobs.class, "nightly"));
+        TaskFailure failure = new TaskFailure(TaskFailure.Kind.THREW, "no books", null);
+        for (String failed : List.of("01T05:00", "01T03:00")) {
+            node.run("nightly", "", at(failed));
+            begin(node, "nightly");
+            TaskRecord running = only("nightly");
+            change(running.id(), found -> found.failed(time.now, failure, null));
+            FailureLog.changed(running, only("nightly"), null);
+        }
+        assertThat(output).contains("planned for 2026-06-01T05:00:00Z, failed");
+
+        node.run("nightly", "", at("01T04:00"));
+        run(node, "nightly", Duration.ofMinutes(1));
+        assertThat(only("nightly").failedAt()).isNotNull();
+
+        node.run("nightly", "", at("01T05:00"));
+        run(node, "nightly", Duration.ofMinutes(1));
+        assertThat(only("nightly").failedAt()).isNull();
+    }
+
+    @Test
+    void aScheduleShowsThePauseOfItsTask() {
+        Schedules node = node(Tasks.of(Jobs.class, "nightly"));
+        store.pause("nightly");
+
+        assertThat(node.run("nightly", "", at("01T02:00")).orElseThrow().paused())
+                .isTrue();
+
+        assertThat(node.list(10)).singleElement().matches(HaSchedule::paused);
+        assertThatIllegalStateException()
+                .isThrownBy(() -> node.run("nightly", "", at("01T03:00")))
+                .withMessageContaining("2026-06-01T02:00:00Z waits until the task is resumed");
     }
 
     @Test
@@ -589,7 +636,7 @@ class SchedulesTest {
             Instant first = null;
             boolean over = false;
             while (!over) {
-                record = record.leasedTo(new Lease("w.1", "n1")).started(began, 0);
+                record = record.leasedTo(new Lease("w.1", "n1")).started(began, 0, NodeLoss.RERUN);
                 first = first == null ? began : first;
                 assertThat(node.insteadOfRunning(record)).isNull();
                 clock.now = clock.now.plusMillis(random.nextInt(3000));

@@ -9,6 +9,7 @@ import java.time.ZoneOffset;
 import java.util.List;
 import java.util.Optional;
 import org.hatask.Misfire;
+import org.hatask.NodeLoss;
 import org.hatask.TaskState;
 import org.hatask.Timing;
 import org.hatask.durable.Declarations.Declaration;
@@ -23,10 +24,10 @@ class TaskJsonTest {
     private static final TaskRecord RUNNING = TaskRecord.submitted(
                     "id", "mail", "()void", "[1]", NOW, "n1", "key", Duration.ZERO, Duration.ofHours(1), 3)
             .leasedTo(new Lease("w.1", "n1"))
-            .started(NOW, 7)
+            .started(NOW, 7, NodeLoss.RERUN)
             .failed(NOW, FAILURE, Duration.ZERO)
             .leasedTo(new Lease("w.2", "n2"))
-            .started(NOW, 8)
+            .started(NOW, 8, NodeLoss.RERUN)
             .reported("half", "{\"page\":1}");
 
     @Test

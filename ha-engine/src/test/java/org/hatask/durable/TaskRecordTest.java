@@ -32,11 +32,11 @@ class TaskRecordTest {
     }
 
     private static TaskRecord running(int maxAttempts) {
-        return pending(maxAttempts).leasedTo(LEASE).started(NOW, 0);
+        return pending(maxAttempts).leasedTo(LEASE).started(NOW, 0, NodeLoss.RERUN);
     }
 
     private static TaskRecord restarted(TaskRecord task) {
-        return task.leasedTo(LEASE).started(LATER, 0);
+        return task.leasedTo(LEASE).started(LATER, 0, NodeLoss.RERUN);
     }
 
     private static Map<TaskState, TaskRecord> oneOfEach() {
@@ -63,7 +63,7 @@ class TaskRecordTest {
     Stream<DynamicTest> everyOtherStepIsRefused() {
         Map<String, UnaryOperator<TaskRecord>> steps = new LinkedHashMap<>();
         steps.put("leasedTo", task -> task.leasedTo(LEASE));
-        steps.put("started", task -> task.started(NOW, 0));
+        steps.put("started", task -> task.started(NOW, 0, NodeLoss.RERUN));
         steps.put("givenBack", task -> task.givenBack(NOW));
         steps.put("succeeded", task -> task.succeeded(NOW, "1"));
         steps.put("failed", task -> task.failed(NOW, THREW, null));
@@ -151,7 +151,7 @@ class TaskRecordTest {
         assertThat(waiting.dueAt()).isEqualTo(LATER.plusSeconds(5));
         assertThat(waiting.isDue(LATER.plusMillis(4999))).isFalse();
         assertThat(waiting.isDue(LATER.plusSeconds(5))).isTrue();
-        TaskRecord second = waiting.leasedTo(LEASE).started(LATER, 0);
+        TaskRecord second = waiting.leasedTo(LEASE).started(LATER, 0, NodeLoss.RERUN);
         assertThat(second.attempt()).isEqualTo(2);
         assertThat(second.failed(LATER, THREW, Duration.ZERO).state()).isEqualTo(TaskState.FAILED);
     }
@@ -160,7 +160,8 @@ class TaskRecordTest {
     void whatWasNotStartedIsNoAttempt() {
         TaskRecord back = running(1).givenBack(LATER);
         assertThat(back.attempts()).isEmpty();
-        assertThat(back.leasedTo(LEASE).started(LATER, 0).attempt()).isEqualTo(1);
+        assertThat(back.leasedTo(LEASE).started(LATER, 0, NodeLoss.RERUN).attempt())
+                .isEqualTo(1);
     }
 
     @Test
@@ -179,7 +180,8 @@ class TaskRecordTest {
         TaskRecord lost = running(1).lost(LATER, "node n1 has left", 2);
         assertThat(lost.state()).isEqualTo(TaskState.PENDING);
         assertThat(lost.isDue(LATER)).isTrue();
-        TaskRecord parked = lost.leasedTo(LEASE).started(LATER, 0).lost(LATER, "node n2 has left", 2);
+        TaskRecord parked =
+                lost.leasedTo(LEASE).started(LATER, 0, NodeLoss.RERUN).lost(LATER, "node n2 has left", 2);
         assertThat(parked.state()).isEqualTo(TaskState.PARKED);
         assertThat(parked.failure().kind()).isEqualTo(TaskFailure.Kind.POISON);
     }
@@ -188,7 +190,10 @@ class TaskRecordTest {
     void theStopOfANodeIsNoDeath() {
         TaskRecord lost = running(5).excused(1).lost(LATER, "node n1 was killed while it drained", 2);
         assertThat(lost.nodeDeaths()).isZero();
-        assertThat(lost.leasedTo(LEASE).started(LATER, 0).lost(LATER, "died", 2).state())
+        assertThat(lost.leasedTo(LEASE)
+                        .started(LATER, 0, NodeLoss.RERUN)
+                        .lost(LATER, "died", 2)
+                        .state())
                 .isEqualTo(TaskState.PENDING);
     }
 
@@ -209,7 +214,7 @@ class TaskRecordTest {
         TaskRecord again = failed.retried(LATER);
         assertThat(again.isDue(LATER)).isTrue();
         assertThat(again.failure()).isNull();
-        TaskRecord second = again.leasedTo(LEASE).started(LATER, 0);
+        TaskRecord second = again.leasedTo(LEASE).started(LATER, 0, NodeLoss.RERUN);
         assertThat(second.attempt()).isEqualTo(2);
         assertThat(second.succeeded(LATER, "1").state()).isEqualTo(TaskState.SUCCEEDED);
         assertThat(second.failures()).isZero();
@@ -229,7 +234,7 @@ class TaskRecordTest {
     void onlyTheFirstAndTheNewestAttemptsAreKept() {
         TaskRecord task = pending(1000);
         for (int i = 1; i <= 100; i++) {
-            task = task.leasedTo(LEASE).started(NOW, i).failed(NOW, THREW, Duration.ZERO);
+            task = task.leasedTo(LEASE).started(NOW, i, NodeLoss.RERUN).failed(NOW, THREW, Duration.ZERO);
             assertThat(task.attempt()).isEqualTo(i);
         }
         assertThat(task.attempts()).hasSize(TaskRecord.MAX_ATTEMPTS_KEPT);
@@ -241,7 +246,7 @@ class TaskRecordTest {
     @Test
     void aCheckpointIsHandedToTheNextAttempt() {
         TaskRecord task = running(2).reported("half", "{\"page\":7}").failed(NOW, THREW, Duration.ZERO);
-        TaskRecord next = task.leasedTo(LEASE).started(LATER, 0);
+        TaskRecord next = task.leasedTo(LEASE).started(LATER, 0, NodeLoss.RERUN);
         assertThat(next.checkpoint()).isEqualTo("{\"page\":7}");
     }
 
@@ -251,7 +256,8 @@ class TaskRecordTest {
         TaskRecord task = TaskRecord.submitted(
                 "id", "mail", "()void", "[]", precise, "n1", null, Duration.ZERO, Duration.ofNanos(1), 1);
         assertThat(List.of(task.submittedAt(), task.dueAt(), task.expiresAt())).containsOnly(NOW);
-        TaskRecord ended = task.leasedTo(LEASE).started(precise, 0).succeeded(precise, "1");
+        TaskRecord ended =
+                task.leasedTo(LEASE).started(precise, 0, NodeLoss.RERUN).succeeded(precise, "1");
         assertThat(ended.endedAt()).isEqualTo(NOW);
         assertThat(ended.attempts().get(0).startedAt()).isEqualTo(NOW);
         assertThat(ended.attempts().get(0).endedAt()).isEqualTo(NOW);

@@ -40,7 +40,7 @@ abstract class TaskStoreConformanceTest {
 
     static final Duration LEASE = Duration.ofSeconds(60);
     static final String SIGNATURE = "(java.lang.String)void";
-    static final ClaimRequest.Claimable WANTED = new ClaimRequest.Claimable(SIGNATURE, 7, Set.of());
+    static final ClaimRequest.Claimable WANTED = new ClaimRequest.Claimable(SIGNATURE, 7, Set.of(), NodeLoss.RERUN);
     static final Map<String, ClaimRequest.Claimable> ALL = Map.of("mail", WANTED, "bill", WANTED);
 
     private TaskStore store;
@@ -87,7 +87,7 @@ abstract class TaskStoreConformanceTest {
                 .build(store));
         register("w.1");
         TaskRecord leased = change(kept.leasedTo(new Lease("w.1", "n1")));
-        TaskRecord running = change(leased.started(store.now(), 42));
+        TaskRecord running = change(leased.started(store.now(), 42, NodeLoss.RERUN));
         TaskRecord reported = change(running.reported("half ü€😀 \u0001 done", "{\"page\":\"ü€😀\"}"));
         TaskRecord failed = change(reported.failed(
                 store.now(),
@@ -95,7 +95,7 @@ abstract class TaskStoreConformanceTest {
                 Duration.ofMillis(1)));
         assertThat(failed.state()).isEqualTo(TaskState.RETRY_WAIT);
         TaskRecord again =
-                change(change(failed.leasedTo(new Lease("w.1", "n1"))).started(store.now(), 43));
+                change(change(failed.leasedTo(new Lease("w.1", "n1"))).started(store.now(), 43, NodeLoss.RERUN));
         TaskRecord asked = change(again.cancel(store.now()));
         assertThat(asked.cancelRequested()).isTrue();
         TaskRecord done = change(asked.succeeded(store.now(), "\"ü€😀\""));
@@ -118,7 +118,7 @@ abstract class TaskStoreConformanceTest {
                 UUID.randomUUID().toString(), "mail", SIGNATURE, hourly, now, "n1", Schedules.KEY, 1));
 
         TaskRecord ran = change(change(change(schedule.runningFor(now, now)).leasedTo(new Lease("w.1", "n1")))
-                .started(store.now(), 0));
+                .started(store.now(), 0, NodeLoss.RERUN));
         TaskRecord waits = change(ran.succeeded(store.now(), "null"));
 
         assertThat(waits.state()).isEqualTo(TaskState.PENDING);
@@ -138,8 +138,8 @@ abstract class TaskStoreConformanceTest {
         Lease lease = new Lease("w.1", "n1");
         TaskRecord pending = submit(task("mail").build(store));
         TaskRecord leased = change(submit(task("mail").build(store)).leasedTo(lease));
-        TaskRecord running =
-                change(change(submit(task("mail").build(store)).leasedTo(lease)).started(store.now(), 0));
+        TaskRecord running = change(
+                change(submit(task("mail").build(store)).leasedTo(lease)).started(store.now(), 0, NodeLoss.RERUN));
         TaskRecord cancelled = change(submit(task("mail").build(store)).cancel(store.now()));
         submit(task("bill").build(store));
         List<TaskRecord> all = List.of(pending, leased, running, cancelled);
@@ -353,7 +353,7 @@ abstract class TaskStoreConformanceTest {
         register("w.2");
         TaskRecord leased = change(submit(task("mail").build(store)).leasedTo(new Lease("w.1", "n1")));
         TaskRecord running = change(change(submit(task("mail").build(store)).leasedTo(new Lease("w.1", "n1")))
-                .started(store.now(), 0));
+                .started(store.now(), 0, NodeLoss.RERUN));
         TaskRecord others = change(submit(task("mail").build(store)).leasedTo(new Lease("w.2", "n2")));
         submit(task("mail").build(store));
         assertThat(store.heldBy("w.1")).containsExactlyInAnyOrder(leased.summary(), running.summary());
@@ -372,7 +372,7 @@ abstract class TaskStoreConformanceTest {
     void whatHasEndedIsHeldByNobody() {
         register("w.1");
         TaskRecord running = change(change(submit(task("mail").build(store)).leasedTo(new Lease("w.1", "n1")))
-                .started(store.now(), 0));
+                .started(store.now(), 0, NodeLoss.RERUN));
         change(running.succeeded(store.now(), "1"));
         assertThat(store.heldBy("w.1")).isEmpty();
     }
@@ -385,7 +385,7 @@ abstract class TaskStoreConformanceTest {
         TaskRecord running = change(
                 change(submit(task("mail").arguments(large).maxAttempts(2).build(store))
                                 .leasedTo(new Lease("w.1", "n1")))
-                        .started(store.now(), 0));
+                        .started(store.now(), 0, NodeLoss.RERUN));
         TaskRecord failed = change(change(running.reported("half", "7"))
                 .failed(store.now(), new TaskFailure(TaskFailure.Kind.THREW, message, large), Duration.ofHours(1)));
 
@@ -433,7 +433,7 @@ abstract class TaskStoreConformanceTest {
         Lease lease = new Lease("w.1", "n1");
         TaskRecord leased = change(schedules.get(1).leasedTo(lease));
         TaskRecord retrying =
-                change(change(change(schedules.get(2).leasedTo(lease)).started(now, 0))
+                change(change(change(schedules.get(2).leasedTo(lease)).started(now, 0, NodeLoss.RERUN))
                         .failed(now, new TaskFailure(TaskFailure.Kind.THREW, "no", null), Duration.ofHours(1)));
         submit(task("name0").build(store));
         change(submit(task("name0").build(store)).leasedTo(lease));
@@ -542,7 +542,7 @@ abstract class TaskStoreConformanceTest {
         register("w.1");
         TaskRecord running =
                 change(change(submit(task("mail").maxAttempts(2).build(store)).leasedTo(new Lease("w.1", "n1")))
-                        .started(store.now(), 0));
+                        .started(store.now(), 0, NodeLoss.RERUN));
         TaskFailure why = new TaskFailure(TaskFailure.Kind.THREW, "no", null);
         TaskRecord waiting = change(running.failed(store.now(), why, Duration.ofMillis(200)));
         eventually(() -> assertThat(store.claim(request("w.1", ALL, 10)))
@@ -557,7 +557,7 @@ abstract class TaskStoreConformanceTest {
         register("w.2");
         TaskRecord running =
                 change(change(submit(task("mail").maxAttempts(3).build(store)).leasedTo(new Lease("w.1", "n1")))
-                        .started(store.now(), 0));
+                        .started(store.now(), 0, NodeLoss.RERUN));
         TaskFailure why = new TaskFailure(TaskFailure.Kind.THREW, "no", null);
         change(running.failed(store.now(), why, Duration.ZERO));
         assertThat(store.claim(new ClaimRequest(
@@ -574,7 +574,7 @@ abstract class TaskStoreConformanceTest {
         for (String name : List.of("mail", "bill")) {
             TaskRecord running =
                     change(change(submit(task(name).maxAttempts(3).build(store)).leasedTo(new Lease("w.1", "n1")))
-                            .started(store.now(), 0));
+                            .started(store.now(), 0, NodeLoss.RERUN));
             change(running.failed(store.now(), new TaskFailure(TaskFailure.Kind.THREW, "no", null), Duration.ZERO));
         }
         Map<String, ClaimRequest.Claimable> wanted = Map.of("mail", wantedBy("n2"), "bill", WANTED);
@@ -588,7 +588,7 @@ abstract class TaskStoreConformanceTest {
         register("w.1");
         TaskRecord running =
                 change(change(submit(task("mail").maxAttempts(3).build(store)).leasedTo(new Lease("w.1", "n1")))
-                        .started(store.now(), 0));
+                        .started(store.now(), 0, NodeLoss.RERUN));
         TaskFailure why = new TaskFailure(TaskFailure.Kind.THREW, "no", null);
         change(running.failed(store.now(), why, Duration.ZERO));
         eventually(() -> {
@@ -596,7 +596,7 @@ abstract class TaskStoreConformanceTest {
             assertThat(again).hasSize(1);
             TaskRecord begun = again.get(0).state() == TaskState.RUNNING
                     ? again.get(0)
-                    : change(again.get(0).started(store.now(), 7));
+                    : change(again.get(0).started(store.now(), 7, NodeLoss.RERUN));
             assertThat(begun.attempts())
                     .extracting(TaskAttempt::number, TaskAttempt::end)
                     .containsExactly(tuple(1, TaskAttempt.End.FAILED), tuple(2, null));
@@ -683,7 +683,7 @@ abstract class TaskStoreConformanceTest {
         submit(task("mail").signature("(int)void").build(store));
         TaskRecord running =
                 change(change(submit(task("mail").maxAttempts(2).build(store)).leasedTo(new Lease("w.1", "n1")))
-                        .started(store.now(), 0));
+                        .started(store.now(), 0, NodeLoss.RERUN));
         change(submit(task("mail").build(store)).leasedTo(new Lease("w.1", "n1")));
         change(submit(task("mail").build(store)).cancel(store.now()));
         assertThat(store.waiting())
@@ -819,7 +819,7 @@ abstract class TaskStoreConformanceTest {
 
     /** Another node may execute it, too. */
     private static ClaimRequest.Claimable wantedBy(String other) {
-        return new ClaimRequest.Claimable(SIGNATURE, 7, Set.of(other));
+        return new ClaimRequest.Claimable(SIGNATURE, 7, Set.of(other), NodeLoss.RERUN);
     }
 
     /** What has not begun, due or not. */
@@ -963,7 +963,7 @@ abstract class TaskStoreConformanceTest {
         for (String id : List.of("interrupted", "failed")) {
             TaskRecord task = submit(TaskRecord.submitted(
                     id, "mail", SIGNATURE, "[]", past, "n1", null, Duration.ZERO, Duration.ofSeconds(1), 3));
-            change(change(task.leasedTo(new Lease("w.1", "n2"))).started(past, 0));
+            change(change(task.leasedTo(new Lease("w.1", "n2"))).started(past, 0, NodeLoss.RERUN));
         }
         change(find("interrupted").interrupted(past, "stopped"));
         change(find("failed").failed(past, new TaskFailure(TaskFailure.Kind.THREW, "no", null), Duration.ZERO));

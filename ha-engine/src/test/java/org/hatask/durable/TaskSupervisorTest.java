@@ -85,7 +85,7 @@ class TaskSupervisorTest {
     }
 
     private TaskRecord running(String id, int maxAttempts) {
-        return change(leased(id, maxAttempts).started(store.now(), 0));
+        return change(leased(id, maxAttempts).started(store.now(), 0, NodeLoss.RERUN));
     }
 
     private TaskRecord change(TaskRecord changed) {
@@ -187,7 +187,7 @@ class TaskSupervisorTest {
     void taskWithWhichASecondNodeDiesIsLaidAside() {
         change(running("t", 9).lost(store.now(), "another died", 2));
         change(task("t").leasedTo(new Lease(workerOf(OTHER), "b")));
-        change(task("t").started(store.now(), 0));
+        change(task("t").started(store.now(), 0, NodeLoss.RERUN));
 
         die(OTHER);
 

@@ -282,7 +282,7 @@ public final class DurableDesk {
                                 what + " of " + schedule,
                                 task,
                                 () -> manager.schedules().pause(task, schedule, what.equals("pause")),
-                                "This one is " + what + "d; the task's other schedules stay as they are.");
+                                () -> "This one is " + what + "d; the task's other schedules stay as they are.");
             case "run" -> run(by, task, schedule, time);
             case "dismiss" ->
                 schedule.isEmpty()
@@ -306,7 +306,7 @@ public final class DurableDesk {
                         what + " to " + timing,
                         task,
                         () -> manager.schedules().order(task, schedule, timing),
-                        "It is due by this in the whole cluster, until you order restore.");
+                        () -> "It is due by this in the whole cluster, until you order restore.");
             }
             case "restore" ->
                 steer(
@@ -314,7 +314,7 @@ public final class DurableDesk {
                         what,
                         task,
                         () -> manager.schedules().order(task, schedule, null),
-                        "It is due as the application says.");
+                        () -> "It is due as the application says.");
             default -> answer(400, "'action' must be one of run, pause, resume, change, restore, dismiss.");
         };
     }
@@ -334,7 +334,9 @@ public final class DurableDesk {
                     scheduled == null ? "run" : "run for " + scheduled,
                     task,
                     () -> manager.schedules().run(task, id, scheduled),
-                    "It runs as soon as a node has a free slot.");
+                    () -> manager.paused().contains(task)
+                            ? "The task is paused. The run starts after you resume it."
+                            : "It runs as soon as a node has a free slot.");
         } catch (IllegalArgumentException e) {
             return answer(400, String.valueOf(e.getMessage()));
         } catch (IllegalStateException e) {
@@ -343,11 +345,11 @@ public final class DurableDesk {
     }
 
     private static WebEndpointResponse<Object> steer(
-            String by, String what, String task, Supplier<Optional<HaSchedule>> order, String done) {
+            String by, String what, String task, Supplier<Optional<HaSchedule>> order, Supplier<String> done) {
         return response(whenTheStoreAnswers(() -> order.get()
                 .<Object>map(schedule -> {
                     log.info("Schedule '{}': {} by order of {}", shown(task), shown(what), shown(by));
-                    return new ScheduleAnswer(done, schedule);
+                    return new ScheduleAnswer(done.get(), schedule);
                 })
                 .orElseGet(() -> answer(404, "There is no such schedule."))));
     }

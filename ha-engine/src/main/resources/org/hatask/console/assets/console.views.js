@@ -381,8 +381,8 @@ export function schedules({ schedules: all = [], paused = [], commands, now }) {
         totals.missed > 0 && h('small', { class: 'failed' }, `${number(totals.missed)} missed, last from ${moment(Date.parse(totals.missedFrom), now)}`)),
       cell('What it says', last?.error ? h('span', { class: 'failed' }, last.error) : unknown('nothing')),
       commands && h('td', { class: 'actions', 'data-key': 'actions' },
-        [['run', 'Run now'], (id ? schedule.paused : isPaused) ? ['resume', 'Resume'] : ['pause', 'Pause'], ['change', 'Change'], schedule.declared && ['restore', 'Restore']]
-          .filter(Boolean).map(([action, text]) => button(action, text, { task, schedule: id, name }))));
+        [['run', 'Run now'], isPaused || schedule.paused ? ['resume', 'Resume'] : ['pause', 'Pause'], ['change', 'Change'], schedule.declared && ['restore', 'Restore']]
+          .filter(Boolean).map(([action, text]) => button(action, text, { task, schedule: action === 'resume' && isPaused ? '' : id, name }))));
   }));
 }
 

@@ -7,6 +7,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
+import org.hatask.NodeLoss;
 import org.hatask.durable.ClaimRequest;
 import org.hatask.durable.Lease;
 import org.hatask.durable.StoreLoad;
@@ -82,7 +83,8 @@ final class ZooKeeperTaskStoreLoad {
         TaskStore node = nodes.get(number);
         Lease worker = new Lease("w." + batch + "." + number, "n" + number);
         node.register(worker.worker(), Duration.ofHours(1));
-        ClaimRequest.Claimable wanted = new ClaimRequest.Claimable(SIGNATURE, 1, Set.of("n" + (1 - number)));
+        ClaimRequest.Claimable wanted =
+                new ClaimRequest.Claimable(SIGNATURE, 1, Set.of("n" + (1 - number)), NodeLoss.RERUN);
         ClaimRequest request = new ClaimRequest(worker, Map.of("mail", wanted), Duration.ZERO, batch, false);
         while (left.get() > 0) {
             List<TaskRecord> running = node.claim(request);

@@ -28,6 +28,7 @@ import org.apache.curator.framework.CuratorFramework;
 import org.apache.zookeeper.ZooDefs;
 import org.apache.zookeeper.data.ACL;
 import org.apache.zookeeper.data.Id;
+import org.hatask.NodeLoss;
 import org.hatask.TaskState;
 import org.hatask.TaskStoreException;
 import org.hatask.durable.ClaimRequest;
@@ -220,7 +221,9 @@ class ZooKeeperTaskStoreTest {
                 .containsExactlyInAnyOrder(waiting, leased));
         assertThat(store.renew(W1.worker(), LEASE)).isTrue();
         assertThat(submit(store, "mail", "k")).isEqualTo(waiting);
-        assertThat(changed(store, leased.started(store.now(), 0)).state()).isEqualTo(TaskState.RUNNING);
+        assertThat(changed(store, leased.started(store.now(), 0, NodeLoss.RERUN))
+                        .state())
+                .isEqualTo(TaskState.RUNNING);
     }
 
     @ParameterizedTest
@@ -523,7 +526,7 @@ class ZooKeeperTaskStoreTest {
         TaskRecord running = changed(
                 store,
                 changed(store, store.submit(List.of(largest)).get(0).leasedTo(W1))
-                        .started(store.now(), 0));
+                        .started(store.now(), 0, NodeLoss.RERUN));
         TaskRecord done = running.reported("€".repeat(200), null).succeeded(store.now(), "");
 
         assertThat(store.fits(done)).isTrue();
@@ -669,7 +672,7 @@ class ZooKeeperTaskStoreTest {
         TaskRecord current = store.submit(List.of(task)).get(0);
         for (int i = 0; i < 30; i++) {
             current = changed(store, current.leasedTo(W1));
-            current = changed(store, current.started(store.now(), 0));
+            current = changed(store, current.started(store.now(), 0, NodeLoss.RERUN));
             current = changed(store, current.interrupted(store.now(), "ü".repeat(500)));
         }
         assertThat(current.attempts()).hasSize(TaskRecord.MAX_ATTEMPTS_KEPT);
@@ -696,7 +699,7 @@ class ZooKeeperTaskStoreTest {
 
     /** For all tasks of this class. */
     private static ClaimRequest request(Lease holder, String... others) {
-        ClaimRequest.Claimable wanted = new ClaimRequest.Claimable("s", 0, Set.of(others));
+        ClaimRequest.Claimable wanted = new ClaimRequest.Claimable("s", 0, Set.of(others), NodeLoss.RERUN);
         return new ClaimRequest(holder, Map.of("mail", wanted, "bill", wanted), Duration.ZERO, 100, false);
     }
 
