@@ -3,8 +3,10 @@ package org.hatask.durable;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -135,20 +137,32 @@ final class ResultWatch {
             }
         }
         for (int from = 0; from < finished.size(); from += LOADED_AT_ONCE) {
-            store.find(finished.subList(from, Math.min(finished.size(), from + LOADED_AT_ONCE)))
-                    .forEach(this::tell);
+            Set<String> missing =
+                    new HashSet<>(finished.subList(from, Math.min(finished.size(), from + LOADED_AT_ONCE)));
+            for (TaskRecord task : store.find(List.copyOf(missing))) {
+                missing.remove(task.id());
+                tell(task);
+            }
+            // The store had the summary, so it cannot be a task that it has not seen yet.
+            missing.forEach(id -> waits.getOrDefault(id, List.of()).forEach(wait -> fail(wait, id)));
         }
     }
 
     private void failUnknown(String id, long now) {
         for (Wait wait : waits.getOrDefault(id, List.of())) {
             if (now - wait.sinceNanos() >= UNKNOWN_AT_MOST.toNanos()) {
-                tell(
-                        wait,
-                        end -> end.completeExceptionally(
-                                new HaException("There is no durable task " + id + ", or it is no longer kept.")));
+                fail(wait, id);
             }
         }
+    }
+
+    private void fail(Wait wait, String id) {
+        tell(
+                wait,
+                end -> end.completeExceptionally(
+                        new HaException(
+                                "There is no durable task " + id
+                                        + ", or it is no longer kept, or its record cannot be read. The log names unreadable records.")));
     }
 
     /** Nobody looks any more: the tasks go on, but their ends are not told here. */

@@ -12,7 +12,9 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -219,6 +221,24 @@ abstract class EncryptedStoreConformanceTest extends TaskStoreConformanceTest {
                 .contains("was changed or copied without the encryption key")
                 .doesNotContain(SECRET);
         assertThat(store.counts().unreadable()).isEqualTo(8);
+    }
+
+    @Test
+    void waitingForAChangedResultFails() {
+        TaskRecord task = change(submitSecret(store).cancel(store.now()));
+        store.tidy();
+        jdbc.update("UPDATE ha_task_history SET result = 'planted'");
+        AtomicLong nanos = new AtomicLong();
+        ResultWatch watch = new ResultWatch(store, Runnable::run, nanos::get);
+
+        CompletableFuture<TaskRecord> first = watch.end(task.id());
+        watch.look();
+        assertThat(first).isCompletedExceptionally();
+
+        CompletableFuture<TaskRecord> afterQuarantine = watch.end(task.id());
+        nanos.addAndGet(Duration.ofSeconds(5).toNanos());
+        watch.look();
+        assertThat(afterQuarantine).isCompletedExceptionally();
     }
 
     @Test
