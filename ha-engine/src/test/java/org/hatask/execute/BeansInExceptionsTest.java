@@ -41,6 +41,8 @@ class BeansInExceptionsTest {
 
         @HaTask
         public void pay(@Min(1) int amount) {}
+
+        public void login(@Min(1) int user, String password) {}
     }
 
     record Settings(String apiKey) {}
@@ -177,6 +179,13 @@ class BeansInExceptionsTest {
                                     assertThat(violation.getRootBean()).isNull();
                                     assertThat(violation.getLeafBean()).isNull();
                                 }));
+    }
+
+    @Test
+    void aViolationArrivesWithoutTheOtherArguments() {
+        Throwable error = catchThrowable(() -> context.getBean(Payments.class).login(0, SECRET));
+
+        assertThat(copy(error)).isInstanceOf(ConstraintViolationException.class).hasMessage(error.getMessage());
     }
 
     private Throwable copy(Throwable error) {

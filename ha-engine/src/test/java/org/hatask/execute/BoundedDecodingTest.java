@@ -11,6 +11,7 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.springframework.util.LinkedCaseInsensitiveMap;
 
 /** Small input that would take hours or gigabytes is refused, and honest graphs of the same shape are not. */
 @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
@@ -184,7 +186,8 @@ class BoundedDecodingTest {
     void anAttackIsRefused(String value) {
         assertThatExceptionOfType(CodecException.class)
                 .isThrownBy(() -> read(value))
-                .withMessageMatching(".*(too long to hash|contains itself|is no (reference|java.sql)|is a Pattern).*");
+                .withMessageMatching(
+                        ".*(too long to (hash|print)|contains itself|is no (reference|java.sql)|is a Pattern).*");
     }
 
     @Test
@@ -201,6 +204,34 @@ class BoundedDecodingTest {
         String error = "[[" + type + "],'m',{'.type':" + type + ",'.with':['m'],'value':" + lists(4) + "}]";
 
         assertThat(Tasks.CODEC.readError(ANY, bytes(error), "n2").error()).isInstanceOf(RemoteTaskException.class);
+    }
+
+    static Stream<Named<String>> printedValues() {
+        return Stream.of(
+                named("null", "null"),
+                named("text", "'" + "x".repeat(60) + "'"),
+                named("number", "-1.2345678901234567e-300"),
+                named("calendar", jdk("GregorianCalendar", "0,['Europe/Berlin'],[-12219292800000],1,1,true")),
+                named("bits", jdk("BitSet", "['" + "////".repeat(100) + "']")));
+    }
+
+    /** The copy is either refused or has a short message, at each depth of shared lists. */
+    @ParameterizedTest
+    @MethodSource("printedValues")
+    void aSmallErrorNeverHasAHugeMessage(String innermost) {
+        String type = "'com.vendor.client.Vendor$PrintingException'";
+        for (int depth = 1; depth <= 24; depth++) {
+            String json = "[" + innermost + "]";
+            for (int level = depth; level > 0; level--) {
+                json = "[" + json + ",{'.ref':" + (4 + level) + "}]";
+            }
+            String error = "[[" + type + "],'m',{'.type':" + type + ",'.with':['m'],'value':" + json + "}]";
+
+            Throwable copy = Tasks.CODEC.readError(ANY, bytes(error), "n2").error();
+
+            assertThat(copy.getMessage().length()).isLessThan(1_000_000);
+            assertThat(depth > 3 || !(copy instanceof RemoteTaskException)).isTrue();
+        }
     }
 
     static Stream<Named<Object>> refusedValues() {
@@ -245,6 +276,22 @@ class BoundedDecodingTest {
         all.forEach(entity -> entity.related.addAll(all));
 
         assertThat(((Entity) copy(all.get(0))).related).hasSize(200).allMatch(each -> each.related.size() == 200);
+    }
+
+    @Test
+    void aRowOfJdbcTemplateArrivesWithItsClassAndBehaviour() {
+        Map<String, Object> row = new LinkedCaseInsensitiveMap<>(Locale.GERMAN);
+        row.put("NAME", null);
+        row.put("Amount", BigDecimal.TEN);
+
+        Object copy = Tasks.CODEC.readArguments(ANY, Tasks.CODEC.writeArguments(ANY, new Object[] {row}))[0];
+
+        assertThat(copy).isInstanceOfSatisfying(LinkedCaseInsensitiveMap.class, arrived -> {
+            assertThat(arrived.toString()).isEqualTo("{NAME=null, Amount=10}");
+            assertThat(arrived.getLocale()).isEqualTo(Locale.GERMAN);
+            assertThat(arrived.keySet().contains("name")).isTrue();
+            assertThat(arrived.remove("AMOUNT")).isEqualTo(BigDecimal.TEN);
+        });
     }
 
     @Test

@@ -226,7 +226,11 @@ class HostileRowsTest {
         }
 
         assertThat(classes).hasSizeGreaterThan(20_000);
-        assertThat(alone).containsExactly("com.fasterxml.jackson.databind.JsonNode", "tools.jackson.databind.JsonNode");
+        assertThat(alone)
+                .containsExactly(
+                        "com.fasterxml.jackson.databind.JsonNode",
+                        "org.springframework.util.LinkedCaseInsensitiveMap",
+                        "tools.jackson.databind.JsonNode");
         assertThat(afterExceptions).isEqualTo(alone);
         assertThat(insideException)
                 .contains("org.springframework.http.ProblemDetail")

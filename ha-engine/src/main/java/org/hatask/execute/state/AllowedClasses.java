@@ -47,7 +47,6 @@ final class AllowedClasses {
             "org.springframework.security.authorization.AuthorizationDecision",
             "org.springframework.security.core.authority.SimpleGrantedAuthority",
             "org.springframework.security.oauth2.core.OAuth2Error",
-            "org.springframework.util.LinkedCaseInsensitiveMap",
             "org.springframework.util.LinkedMultiValueMap",
             "org.springframework.util.MultiValueMapAdapter",
             "org.springframework.validation.BeanPropertyBindingResult",
@@ -185,7 +184,7 @@ final class AllowedClasses {
     }
 
     private Origin classify(Class<?> type) {
-        if (JdkTypes.isOfJdk(type)) {
+        if (JdkTypes.isOfJdk(type) || JdkTypes.of(type) != null) {
             return Origin.JDK;
         }
         if (isOfApplication(type.getPackageName())) {

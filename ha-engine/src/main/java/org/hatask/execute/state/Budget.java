@@ -43,6 +43,11 @@ final class Budget {
 
     private static final long PER_BYTE = 32;
 
+    /** Characters that the exceptions of any input may print. Text needs memory, so the limit is much lower than for steps. */
+    private static final long PRINTED_BASE = 250_000;
+
+    private static final long PRINTED_PER_BYTE = 8;
+
     /** A real cycle repeats its work until the stack overflows, which takes about so many rounds. */
     private static final long ROUNDS = 1000;
 
@@ -58,6 +63,10 @@ final class Budget {
     private final AllowedClasses allowed;
     private final long limit;
     private long spent;
+    private long printable;
+
+    /** The characters of the constructor arguments of each exception, among them its message. */
+    private final Map<Throwable, Long> messages = new IdentityHashMap<>(0);
 
     /** The objects whose own code the current walk is in. Such code may stop at a cycle, for example by reading only an id. */
     private @Nullable Set<Object> path;
@@ -72,6 +81,7 @@ final class Budget {
     Budget(AllowedClasses allowed, int inputLength, int divisor) {
         this.allowed = allowed;
         this.limit = (BASE + PER_BYTE * inputLength) / divisor;
+        this.printable = PRINTED_BASE + PRINTED_PER_BYTE * inputLength;
     }
 
     void charge(long steps) throws NotPortableException {
@@ -114,10 +124,26 @@ final class Budget {
         return steps;
     }
 
+    /** Charges the text of a value, and returns its estimated length. For this operation, a step is a character. */
+    long print(@Nullable Object value) throws NotPortableException {
+        long characters = run(Operation.PRINT, value);
+        printable -= characters;
+        if (printable < 0) {
+            throw new NotPortableException("is an exception whose fields are too long to print for its size, because of"
+                    + " shared references: keep ids in the exception");
+        }
+        return characters;
+    }
+
+    /** Records the length of an exception's own message. Calling <code>getMessage</code> to find out could already be too expensive. */
+    void message(Throwable error, long characters) {
+        messages.put(error, characters);
+    }
+
     private long walk(Operation operation, @Nullable Object value, int depth) throws NotPortableException {
         charge(1);
         if (value == null || value instanceof Integer || value instanceof Long || value instanceof Enum) {
-            return 1;
+            return 1 + (operation == Operation.PRINT ? flat(printedLength(value)) : 0);
         }
         if (value instanceof String text) {
             // The hash code of a string is cached, and comparing is fast. Printing needs memory.
@@ -136,6 +162,9 @@ final class Budget {
         long steps = JdkTypes.isOfJdk(value.getClass())
                 ? 1 + walkContent(operation, value, depth + 1)
                 : walkFields(operation, value, depth);
+        if (operation == Operation.PRINT && value instanceof Throwable error) {
+            steps += flat(error.getClass().getName().length() + messages.getOrDefault(error, 0L));
+        }
         if (spent - before >= LARGE) {
             Map<Object, Walked> large = walked == null ? new IdentityHashMap<>() : walked;
             large.put(value, new Walked(spent - before, steps));
@@ -161,6 +190,9 @@ final class Budget {
         }
         try {
             long steps = 1 + (inheritsFromJdk(value.getClass()) ? walkContent(operation, value, depth + 1) : 0);
+            if (operation == Operation.PRINT) {
+                steps += flat(value.getClass().getName().length());
+            }
             for (Field field : reads.fields()) {
                 steps += walk(operation, field.get(value), depth + 1);
             }
@@ -207,7 +239,23 @@ final class Budget {
         if (value instanceof AtomicReference<?> reference && operation == Operation.PRINT) {
             return walk(operation, reference.get(), depth);
         }
-        return flat(length(value) / (operation == Operation.PRINT ? 1 : 8));
+        return flat(operation == Operation.PRINT ? printedLength(value) : length(value) / 8);
+    }
+
+    /** Returns the length of the text of null, an enum constant or a JDK value that holds no other objects. */
+    private static long printedLength(@Nullable Object value) {
+        if (value instanceof BitSet bits) {
+            return 10L * bits.cardinality();
+        }
+        if (value instanceof Enum<?> constant) {
+            return constant.name().length();
+        }
+        if (value instanceof Throwable) {
+            return 0;
+        }
+        return value != null && value.getClass().isArray()
+                ? 4L * length(value)
+                : String.valueOf(value).length();
     }
 
     /** Comparing two sets or maps looks up each key, up to twice, and all keys may collide. */

@@ -16,6 +16,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.LinkedList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.PriorityQueue;
 import java.util.Properties;
@@ -40,8 +41,9 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.springframework.util.LinkedCaseInsensitiveMap;
 
-/** Collections and maps of the JDK. A new one is one more line. */
+/** Collections and maps of the JDK, and one map of Spring. A new one is one more line. */
 final class JdkContainers {
 
     private static final Map<Class<?>, JdkType> ALL = new LinkedHashMap<>();
@@ -112,6 +114,7 @@ final class JdkContainers {
                 Map.of(0, 0));
         add(EnumSet.class, EnumSet.class.getName(), EnumContainers::set);
         add(EnumMap.class, EnumMap.class.getName(), EnumContainers::map);
+        add(LinkedCaseInsensitiveMap.class, LinkedCaseInsensitiveMap.class.getName(), JdkContainers::caseInsensitive);
 
         view("unmodifiableCollection", ANY, ArrayList::new, Collections::unmodifiableCollection);
         same(
@@ -221,6 +224,29 @@ final class JdkContainers {
                         value -> new Object[] {copy.apply(value)},
                         parts -> wrap.apply(JdkValues.get(parts, 0)),
                         shapes.place(Container.held(inner, declared))));
+    }
+
+    /** The rows of <code>JdbcTemplate</code>. Copying the fields would lose the anonymous map behind the case-insensitive views. */
+    private static Shape caseInsensitive(Shapes shapes, DeclaredType declared) {
+        return new Parts<LinkedCaseInsensitiveMap<?>>(
+                LinkedCaseInsensitiveMap.class.getName(),
+                LinkedCaseInsensitiveMap.class,
+                map -> new Object[] {map.getLocale(), new LinkedHashMap<>(map)},
+                parts -> {
+                    Map<String, Object> map = new LinkedCaseInsensitiveMap<>(JdkValues.<Locale>get(parts, 0));
+                    map.putAll(JdkValues.get(parts, 1));
+                    return map;
+                },
+                (budget, parts) -> {
+                    for (String key : JdkValues.<Map<String, ?>>get(parts, 1).keySet()) {
+                        // For some letters outside ASCII, toLowerCase reads or copies the whole key.
+                        budget.charge(1
+                                + key.length()
+                                        * (1 + key.chars().filter(c -> c > 127).count()));
+                    }
+                },
+                shapes.place(Locale.class),
+                shapes.place(Container.held(LinkedHashMap.class, declared)));
     }
 
     static @Nullable Object[] items(Object container) {

@@ -17,6 +17,11 @@ import org.jspecify.annotations.Nullable;
 /** A field that belongs to the state of its objects. */
 final class StateField {
 
+    /** These fields would put all arguments and the result of a validated method into its exception. */
+    private static final Set<String> NEVER_COPIED = Set.of(
+            "org.hibernate.validator.internal.engine.ConstraintViolationImpl.executableParameters",
+            "org.hibernate.validator.internal.engine.ConstraintViolationImpl.executableReturnValue");
+
     private final SerializedString name;
     private final Field field;
     private final Place place;
@@ -47,7 +52,9 @@ final class StateField {
         for (DeclaredType each : hierarchy) {
             List<StateField> own = new ArrayList<>();
             for (Field field : each.raw().getDeclaredFields()) {
-                if (!Modifier.isStatic(field.getModifiers()) && !Modifier.isTransient(field.getModifiers())) {
+                if (!Modifier.isStatic(field.getModifiers())
+                        && !Modifier.isTransient(field.getModifiers())
+                        && !NEVER_COPIED.contains(each.raw().getName() + "." + field.getName())) {
                     String name = names.add(field.getName())
                             ? field.getName()
                             : each.raw().getSimpleName() + "." + field.getName();

@@ -473,7 +473,7 @@ final class StateReader {
         }
         for (Throwable error : errors) {
             // Whoever catches an exception prints it, and its message may be computed from its fields.
-            budget.run(Operation.PRINT, error);
+            budget.print(error);
         }
         for (int i = 0; i < values.length; i++) {
             if (values[i] instanceof Later later) {

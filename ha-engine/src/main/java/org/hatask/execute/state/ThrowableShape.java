@@ -110,11 +110,13 @@ final class ThrowableShape extends Shape {
             throw in.misfit(type().getName());
         }
         @Nullable Object[] arguments = items(in, parameters);
+        long characters = 0;
         for (Object argument : arguments) {
             // The constructor may copy or print it.
-            in.budget().run(Operation.PRINT, argument instanceof Throwable ? null : argument);
+            characters += in.budget().print(argument instanceof Throwable ? null : argument);
         }
         Throwable error = (Throwable) constructor.make(arguments);
+        in.budget().message(error, characters);
         in.errors().set(position, error);
         boolean hasNext = false;
         in.begun(number, error);
