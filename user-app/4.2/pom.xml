@@ -37,6 +37,12 @@
       <artifactId>ha-spring-boot4-starter</artifactId>
       <version>0.1.0-SNAPSHOT</version>
     </dependency>
+    <!-- Only for dependencyConvergence: the driver and Guava depend on different versions of checker-qual. -->
+    <dependency>
+      <groupId>org.postgresql</groupId>
+      <artifactId>postgresql</artifactId>
+      <scope>runtime</scope>
+    </dependency>
     <dependency>
       <groupId>org.springframework.boot</groupId>
       <artifactId>spring-boot-starter-test</artifactId>
