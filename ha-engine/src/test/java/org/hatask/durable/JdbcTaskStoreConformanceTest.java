@@ -819,7 +819,10 @@ abstract class JdbcTaskStoreConformanceTest extends TaskStoreConformanceTest {
             for (String column : List.of("version", "submitted_at", "due_at", "expires_at", "ended_at", "failed_at")) {
                 changes.add(column + " = " + value);
             }
-            jdbc.update("INSERT INTO ha_task_worker (cluster, worker, lease_end) VALUES ('shop', ?, ?)", "w" + value, value);
+            jdbc.update(
+                    "INSERT INTO ha_task_worker (cluster, worker, lease_end) VALUES ('shop', ?, ?)",
+                    "w" + value,
+                    value);
         }
         for (String column : List.of("max_attempts", "attempts_before", "failures", "node_deaths")) {
             changes.addAll(List.of(column + " = " + Integer.MAX_VALUE, column + " = " + Integer.MIN_VALUE));

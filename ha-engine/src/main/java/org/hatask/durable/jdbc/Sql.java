@@ -381,7 +381,8 @@ final class Sql {
         String version = database == Database.H2 ? "CAST(? AS BIGINT)" : "? + 0";
         return "SELECT " + ALL_COLUMNS + " FROM " + tasks + database.keptTo("PRIMARY") + " WHERE id IN (" + list(ids)
                 + ") AND version = CASE id" + (" WHEN ? THEN " + version).repeat(ids)
-                + " END AND EXISTS (SELECT 1 FROM " + workers + " w WHERE w." + ours + " AND w.worker = ?) ORDER BY id LIMIT ? FOR UPDATE SKIP LOCKED";
+                + " END AND EXISTS (SELECT 1 FROM " + workers + " w WHERE w." + ours
+                + " AND w.worker = ?) ORDER BY id LIMIT ? FOR UPDATE SKIP LOCKED";
     }
 
     /** Selects name, signature and hash of the next queue. Parameters: {@link #bindNameAfter}, or a name and the lowest hash. */
