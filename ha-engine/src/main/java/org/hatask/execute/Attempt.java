@@ -15,6 +15,7 @@ import org.hatask.cluster.Partition;
  * @param callerContext what its caller's {@link CallerContext} has captured; empty for nothing
  * @param trace to which it belongs
  * @param depth how many tasks enclose the call; see {@link Nesting}
+ * @param argumentsHash a hash of the arguments of a direct call, set by the executing node; see {@link CallEstimates}
  */
 public record Attempt(
         TaskDefinition task,
@@ -26,7 +27,23 @@ public record Attempt(
         String callerNode,
         String callerContext,
         Trace trace,
-        int depth) {
+        int depth,
+        int argumentsHash) {
+
+    /** Creates an attempt without a hash of its arguments. */
+    public Attempt(
+            TaskDefinition task,
+            String taskId,
+            int number,
+            Partition partition,
+            long epoch,
+            long deadlineNanos,
+            String callerNode,
+            String callerContext,
+            Trace trace,
+            int depth) {
+        this(task, taskId, number, partition, epoch, deadlineNanos, callerNode, callerContext, trace, depth, 0);
+    }
 
     /** Creates an attempt that no task has called. */
     public Attempt(
@@ -51,7 +68,7 @@ public record Attempt(
     public Attempt by(String context) {
         return context.equals(callerContext)
                 ? this
-                : new Attempt(task, taskId, number, partition, epoch, deadlineNanos, callerNode, context, trace, depth);
+                : new Attempt(task, taskId, number, partition, epoch, deadlineNanos, callerNode, context, trace, depth, argumentsHash);
     }
 
     /** The same, as part of a trace. */
@@ -59,7 +76,12 @@ public record Attempt(
         return other == trace
                 ? this
                 : new Attempt(
-                        task, taskId, number, partition, epoch, deadlineNanos, callerNode, callerContext, other, depth);
+                        task, taskId, number, partition, epoch, deadlineNanos, callerNode, callerContext, other, depth, argumentsHash);
+    }
+
+    /** Returns a copy with this hash of the arguments. */
+    public Attempt withArgumentsHash(int hash) {
+        return new Attempt(task, taskId, number, partition, epoch, deadlineNanos, callerNode, callerContext, trace, depth, hash);
     }
 
     /** The attempt in messages. */

@@ -67,6 +67,11 @@ public final class ByValue {
             this.areShared = written == null;
         }
 
+        /** Returns a hash that is the same for equal arguments. */
+        public int hash() {
+            return areShared ? Arrays.hashCode(given) : Arrays.hashCode(written);
+        }
+
         /** For an attempt on another node. */
         public byte[] written() {
             byte[] json = written;

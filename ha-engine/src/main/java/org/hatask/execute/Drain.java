@@ -9,6 +9,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import org.hatask.execute.CallEstimates.Estimate;
 import org.hatask.execute.RunningAttempt.Stop;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -20,7 +21,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The drain first serves new calls until the attempts that were running at its start have finished. Then it holds new calls for a few
  * seconds, so that the calls admitted meanwhile can finish. If they take longer, the drain serves again. At the deadline it interrupts
- * all remaining attempts.
+ * all remaining attempts. So it leaves a call that may not finish before the deadline to the successor, if there is one.
  *
  * <p>The monitor guards {@link #advance}. Admission reads the state without a lock.
  */
@@ -40,13 +41,10 @@ final class Drain {
     /** Added to the expected duration of a call. Also the time that held calls get to come in between two holds. */
     private static final long MARGIN = Duration.ofSeconds(1).toNanos();
 
-    /** A task is quick if none of its recent attempts took longer. */
-    private static final Duration QUICK = Duration.ofMillis(500);
-
     private enum Phase {
         /** New calls start. */
         SERVING,
-        /** Only nested calls start, and calls of quick tasks while a slower attempt is still running. */
+        /** Only nested calls start, and calls that may be quick while a slower attempt is still running. */
         HOLDING,
         /** Nothing starts. */
         CLOSED
@@ -74,14 +72,13 @@ final class Drain {
 
     private final Rules rules;
     private final Set<RunningAttempt> running;
-    private final Function<String, @Nullable LastDurations> durations;
+    private final CallEstimates estimates;
     private final long deadline;
     private final long restartDeadline;
     private final CompletableFuture<Boolean> done = new CompletableFuture<>();
-    private final Set<String> slowTasks = ConcurrentHashMap.newKeySet();
 
     /** The attempts that were running when this drain interrupted some. They are waited for even if they ignore the interrupt. */
-    private final Set<RunningAttempt> interrupted = new HashSet<>();
+    private final Set<RunningAttempt> interrupted = ConcurrentHashMap.newKeySet();
 
     private volatile Phase phase = Phase.SERVING;
 
@@ -89,7 +86,6 @@ final class Drain {
     private volatile List<RunningAttempt> awaited;
 
     private volatile long servesUntil;
-    private volatile boolean servesQuickTasks;
     private long holdStart;
     private long holdEnd;
     private long shortestHold = FIRST_HOLD;
@@ -101,7 +97,7 @@ final class Drain {
     Drain(Rules rules, Set<RunningAttempt> running, Function<String, @Nullable LastDurations> durations, long now) {
         this.rules = rules;
         this.running = running;
-        this.durations = durations;
+        this.estimates = new CallEstimates(running, durations, rules.limit().dividedBy(2));
         this.deadline = now + rules.limit().toNanos();
         this.restartDeadline = now + rules.limit().toNanos() / 4;
         this.servesUntil = now;
@@ -135,14 +131,32 @@ final class Drain {
                         || !rules.restartable().test(entry));
     }
 
-    /** Returns whether a direct call may start. */
-    boolean admits(Attempt call, long now) {
+    /**
+     * Returns whether a direct call may start.
+     *
+     * @param hasSuccessor whether another node can execute the call after the drain
+     */
+    boolean admits(Attempt call, boolean hasSuccessor, long now) {
         if (isClosed()) {
             return false;
         }
-        return isServing(now)
-                || servesQuickTasks && isQuick(call.task().name())
-                || call.depth() > 0 && running.stream().anyMatch(entry -> mayEnclose(entry, call));
+        if (call.depth() > 0 && running.stream().anyMatch(entry -> mayEnclose(entry, call))) {
+            return true;
+        }
+        Estimate estimate = estimates.of(call);
+        // Waiting for the successor is better than an interrupt, which fails the call.
+        if (hasSuccessor && estimate.longest().toNanos() + MARGIN > deadline - now) {
+            return false;
+        }
+        return isServing(now) || estimate.mayBeQuick() && deadline - now > MARGIN && waitsForSlowAttempt();
+    }
+
+    private boolean waitsForSlowAttempt() {
+        return running.stream().anyMatch(entry -> entry.runningFor().compareTo(CallEstimates.QUICK) >= 0 && isUnfinished(entry));
+    }
+
+    void succeeded(Attempt attempt, Duration took) {
+        estimates.succeeded(attempt, took);
     }
 
     /** Only a shallower attempt can wait for the call. So a stream of nested calls from elsewhere cannot keep the drain open. */
@@ -152,22 +166,13 @@ final class Drain {
                 && rules.scope().test(entry);
     }
 
-    private boolean isQuick(String task) {
-        Duration longest = slowTasks.contains(task) ? null : percentile(task, 100);
-        return longest != null && longest.compareTo(QUICK) < 0;
-    }
-
-    private @Nullable Duration percentile(String task, int percent) {
-        LastDurations last = durations.apply(task);
-        return last == null ? null : last.sorted().percentile(percent);
-    }
-
     /** Leaves out attempts that were stopped for another reason, such as a timeout, and have ignored that. */
+    private boolean isUnfinished(RunningAttempt entry) {
+        return rules.scope().test(entry) && (interrupted.contains(entry) || !entry.isDeaf(STOP_WAIT));
+    }
+
     private List<RunningAttempt> unfinished() {
-        return running.stream()
-                .filter(rules.scope())
-                .filter(entry -> interrupted.contains(entry) || !entry.isDeaf(STOP_WAIT))
-                .toList();
+        return running.stream().filter(this::isUnfinished).toList();
     }
 
     /** Moves to the next phase if it is due. The executor's watchdog calls this every few milliseconds. */
@@ -176,12 +181,6 @@ final class Drain {
             return;
         }
         List<RunningAttempt> open = unfinished();
-        List<String> slow = open.stream()
-                .filter(entry -> entry.runningFor().compareTo(QUICK) >= 0)
-                .map(RunningAttempt::taskName)
-                .toList();
-        slowTasks.addAll(slow);
-        servesQuickTasks = !slow.isEmpty() && deadline - now > MARGIN;
         if (phase == Phase.SERVING) {
             serve(open, now);
         }
@@ -211,7 +210,7 @@ final class Drain {
         long atMost = rules.longestHold().toNanos();
         long hold = Math.min(atLeast, atMost);
         for (RunningAttempt entry : open) {
-            Duration usual = entry.isDurable() ? null : percentile(entry.taskName(), 90);
+            Duration usual = entry.isDurable() ? null : estimates.usual(entry.taskName());
             long needs = usual == null ? 0 : usual.minus(entry.runningFor()).toNanos() + MARGIN;
             hold = needs > atMost ? hold : Math.max(hold, needs);
         }
@@ -254,7 +253,7 @@ final class Drain {
     /** Interrupts the restartable attempts once only they, nested calls and quick calls are left. */
     private void restartElsewhere(List<RunningAttempt> open, Stop stop) {
         if (open.stream()
-                .filter(entry -> entry.details().depth() == 0 && !isQuick(entry.taskName()))
+                .filter(entry -> entry.details().depth() == 0 && !estimates.of(entry.details()).mayBeQuick())
                 .allMatch(rules.restartable())) {
             interrupted.addAll(open);
             for (RunningAttempt entry : open) {

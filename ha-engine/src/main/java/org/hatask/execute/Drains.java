@@ -218,6 +218,12 @@ public final class Drains {
         awaitedTasks = names;
     }
 
+    void succeeded(Attempt attempt, long nanos) {
+        if (isActive()) {
+            active.forEach(drain -> drain.succeeded(attempt, Duration.ofNanos(nanos)));
+        }
+    }
+
     void advance(long now) {
         active.forEach(drain -> drain.advance(now));
     }
@@ -262,14 +268,12 @@ public final class Drains {
             return true;
         }
         Drain drain = handOver.drain();
-        if (!stored) {
-            return drain.admits(attempt, now);
-        }
         Shutdown current = shutdown;
-        return isAwaited(attempt.task(), drain)
-                || isRestartable(attempt.task())
-                        && (current == null || current.peers().hasSuccessor())
-                        && drain.isServing(now);
+        boolean hasSuccessor = current == null || current.peers().hasSuccessor();
+        if (!stored) {
+            return drain.admits(attempt, hasSuccessor, now);
+        }
+        return isAwaited(attempt.task(), drain) || isRestartable(attempt.task()) && hasSuccessor && drain.isServing(now);
     }
 
     private boolean nodeAdmits(Node self, Attempt attempt, boolean stored, long now) {
@@ -281,7 +285,7 @@ public final class Drains {
         }
         return drain != null
                 && !current.peers().canExecute(attempt.task())
-                && (stored ? isAwaited(attempt.task(), drain) : drain.admits(attempt, now));
+                && (stored ? isAwaited(attempt.task(), drain) : drain.admits(attempt, false, now));
     }
 
     private boolean isAwaited(TaskDefinition task, Drain drain) {

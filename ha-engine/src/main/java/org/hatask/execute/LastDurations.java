@@ -27,6 +27,11 @@ public final class LastDurations {
         return next.get();
     }
 
+    /** Returns the duration that was added last, or zero if there is none. */
+    Duration newest() {
+        return Duration.ofNanos(lastNanos.get((int) (next.get() - 1) & (lastNanos.length() - 1)));
+    }
+
     /** Those that are remembered, the shortest first. */
     public Sorted sorted() {
         long[] sorted = new long[lastNanos.length()];

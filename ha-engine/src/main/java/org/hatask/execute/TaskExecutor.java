@@ -412,6 +412,7 @@ public final class TaskExecutor implements AutoCloseable {
         if (what instanceof Outcome.Succeeded) {
             runs.computeIfAbsent(entry.taskName(), name -> new LastDurations(RUNS_KEPT))
                     .add(took);
+            drains.succeeded(entry.details(), took);
         } else if (what instanceof Outcome.Failed failed && origin(entry) == TaskObserver.Origin.REMOTE) {
             tellWhere(entry.details(), failed);
         }

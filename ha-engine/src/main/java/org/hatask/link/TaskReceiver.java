@@ -1,5 +1,6 @@
 package org.hatask.link;
 
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -98,7 +99,8 @@ public final class TaskReceiver {
                 callerNode,
                 call.headers().getOrDefault(PendingCall.CONTEXT, ""),
                 Trace.of(call.headers()),
-                depth(call));
+                depth(call),
+                Arrays.hashCode(call.arguments()));
         CompletableFuture<Outcome> running;
         try {
             running = executor.submit(attempt, () -> codec.readArguments(task, call.arguments()));

@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.LongStream;
 import org.hatask.Delivery;
 import org.hatask.HaTask;
 import org.hatask.NodeLoss;
@@ -21,6 +22,7 @@ import org.hatask.cluster.Partition;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Hand-overs under streams of calls, with the default limits and a simulated clock. Times are in milliseconds. */
@@ -38,6 +40,9 @@ class DrainsTest {
 
         @HaTask(role = Role.MASTER)
         public void slow() {}
+
+        @HaTask(role = Role.MASTER)
+        public void unknown() {}
 
         @HaTask(role = Role.MASTER, delivery = Delivery.DURABLE)
         public void stored() {}
@@ -60,7 +65,15 @@ class DrainsTest {
     private final Map<String, Long> longestHold = new HashMap<>();
     private final List<String> interrupted = new ArrayList<>();
     private long now;
+
+    /** Whether each caller repeats its call when it has finished. */
+    private boolean loops;
+
     private boolean ignoresInterrupts;
+
+    /** Otherwise a call has its duration as its argument. */
+    private boolean sameArguments;
+
     private final Drains drains = new Drains(running.keySet(), durations::get, this::nanos);
 
     private long nanos() {
@@ -70,7 +83,7 @@ class DrainsTest {
     private boolean start(String task, long takes, int depth) {
         TaskDefinition definition = tasks.computeIfAbsent(task, method -> Tasks.of(Desk.class, method));
         Attempt attempt =
-                new Attempt(definition, "t", 1, Partition.CLUSTER, 7, Long.MAX_VALUE / 2, "n2", "", Trace.NONE, depth);
+                new Attempt(definition, "t", 1, Partition.CLUSTER, 7, Long.MAX_VALUE / 2, "n2", "", Trace.NONE, depth, sameArguments ? 0 : (int) takes);
         if (drains.refusal(self, attempt, definition.isDurable(), nanos()) != null) {
             return false;
         }
@@ -89,7 +102,10 @@ class DrainsTest {
             streams.stream()
                     .filter(stream -> now % stream.every() == 0)
                     .forEach(stream -> held.add(new Call(stream.task(), stream.takes(), stream.depth(), now)));
-            held.forEach(call -> longestHold.merge(call.task(), now - call.since(), Math::max));
+            for (Call call : held) {
+                longestHold.merge(call.task(), now - call.since(), Math::max);
+                longestHold.merge(call.task() + " " + call.takes(), now - call.since(), Math::max);
+            }
             held.removeIf(call -> start(call.task(), call.takes(), call.depth()));
             drains.advance(nanos());
         }
@@ -103,7 +119,11 @@ class DrainsTest {
             durations
                     .computeIfAbsent(entry.taskName(), name -> new LastDurations(64))
                     .add(call.takes() * 1_000_000);
+            drains.succeeded(entry.details(), call.takes() * 1_000_000);
             running.remove(entry);
+            if (loops) {
+                held.add(new Call(call.task(), call.takes(), call.depth(), now));
+            }
         }
     }
 
@@ -149,6 +169,75 @@ class DrainsTest {
         assertThat(running).isEmpty();
         assertThat(longestHold.get(task)).isLessThanOrEqualTo(takes);
         assertThat(longestHold.get("quick")).isLessThanOrEqualTo(task.equals("quick") ? takes : 100);
+    }
+
+    static LongStream startsOfTheHandOver() {
+        return LongStream.range(1, 40).map(half -> half * 500);
+    }
+
+    @ParameterizedTest
+    @MethodSource("startsOfTheHandOver")
+    void loopsOfLongCallsAreNotInterruptedAndDoNotHoldShortCallsOfTheSameTask(long start) {
+        loops = true;
+        LongStream.of(10, 5000, 6000, 7000, 7500, 8000).forEach(takes -> start("slow", takes, 0));
+        pass(start);
+
+        handOver();
+
+        assertThat(interrupted).isEmpty();
+        assertThat(longestHold.get("slow 10")).isLessThanOrEqualTo(1000);
+    }
+
+    @Test
+    void aVeryLongCallDoesNotHoldShortCallsOfTheSameTask() {
+        streams.add(new Stream("slow", 10, 0, 300));
+        start("slow", 18_000, 0);
+
+        handOver();
+
+        assertThat(interrupted).isEmpty();
+        assertThat(longestHold.get("slow")).isLessThanOrEqualTo(100);
+    }
+
+    @Test
+    void aCallThatMayNotFinishBeforeTheDeadlineIsLeftToTheSuccessor() {
+        sameArguments = true;
+        start("quick", 8000, 0);
+        pass(8000);
+        start("slow", ENDLESS, 0);
+        drains.handOver(Partition.CLUSTER, 7, LIMITS);
+
+        pass(9500);
+        assertThat(start("unknown", 10, 0)).isFalse();
+        pass(1000);
+        assertThat(start("slow", 10, 0)).isFalse();
+        assertThat(start("quick", 10, 0)).isTrue();
+        pass(1000);
+        assertThat(start("quick", 10, 0)).isFalse();
+        assertThat(start("quick", 10, 1)).isTrue();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1, 4})
+    void aHoldServesAQuickTaskWithoutHistoryOrWithSlowFirstCalls(int coldCalls) {
+        sameArguments = true;
+        for (int i = 0; i < coldCalls; i++) {
+            start("quick", 2000, 0);
+        }
+        streams.add(new Stream("slow", 7000, 0, 1000));
+        pass(10_000);
+        if (coldCalls > 1) {
+            start("quick", 10, 0);
+        }
+        CompletableFuture<Boolean> done = drains.handOver(Partition.CLUSTER, 7, LIMITS);
+        pass(7500);
+        assertThat(start("slow", 7000, 0)).isFalse();
+        streams.add(new Stream("quick", 10, 0, 100));
+
+        await(done);
+
+        assertThat(interrupted).isEmpty();
+        assertThat(longestHold.get("quick")).isLessThanOrEqualTo(100);
     }
 
     @Test
