@@ -113,6 +113,21 @@ class DeclarationGateTest {
         assertThat(next.state.view().members()).extracting(Node::id).containsExactly("n2");
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void theRejectionNamesTheConflictingNodesOfAllVersions(boolean database) {
+        createCluster(database, 1);
+        start("n1", OLD);
+        start("n2", new Placements(Map.of("book", "", "close", ""), Map.of()));
+        start("n3", new Placements(Map.of("close", ""), Map.of()));
+        pass(SESSION);
+
+        SimulatedNode next = start("n4", NEW);
+        pass(SESSION);
+
+        assertThat(next.way.store().problems().summary()).contains("Stop the nodes [n1, n2] before");
+    }
+
     /** A node releases the durable tasks of every member that disappears from its view. */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})

@@ -2,11 +2,12 @@ package org.hatask.coordination.groups;
 
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
@@ -280,30 +281,33 @@ public final class DeclarationGate implements Store {
     }
 
     private boolean rejectIfConflicting(Placements own, DeclarationRecord stored, List<Ticket> tickets) {
-        for (Map.Entry<String, Version> version : stored.versions().entrySet()) {
-            List<String> nodes = tickets.stream()
-                    .filter(ticket -> ticket.version().equals(version.getKey()))
+        Set<String> nodes = new TreeSet<>();
+        Set<String> conflicts = new LinkedHashSet<>();
+        stored.versions().forEach((id, version) -> {
+            List<String> holders = tickets.stream()
+                    .filter(ticket -> ticket.version().equals(id))
                     .map(Ticket::nodeId)
-                    .distinct()
-                    .sorted()
                     .toList();
-            List<String> conflicts =
-                    nodes.isEmpty() ? List.of() : version.getValue().conflictsWith(own);
-            if (!conflicts.isEmpty()) {
-                int more = conflicts.size() - CONFLICTS_SHOWN;
-                reject(
-                        "Node " + state.view().self().id() + " cannot join cluster '" + cluster()
-                                + "', because it disagrees with the running nodes " + nodes + ": "
-                                + conflicts.stream().limit(CONFLICTS_SHOWN).collect(Collectors.joining("; "))
-                                + (more > 0 ? "; and " + more + " more" : "")
-                                + ". Two nodes could write for the same key at the same time.",
-                        "A rolling update cannot make this change. Stop the nodes " + nodes
-                                + " before you start this version (in Kubernetes, scale to zero or use the Recreate strategy),"
-                                + " or declare the same role, group, key parameter and partition count as they do.");
-                return true;
+            List<String> found = holders.isEmpty() ? List.of() : version.conflictsWith(own);
+            if (!found.isEmpty()) {
+                nodes.addAll(holders);
+                conflicts.addAll(found);
             }
+        });
+        if (conflicts.isEmpty()) {
+            return false;
         }
-        return false;
+        int more = conflicts.size() - CONFLICTS_SHOWN;
+        reject(
+                "Node " + state.view().self().id() + " cannot join cluster '" + cluster()
+                        + "', because it disagrees with the running nodes " + nodes + ": "
+                        + conflicts.stream().limit(CONFLICTS_SHOWN).collect(Collectors.joining("; "))
+                        + (more > 0 ? "; and " + more + " more" : "")
+                        + ". Two nodes could write for the same key at the same time.",
+                "A rolling update cannot make this change. Stop the nodes " + nodes
+                        + " before you start this version (in Kubernetes, scale to zero or use the Recreate strategy),"
+                        + " or declare the same role, group, key parameter and partition count as they do.");
+        return true;
     }
 
     private void reject(String problem, String cure) {
