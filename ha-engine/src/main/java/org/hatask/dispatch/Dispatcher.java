@@ -404,7 +404,9 @@ public final class Dispatcher implements AutoCloseable {
         Attempt attempt = tried.attempt();
         return isSelf(tried.node())
                 ? executor.submitLocal(
-                        attempt.withArgumentsHash(arguments.hash()), arguments::read, (read, call) -> byValue.watched(attempt.task(), read, call))
+                        attempt.withArgumentsHash(arguments.hash()),
+                        arguments::read,
+                        (read, call) -> byValue.watched(attempt.task(), read, call))
                 : loads.track(tried.node(), transport.send(tried.node(), attempt, arguments.written()));
     }
 

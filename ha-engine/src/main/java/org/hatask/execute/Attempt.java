@@ -68,7 +68,18 @@ public record Attempt(
     public Attempt by(String context) {
         return context.equals(callerContext)
                 ? this
-                : new Attempt(task, taskId, number, partition, epoch, deadlineNanos, callerNode, context, trace, depth, argumentsHash);
+                : new Attempt(
+                        task,
+                        taskId,
+                        number,
+                        partition,
+                        epoch,
+                        deadlineNanos,
+                        callerNode,
+                        context,
+                        trace,
+                        depth,
+                        argumentsHash);
     }
 
     /** The same, as part of a trace. */
@@ -76,12 +87,23 @@ public record Attempt(
         return other == trace
                 ? this
                 : new Attempt(
-                        task, taskId, number, partition, epoch, deadlineNanos, callerNode, callerContext, other, depth, argumentsHash);
+                        task,
+                        taskId,
+                        number,
+                        partition,
+                        epoch,
+                        deadlineNanos,
+                        callerNode,
+                        callerContext,
+                        other,
+                        depth,
+                        argumentsHash);
     }
 
     /** Returns a copy with this hash of the arguments. */
     public Attempt withArgumentsHash(int hash) {
-        return new Attempt(task, taskId, number, partition, epoch, deadlineNanos, callerNode, callerContext, trace, depth, hash);
+        return new Attempt(
+                task, taskId, number, partition, epoch, deadlineNanos, callerNode, callerContext, trace, depth, hash);
     }
 
     /** The attempt in messages. */

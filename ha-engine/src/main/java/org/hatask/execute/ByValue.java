@@ -3,6 +3,7 @@ package org.hatask.execute;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
@@ -67,9 +68,17 @@ public final class ByValue {
             this.areShared = written == null;
         }
 
-        /** Returns a hash that is the same for equal arguments. */
+        /** Returns a hash of the arguments. Objects of the application count by identity, because their {@code hashCode} may fail. */
         public int hash() {
-            return areShared ? Arrays.hashCode(given) : Arrays.hashCode(written);
+            if (!areShared) {
+                return Arrays.hashCode(written);
+            }
+            int hash = 1;
+            for (Object argument : given) {
+                boolean simple = argument instanceof String || argument instanceof Number;
+                hash = 31 * hash + (simple ? Objects.hashCode(argument) : System.identityHashCode(argument));
+            }
+            return hash;
         }
 
         /** For an attempt on another node. */

@@ -79,7 +79,8 @@ final class CallEstimates {
         }
         LastDurations last = durations.apply(call.task());
         Duration finished = last == null ? null : last.sorted().percentile(100);
-        Duration longest = longer(finished == null ? unknown : finished, slowTasks.getOrDefault(call.task(), Duration.ZERO));
+        Duration longest =
+                longer(finished == null ? unknown : finished, slowTasks.getOrDefault(call.task(), Duration.ZERO));
         // The first call of a task is often slow only because the JVM is cold.
         boolean quickBefore = last == null || last.count() < 2 || last.newest().compareTo(QUICK) < 0;
         return new Estimate(longest, slow.isEmpty() && quickBefore);

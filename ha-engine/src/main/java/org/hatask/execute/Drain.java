@@ -152,7 +152,8 @@ final class Drain {
     }
 
     private boolean waitsForSlowAttempt() {
-        return running.stream().anyMatch(entry -> entry.runningFor().compareTo(CallEstimates.QUICK) >= 0 && isUnfinished(entry));
+        return running.stream()
+                .anyMatch(entry -> entry.runningFor().compareTo(CallEstimates.QUICK) >= 0 && isUnfinished(entry));
     }
 
     void succeeded(Attempt attempt, Duration took) {
@@ -253,7 +254,8 @@ final class Drain {
     /** Interrupts the restartable attempts once only they, nested calls and quick calls are left. */
     private void restartElsewhere(List<RunningAttempt> open, Stop stop) {
         if (open.stream()
-                .filter(entry -> entry.details().depth() == 0 && !estimates.of(entry.details()).mayBeQuick())
+                .filter(entry -> entry.details().depth() == 0
+                        && !estimates.of(entry.details()).mayBeQuick())
                 .allMatch(rules.restartable())) {
             interrupted.addAll(open);
             for (RunningAttempt entry : open) {

@@ -82,8 +82,18 @@ class DrainsTest {
 
     private boolean start(String task, long takes, int depth) {
         TaskDefinition definition = tasks.computeIfAbsent(task, method -> Tasks.of(Desk.class, method));
-        Attempt attempt =
-                new Attempt(definition, "t", 1, Partition.CLUSTER, 7, Long.MAX_VALUE / 2, "n2", "", Trace.NONE, depth, sameArguments ? 0 : (int) takes);
+        Attempt attempt = new Attempt(
+                definition,
+                "t",
+                1,
+                Partition.CLUSTER,
+                7,
+                Long.MAX_VALUE / 2,
+                "n2",
+                "",
+                Trace.NONE,
+                depth,
+                sameArguments ? 0 : (int) takes);
         if (drains.refusal(self, attempt, definition.isDurable(), nanos()) != null) {
             return false;
         }
