@@ -11,7 +11,10 @@ import java.util.concurrent.CountDownLatch;
 import org.hatask.cluster.ClusterState;
 import org.hatask.cluster.NodeState;
 import org.hatask.cluster.OperatorAction;
+import org.hatask.cluster.Partition;
+import org.hatask.coordination.groups.StoreGroups;
 import org.hatask.execute.TaskExecutor;
+import org.hatask.link.LinkTransport;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
 import org.hatask.test.HaTestNode;
@@ -238,6 +241,41 @@ class DrainTest {
 
         assertFinishes(call, "n1 n1 n1 n1 n1");
         assertThat(stopped).succeedsWithin(SOON);
+    }
+
+    @Test
+    void nodesThatStopTogetherKeepTheMastershipsThatTheyHandToEachOther(HaTestCluster cluster) throws Exception {
+        assertThat(desk.group(List.of())).isNotEmpty();
+        CompletableFuture<String> call = waiting(() -> desk.worker(List.of("wait", "master", "group")));
+        ClusterState worker = cluster.node("n1").bean(ClusterState.class);
+        ClusterState master = cluster.node("n2").bean(ClusterState.class);
+        LinkTransport links = cluster.node("n2").bean(LinkTransport.class);
+        await().until(() -> links.links().stream()
+                .anyMatch(link -> link.report() != null && link.report().inFlight() > 0));
+
+        long epoch = master.view().epoch(Partition.CLUSTER);
+
+        // The worker's state reaches the others late, so the master takes it for its successor.
+        worker.setSelf(worker.view().self().withState(NodeState.DRAINING));
+        CompletableFuture<?> second = stopping(cluster, "n2");
+        await().pollInterval(Duration.ofMillis(5)).until(() -> master.view().epoch(Partition.CLUSTER) != epoch);
+        CompletableFuture<?> first = stopping(cluster, "n1");
+
+        assertFinishes(call, "n1 n. n.");
+        assertThat(CompletableFuture.allOf(first, second)).succeedsWithin(SOON);
+    }
+
+    @Test
+    void aGroupStaysVisibleWhenAllItsMastersHaveResigned(HaTestCluster cluster) {
+        ClusterState state = cluster.node("n2").bean(ClusterState.class);
+        await().until(() -> !state.view().assignment().leaders().isEmpty());
+
+        cluster.node("n1").bean(StoreGroups.class).resign().join();
+        cluster.node("n2").bean(StoreGroups.class).resign().join();
+
+        await().during(Duration.ofMillis(500))
+                .atMost(SOON)
+                .until(() -> state.view().assignment().groups().containsKey("books"));
     }
 
     @Test

@@ -42,7 +42,9 @@ record Standing(Meaning meaning, String because) {
             return new Standing(Meaning.BARRED, "drain of " + self.id() + " by " + drain.by());
         }
         if (self.state() == NodeState.DRAINING) {
-            return new Standing(Meaning.BARRED, "shutdown of " + self.id());
+            // If all nodes stop at once, their running tasks still need a master. This ends when the node resigns.
+            boolean lastResort = self.withState(NodeState.UP).mayLead() && view.isJoined() && !view.mayAnotherLead();
+            return new Standing(lastResort ? Meaning.ELECTABLE : Meaning.BARRED, "shutdown of " + self.id());
         }
         if (!self.mayLead()) {
             return new Standing(Meaning.BARRED, self.id() + " is " + self.state());

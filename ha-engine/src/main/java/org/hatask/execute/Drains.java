@@ -265,7 +265,9 @@ public final class Drains {
     private boolean masterAdmits(Attempt attempt, boolean stored, long now) {
         HandOver handOver = handOvers.get(attempt.partition());
         if (handOver == null || handOver.epoch() != attempt.epoch()) {
-            return true;
+            return !stored
+                    || shutdown == null
+                    || awaitedTasks.contains(attempt.task().name());
         }
         Drain drain = handOver.drain();
         Shutdown current = shutdown;
@@ -273,7 +275,8 @@ public final class Drains {
         if (!stored) {
             return drain.admits(attempt, hasSuccessor, now);
         }
-        return isAwaited(attempt.task(), drain) || isRestartable(attempt.task()) && hasSuccessor && drain.isServing(now);
+        return isAwaited(attempt.task(), drain)
+                || isRestartable(attempt.task()) && hasSuccessor && drain.isServing(now);
     }
 
     private boolean nodeAdmits(Node self, Attempt attempt, boolean stored, long now) {

@@ -1,6 +1,8 @@
 package org.hatask.lifecycle;
 
 import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -43,6 +45,12 @@ public final class NodeLifecycle implements SmartLifecycle {
 
     /** The time that removing the member record gets even after the deadline. */
     private static final Duration SHORTEST_LEAVE = Duration.ofMillis(500);
+
+    /** The time in which nodes that stop together see each other's state. */
+    private static final Duration SETTLE = Duration.ofSeconds(1);
+
+    /** The limit of that time while the cluster has no master. */
+    private static final Duration LONGEST_SETTLE = Duration.ofSeconds(3);
 
     private final String clusterName;
     private final ClusterState cluster;
@@ -133,6 +141,10 @@ public final class NodeLifecycle implements SmartLifecycle {
         CompletableFuture<Boolean> drained = executor.drains().shutDown(node.id(), limits, new Peers());
         cluster.setSelf(node);
         membership.selfChanged();
+        if (cluster.view().members().size() > 1
+                && (executor.inFlight() > 0 || linksToBusyNodes().findAny().isPresent())) {
+            settle(drainEnd);
+        }
         CompletableFuture<Void> groupsHandedOver = groups.resign();
         election.resign("shutdown of " + node.id(), until(end));
         await(groupsHandedOver, until(end));
@@ -150,6 +162,27 @@ public final class NodeLifecycle implements SmartLifecycle {
                 clusterName,
                 (handedOver - start) / 1_000_000,
                 (System.nanoTime() - start) / 1_000_000);
+    }
+
+    /**
+     * Delays the resignation, which is final. Nodes that stop together take each other for successors at first. Until they resign, they
+     * accept the masterships that the running tasks still need. Hand-overs to a node that is up do not wait for this.
+     */
+    private void settle(long drainEnd) {
+        long end = System.nanoTime()
+                + Math.min(LONGEST_SETTLE.toNanos(), until(drainEnd).toNanos() / 4);
+        await(new CompletableFuture<>(), Collections.min(List.of(SETTLE, until(end))));
+        for (ClusterView view = cluster.view();
+                view.master() == null && !until(end).isZero();
+                view = cluster.view()) {
+            await(view.changed(), until(end));
+        }
+    }
+
+    /** Returns the links to the nodes that have reported running tasks in their last heartbeat. */
+    private Stream<LinkInfo> linksToBusyNodes() {
+        return transport.links().stream()
+                .filter(link -> link.report() != null && link.report().inFlight() > 0);
     }
 
     private static Duration until(long deadline) {
@@ -196,10 +229,8 @@ public final class NodeLifecycle implements SmartLifecycle {
 
         @Override
         public boolean areStoppingWithTasks() {
-            return stopping().anyMatch(node -> transport.links().stream()
-                    .filter(link -> link.incarnation().equals(node.incarnation()))
-                    .map(LinkInfo::report)
-                    .anyMatch(report -> report != null && report.inFlight() > 0));
+            return stopping().anyMatch(node -> linksToBusyNodes()
+                    .anyMatch(link -> link.incarnation().equals(node.incarnation())));
         }
 
         private Stream<Node> stopping() {

@@ -57,8 +57,17 @@ class StandingTest {
         Node pure = node("n3", NodeState.UP, false);
         assertThat(meaning(pure, List.of(N1, pure), Orders.NONE)).isEqualTo(Meaning.BARRED);
         Node stopping = node("n1", NodeState.DRAINING, true);
-        assertThat(standing(stopping, List.of(stopping), Orders.NONE, false))
+        assertThat(standing(stopping, List.of(stopping, N2), Orders.NONE, false))
                 .isEqualTo(new Standing(Meaning.BARRED, "shutdown of n1"));
+    }
+
+    @Test
+    void aStoppingNodeMayLeadIfAllOthersStopToo() {
+        Node other = N2.withState(NodeState.DRAINING);
+        Node stopping = N1.withState(NodeState.DRAINING);
+        assertThat(meaning(stopping, List.of(stopping, other), Orders.NONE)).isEqualTo(Meaning.ELECTABLE);
+        Node pure = node("n3", NodeState.DRAINING, false);
+        assertThat(meaning(pure, List.of(pure, other), Orders.NONE)).isEqualTo(Meaning.BARRED);
     }
 
     @Test

@@ -488,6 +488,9 @@ public final class StoreGroups implements Mastership, AutoCloseable {
             return;
         }
         List<Candidate> candidates = candidates();
+        if (candidates.isEmpty() && hasGroups && leaving != null) {
+            return; // Removing the groups would hide from the status that they have no master.
+        }
         Assignment now = watch.assignment();
         Assignment next = new Allocator(now, candidates, epoch * EPOCHS + 1).next(loop.now());
         if (next == now) {
