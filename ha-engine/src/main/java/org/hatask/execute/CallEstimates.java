@@ -6,6 +6,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,7 +23,7 @@ final class CallEstimates {
     private static final int MOST_QUICK_CALLS = 4096;
 
     /**
-     * @param longest the longest duration that was seen
+     * @param longest the longest duration to expect
      * @param mayBeQuick whether the call is probably quick, or too little is known to call it slow
      */
     record Estimate(Duration longest, boolean mayBeQuick) {}
@@ -43,11 +44,18 @@ final class CallEstimates {
     /** The longest slow attempt of each task during the drain. Many quick calls would push it out of the recent durations. */
     private final Map<String, Duration> slowTasks = new ConcurrentHashMap<>();
 
+    /** The attempts that were running when the drain started. */
+    private final Set<Attempt> initial;
+
+    /** The tasks with a slow attempt that started during the drain. Further slow calls of these tasks are likely. */
+    private final Set<String> slowAgain = ConcurrentHashMap.newKeySet();
+
     /** @param unknown the duration to assume for a task that has never succeeded on this node */
     CallEstimates(Set<RunningAttempt> running, Function<String, @Nullable LastDurations> durations, Duration unknown) {
         this.running = running;
         this.durations = durations;
         this.unknown = unknown;
+        this.initial = running.stream().map(RunningAttempt::details).collect(Collectors.toSet());
     }
 
     void succeeded(Attempt attempt, Duration took) {
@@ -61,6 +69,9 @@ final class CallEstimates {
     private void markSlow(Attempt attempt, Duration took) {
         slowCalls.add(Call.of(attempt));
         slowTasks.merge(attempt.task().name(), took, CallEstimates::longer);
+        if (!initial.contains(attempt)) {
+            slowAgain.add(attempt.task().name());
+        }
     }
 
     private static Duration longer(Duration a, Duration b) {
@@ -79,8 +90,11 @@ final class CallEstimates {
         }
         LastDurations last = durations.apply(call.task());
         Duration finished = last == null ? null : last.sorted().percentile(100);
-        Duration longest =
-                longer(finished == null ? unknown : finished, slowTasks.getOrDefault(call.task(), Duration.ZERO));
+        // One long job must not hold the calls of a task that is usually quick.
+        Duration median = last == null ? null : last.sorted().percentile(50);
+        Duration longest = median != null && median.compareTo(QUICK) < 0 && !slowAgain.contains(call.task())
+                ? median
+                : longer(finished == null ? unknown : finished, slowTasks.getOrDefault(call.task(), Duration.ZERO));
         // The first call of a task is often slow only because the JVM is cold.
         boolean quickBefore = last == null || last.count() < 2 || last.newest().compareTo(QUICK) < 0;
         return new Estimate(longest, slow.isEmpty() && quickBefore);

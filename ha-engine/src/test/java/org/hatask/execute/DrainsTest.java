@@ -65,6 +65,7 @@ class DrainsTest {
     private final Map<String, Long> longestHold = new HashMap<>();
     private final List<String> interrupted = new ArrayList<>();
     private long now;
+    private int calls;
 
     /** Whether each caller repeats its call when it has finished. */
     private boolean loops;
@@ -73,6 +74,8 @@ class DrainsTest {
 
     /** Otherwise a call has its duration as its argument. */
     private boolean sameArguments;
+
+    private boolean uniqueArguments;
 
     private final Drains drains = new Drains(running.keySet(), durations::get, this::nanos);
 
@@ -84,7 +87,7 @@ class DrainsTest {
         TaskDefinition definition = tasks.computeIfAbsent(task, method -> Tasks.of(Desk.class, method));
         Attempt attempt = new Attempt(
                 definition,
-                "t",
+                "t" + ++calls,
                 1,
                 Partition.CLUSTER,
                 7,
@@ -93,7 +96,7 @@ class DrainsTest {
                 "",
                 Trace.NONE,
                 depth,
-                sameArguments ? 0 : (int) takes);
+                sameArguments ? 0 : uniqueArguments ? calls : (int) takes);
         if (drains.refusal(self, attempt, definition.isDurable(), nanos()) != null) {
             return false;
         }
@@ -207,6 +210,19 @@ class DrainsTest {
 
         assertThat(interrupted).isEmpty();
         assertThat(longestHold.get("slow")).isLessThanOrEqualTo(100);
+    }
+
+    @Test
+    void aJobThatHasRunForMinutesDoesNotHoldShortCallsOfItsTaskWithOtherArguments() {
+        uniqueArguments = true;
+        streams.add(new Stream("slow", 10, 0, 300));
+        start("slow", ENDLESS, 0);
+        pass(120_000);
+
+        handOver();
+
+        assertThat(interrupted).containsExactly("slow");
+        assertThat(longestHold.get("slow")).isLessThanOrEqualTo(2100);
     }
 
     @Test
