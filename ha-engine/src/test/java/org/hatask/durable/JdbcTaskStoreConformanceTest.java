@@ -812,6 +812,18 @@ abstract class JdbcTaskStoreConformanceTest extends TaskStoreConformanceTest {
     }
 
     @Test
+    void aListSkipsRowsWithImpossibleSubmissionTimes() {
+        TaskRecord honest = submit(task("mail").build(newest));
+        for (long time : new long[] {Long.MAX_VALUE, Long.MAX_VALUE - 1, -1}) {
+            corrupt("ha_task", "submitted_at = " + time, submit(task("mail").build(newest)));
+        }
+
+        assertThat(newest.list(new TaskQuery(null, Set.of(), null, 2)))
+                .extracting(TaskRecord::id)
+                .containsExactly(honest.id());
+    }
+
+    @Test
     void extremeNumbersInOneRowStopNoOtherTask() {
         register("w.1");
         List<String> changes = new ArrayList<>();

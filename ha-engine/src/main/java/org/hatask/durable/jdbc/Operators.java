@@ -40,8 +40,8 @@ final class Operators {
 
     private static final int MAX_CLUSTERS_LOGGED = 20;
 
-    private static final Comparator<Position> NEWEST = Comparator.comparing(Position::submittedAt)
-            .thenComparing(Position::id)
+    private static final Comparator<IndexEntry> NEWEST = Comparator.comparing(IndexEntry::submittedAt)
+            .thenComparing(IndexEntry::id)
             .reversed();
 
     private final Connections connections;
@@ -191,6 +191,14 @@ final class Operators {
         return list(names(), StateRange.SCHEDULES, task -> task.recurrence() != null, null, atMost);
     }
 
+    /** The position of a row in a list. Unlike a {@link Position}, it may have the impossible time of a corrupt row. */
+    private record IndexEntry(Instant submittedAt, String id) {
+
+        static IndexEntry of(TaskRecord task) {
+            return new IndexEntry(task.submittedAt(), task.id());
+        }
+    }
+
     /** Finds the positions of a page in the index, and then reads only the rows of that page. */
     private List<TaskRecord> list(
             List<String> names,
@@ -199,19 +207,19 @@ final class Operators {
             @Nullable Position start,
             int atMost) {
         List<TaskRecord> page = new ArrayList<>();
-        Position after = start;
+        IndexEntry after = start == null ? null : new IndexEntry(start.submittedAt(), start.id());
         // The caller treats a short page as the last page.
         // So further tasks replace those that are corrupt or have changed meanwhile.
         for (int read = 0; page.size() < atMost && read - page.size() < MAX_SKIPPED; ) {
             int size = Math.min(atMost - page.size(), TaskQuery.MAX);
-            List<Position> positions = positions(names, ranges, after, size);
+            List<IndexEntry> positions = positions(names, ranges, after, size);
             read += positions.size();
-            List<String> ids = positions.stream().map(Position::id).toList();
+            List<String> ids = positions.stream().map(IndexEntry::id).toList();
             TaskRows rows = connections.once(statements -> TaskRows.summaries(statements, ids));
             setAside.mark(rows.unreadable());
             rows.tasks().stream()
                     .filter(wanted)
-                    .sorted(Comparator.comparing(Position::of, NEWEST))
+                    .sorted(Comparator.comparing(IndexEntry::of, NEWEST))
                     .forEach(page::add);
             if (positions.size() < size) {
                 break;
@@ -221,11 +229,11 @@ final class Operators {
         return page;
     }
 
-    private List<Position> positions(
-            List<String> names, List<StateRange> ranges, @Nullable Position after, int atMost) {
-        List<Position> newest = List.of();
+    private List<IndexEntry> positions(
+            List<String> names, List<StateRange> ranges, @Nullable IndexEntry after, int atMost) {
+        List<IndexEntry> newest = List.of();
         for (String task : names) {
-            List<Position> ofTask = connections.once(statements -> statements.query(
+            List<IndexEntry> ofTask = connections.once(statements -> statements.query(
                     statements.sql().positions(ranges, after != null, atMost),
                     parameters -> {
                         for (int i = 0; i < ranges.size(); i++) {
@@ -238,7 +246,7 @@ final class Operators {
                             }
                         }
                     },
-                    row -> new Position(Instant.ofEpochMilli(row.getLong(1)), row.getString(2))));
+                    row -> new IndexEntry(Instant.ofEpochMilli(row.getLong(1)), row.getString(2))));
             newest = Stream.concat(newest.stream(), ofTask.stream())
                     .sorted(NEWEST)
                     .limit(atMost)
