@@ -10,25 +10,9 @@
   <description>Annotation-driven compute high availability for Spring Boot</description>
 
   <modules>
-    <module>ha-bom</module>
-    <module>test-tools</module>
-    <module>ha-engine</module>
+    <module>modules</module>
     <module>ha-spring-boot-autoconfigure</module>
-    <module>ha-spring-boot-test</module>
-    <module>ha-spring-boot3</module>
-    <module>ha-spring-boot4</module>
     <module>ha-spring-boot-starter</module>
-    <module>ha-spring-boot4-starter</module>
-    <module>sample-app</module>
-    <module>campaign</module>
-    <module>benchmarks</module>
-    <module>user-app/3.5</module>
-    <module>user-app/4.0</module>
-    <module>user-app/4.1</module>
-    <module>user-app/4.2</module>
-    <module>boot-versions</module>
-    <module>web-servers-boot4</module>
-    <module>web-servers</module>
   </modules>
 
   <properties>
@@ -51,6 +35,8 @@
 
     <!-- What is marked with @Proof waits for: mvn verify -Pproof -->
     <excludedGroups>proof</excludedGroups>
+    <!-- Modules with fuzz tests set this to "test" in their proof profile. -->
+    <fuzz.phase>none</fuzz.phase>
 
     <spring-boot.version>3.5.16</spring-boot.version>
     <spring-cloud.version>2025.0.3</spring-cloud.version>
@@ -198,8 +184,32 @@
       </dependency>
       <dependency>
         <groupId>org.hatask</groupId>
-        <artifactId>test-tools</artifactId>
+        <artifactId>test-support</artifactId>
         <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.hatask</groupId>
+        <artifactId>ha-codec</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
+      </dependency>
+      <dependency>
+        <groupId>org.hatask</groupId>
+        <artifactId>ha-coordination</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
+      </dependency>
+      <dependency>
+        <groupId>org.hatask</groupId>
+        <artifactId>ha-core</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
+      </dependency>
+      <dependency>
+        <groupId>org.hatask</groupId>
+        <artifactId>ha-durable</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
       </dependency>
     </dependencies>
   </dependencyManagement>
@@ -231,6 +241,27 @@
             <redirectTestOutputToFile>true</redirectTestOutputToFile>
             <argLine>${test.jvm.options} ${test.jvm.compiler}</argLine>
           </configuration>
+          <executions>
+            <!-- Each of these classes holds one fuzz test, which needs a process of its own. -->
+            <execution>
+              <id>fuzz</id>
+              <goals>
+                <goal>test</goal>
+              </goals>
+              <phase>${fuzz.phase}</phase>
+              <configuration>
+                <includes>
+                  <include>**/*Fuzz.java</include>
+                </includes>
+                <groups>fuzz</groups>
+                <reuseForks>false</reuseForks>
+                <forkCount>2</forkCount>
+                <environmentVariables>
+                  <JAZZER_FUZZ>1</JAZZER_FUZZ>
+                </environmentVariables>
+              </configuration>
+            </execution>
+          </executions>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -313,6 +344,31 @@
   </build>
 
   <profiles>
+    <profile>
+      <id>tests</id>
+      <activation>
+        <property>
+          <name>!library</name>
+        </property>
+      </activation>
+      <modules>
+        <module>sample-app</module>
+        <module>verification</module>
+      </modules>
+    </profile>
+    <!-- Builds only the published modules, without their tests: mvn install -Dlibrary -->
+    <profile>
+      <id>library</id>
+      <activation>
+        <property>
+          <name>library</name>
+        </property>
+      </activation>
+      <properties>
+        <maven.test.skip>true</maven.test.skip>
+        <spotless.check.skip>true</spotless.check.skip>
+      </properties>
+    </profile>
     <!-- Runs what is marked with @Proof and nothing else: mvn verify -Pproof -->
     <profile>
       <id>proof</id>
@@ -321,7 +377,7 @@
         <excludedGroups/>
       </properties>
     </profile>
-    <!-- What a repository wants beside the jars: mvn deploy -Prelease -->
+    <!-- What a repository wants beside the jars: mvn deploy -Prelease -Dlibrary -->
     <profile>
       <id>release</id>
       <build>
@@ -363,7 +419,7 @@
       </build>
     </profile>
     <profile>
-      <!-- The formatter works on the compiler's own classes, so one JDK speaks for all. Repair with: mvn spotless:apply -pl '!ha-bom,!user-app/3.5,!user-app/4.0,!user-app/4.1,!user-app/4.2' -->
+      <!-- The formatter works on the compiler's own classes, so one JDK speaks for all. Repair with: mvn spotless:apply -pl '!:ha-bom,!:user-app-3.5,!:user-app-4.0,!:user-app-4.1,!:user-app-4.2' -->
       <id>format</id>
       <activation>
         <jdk>[17,18)</jdk>

@@ -4,23 +4,29 @@
 
   <parent>
     <groupId>org.hatask</groupId>
-    <artifactId>ha-parent</artifactId>
+    <artifactId>ha-modules</artifactId>
     <version>0.1.0-SNAPSHOT</version>
+    <relativePath>../modules</relativePath>
   </parent>
 
   <artifactId>ha-spring-boot-autoconfigure</artifactId>
   <name>HA Task: auto-configuration</name>
-  <description>Wires the engine into an application of any supported Spring Boot</description>
-
-  <properties>
-    <!-- They start applications, so they run in the modules of the generations of Spring Boot. -->
-    <maven.test.skip>true</maven.test.skip>
-  </properties>
+  <description>Wires the modules into an application of any supported Spring Boot</description>
 
   <dependencies>
     <dependency>
       <groupId>org.hatask</groupId>
-      <artifactId>ha-engine</artifactId>
+      <artifactId>ha-actuator</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.hatask</groupId>
+      <artifactId>ha-jdbc</artifactId>
+    </dependency>
+    <!-- The starters add it. An application that uses only its database may exclude it. -->
+    <dependency>
+      <groupId>org.hatask</groupId>
+      <artifactId>ha-zookeeper</artifactId>
+      <optional>true</optional>
     </dependency>
     <dependency>
       <groupId>org.springframework.boot</groupId>
@@ -79,14 +85,7 @@
           <execution>
             <id>default-compile</id>
             <configuration>
-              <compilerArgs combine.children="append">
-                <!-- Of all comments; that those of users' types are there is JavadocTest's. -->
-                <arg>-Xdoclint:all/private,-missing</arg>
-                <arg>-XDcompilePolicy=simple</arg>
-                <arg>--should-stop=ifError=FLOW</arg>
-                <arg>-Xplugin:ErrorProne -XepDisableAllChecks -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true</arg>
-              </compilerArgs>
-              <annotationProcessorPaths>
+              <annotationProcessorPaths combine.children="append">
                 <path>
                   <groupId>org.springframework.boot</groupId>
                   <artifactId>spring-boot-configuration-processor</artifactId>
@@ -96,16 +95,6 @@
                   <groupId>org.springframework.boot</groupId>
                   <artifactId>spring-boot-autoconfigure-processor</artifactId>
                   <version>${spring-boot.version}</version>
-                </path>
-                <path>
-                  <groupId>com.google.errorprone</groupId>
-                  <artifactId>error_prone_core</artifactId>
-                  <version>${errorprone.version}</version>
-                </path>
-                <path>
-                  <groupId>com.uber.nullaway</groupId>
-                  <artifactId>nullaway</artifactId>
-                  <version>${nullaway.version}</version>
                 </path>
               </annotationProcessorPaths>
             </configuration>

@@ -4,8 +4,9 @@
 
   <parent>
     <groupId>org.hatask</groupId>
-    <artifactId>ha-parent</artifactId>
+    <artifactId>ha-modules</artifactId>
     <version>0.1.0-SNAPSHOT</version>
+    <relativePath>../modules</relativePath>
   </parent>
 
   <artifactId>ha-spring-boot-starter</artifactId>
@@ -16,6 +17,11 @@
     <dependency>
       <groupId>org.hatask</groupId>
       <artifactId>ha-spring-boot3</artifactId>
+    </dependency>
+    <!-- The default coordination. Exclude it if the application uses only its database. -->
+    <dependency>
+      <groupId>org.hatask</groupId>
+      <artifactId>ha-zookeeper</artifactId>
     </dependency>
     <dependency>
       <groupId>org.springframework.boot</groupId>

@@ -52,7 +52,7 @@
     </dependency>
     <dependency>
       <groupId>org.hatask</groupId>
-      <artifactId>test-tools</artifactId>
+      <artifactId>test-support</artifactId>
       <scope>test</scope>
     </dependency>
   </dependencies>

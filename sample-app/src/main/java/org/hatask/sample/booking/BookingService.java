@@ -8,7 +8,7 @@ import org.hatask.PrimaryOnly;
 import org.hatask.Retry;
 import org.hatask.Role;
 import org.hatask.TaskContext;
-import org.hatask.fence.JdbcFence;
+import org.hatask.internal.jdbc.fence.JdbcFence;
 import org.hatask.sample.DeskProperties;
 import org.hatask.sample.ThisNode;
 import org.slf4j.Logger;

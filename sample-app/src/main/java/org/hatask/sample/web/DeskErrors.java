@@ -6,7 +6,7 @@ import org.hatask.RemoteTaskException;
 import org.hatask.StaleEpochException;
 import org.hatask.TaskOutcomeUnknownException;
 import org.hatask.TaskRejectedException;
-import org.hatask.fence.FenceBlockedException;
+import org.hatask.internal.jdbc.fence.FenceBlockedException;
 import org.hatask.sample.booking.ReferenceTakenException;
 import org.springframework.http.HttpHeaders;
 import org.springframework.http.HttpStatus;

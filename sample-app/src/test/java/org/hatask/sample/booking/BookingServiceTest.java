@@ -16,7 +16,7 @@ import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.hatask.StaleEpochException;
 import org.hatask.TaskContext;
-import org.hatask.autoconfigure.HaFenceAutoConfiguration;
+import org.hatask.internal.autoconfigure.HaFenceAutoConfiguration;
 import org.hatask.sample.DeskProperties;
 import org.hatask.sample.ThisNode;
 import org.junit.jupiter.api.BeforeEach;

@@ -14,11 +14,11 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.FutureTask;
-import org.hatask.Proof;
-import org.hatask.console.Browser;
 import org.hatask.sample.booking.TradeOrder;
 import org.hatask.sample.cluster.MasterWatch.Sighting;
 import org.hatask.sample.pricing.Contracts;
+import org.hatask.support.Proof;
+import org.hatask.support.console.Browser;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 

@@ -8,9 +8,9 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
-import org.hatask.Proof;
 import org.hatask.sample.cluster.MasterAttempts.Begun;
 import org.hatask.sample.cluster.MasterWatch.Sighting;
+import org.hatask.support.Proof;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 

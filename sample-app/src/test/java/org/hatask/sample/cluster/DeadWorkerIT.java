@@ -12,11 +12,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
-import org.hatask.Proof;
-import org.hatask.jdbc.DatabaseKind;
-import org.hatask.jdbc.DatabaseServer;
-import org.hatask.jdbc.NeedsDatabase;
 import org.hatask.proof.ProofNode;
+import org.hatask.support.Proof;
+import org.hatask.support.jdbc.DatabaseKind;
+import org.hatask.support.jdbc.DatabaseServer;
+import org.hatask.support.jdbc.NeedsDatabase;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 

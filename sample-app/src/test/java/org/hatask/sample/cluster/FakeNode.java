@@ -9,8 +9,8 @@ import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import org.hatask.process.FreePorts;
 import org.hatask.sample.cluster.Rotation.Target;
+import org.hatask.support.process.FreePorts;
 
 /** A node that answers what it is told to. */
 final class FakeNode implements AutoCloseable {

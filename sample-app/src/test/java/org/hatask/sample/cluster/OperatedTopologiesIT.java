@@ -7,10 +7,10 @@ import java.io.IOException;
 import java.math.BigDecimal;
 import java.time.Duration;
 import java.time.Instant;
-import org.hatask.Proof;
 import org.hatask.sample.booking.TradeOrder;
 import org.hatask.sample.cluster.DeskClient.Answer;
 import org.hatask.sample.cluster.MasterWatch.Sighting;
+import org.hatask.support.Proof;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 

@@ -13,7 +13,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import org.hatask.metrics.Documented;
+import org.hatask.support.metrics.Documented;
 
 /** The Prometheus of this machine with the documented alerts, hurried: a minute of waiting is a second, one of looking back five. */
 final class Prometheus implements AutoCloseable {

@@ -1,5 +1,0 @@
-/** The masters of groups and of their partitions: who is to be one, and being it. */
-@NullMarked
-package org.hatask.coordination.groups;
-
-import org.jspecify.annotations.NullMarked;

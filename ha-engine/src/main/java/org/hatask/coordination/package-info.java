@@ -1,8 +1,0 @@
-/**
- * Who is in the cluster and who leads it: one core over a {@link org.hatask.coordination.Store}, of which each kind has an
- * adapter in a package of its own.
- */
-@NullMarked
-package org.hatask.coordination;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Writes values by their state, as JSON, and makes them again: what travels between nodes and into records. Knows no tasks. */
-@NullMarked
-package org.hatask.execute.state;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** How a node joins, drains and leaves. */
-@NullMarked
-package org.hatask.lifecycle;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Keeps the engine's threads running through errors, and detects when the engine cannot recover. */
-@NullMarked
-package org.hatask.supervision;
-
-import org.jspecify.annotations.NullMarked;

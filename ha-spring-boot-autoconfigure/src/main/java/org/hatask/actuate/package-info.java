@@ -1,5 +1,0 @@
-/** Shows the cluster to operators. */
-@NullMarked
-package org.hatask.actuate;
-
-import org.jspecify.annotations.NullMarked;

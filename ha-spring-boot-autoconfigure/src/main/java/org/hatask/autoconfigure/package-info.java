@@ -1,5 +1,0 @@
-/** Wires the engine into a Spring Boot application. */
-@NullMarked
-package org.hatask.autoconfigure;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,134 @@
+package org.hatask.internal.autoconfigure;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.hatask.internal.link.ClusterKeys;
+import org.hatask.internal.supervision.Supervised;
+import org.hatask.internal.zookeeper.DevelopmentServer;
+import org.hatask.internal.zookeeper.EnsemblePeer;
+import org.hatask.internal.zookeeper.EnsembleSettings;
+import org.hatask.internal.zookeeper.ServerLogin;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.util.StringUtils;
+
+/**
+ * The ZooKeeper that this node uses: an external one, or one of which it may host a part. A bean, so that what is hosted here
+ * ends after all that uses it.
+ *
+ * @param connectString where it is
+ * @param own that server of it which lives in this process, {@code host:port}; null when none does
+ * @param login for embedded servers; null for an external ensemble
+ * @param tickTime its tick
+ * @param hosted checks the server in this process
+ * @param stop ends what is hosted here
+ */
+record CoordinationServer(
+        String connectString,
+        @Nullable String own,
+        @Nullable ServerLogin login,
+        Duration tickTime,
+        Supervised hosted,
+        Runnable stop)
+        implements AutoCloseable, Supervised {
+
+    private static final Logger log = LoggerFactory.getLogger(CoordinationServer.class);
+
+    private static String connectString(HaProperties.Zookeeper zookeeper) {
+        String external = zookeeper.connectString();
+        if (StringUtils.hasText(external)) {
+            return external;
+        }
+        List<String> ensemble = zookeeper.embedded().ensemble();
+        return ensemble.isEmpty()
+                ? "127.0.0.1:" + zookeeper.embedded().port()
+                : EnsembleSettings.parse(ensemble, zookeeper.embedded().remoteClients())
+                        .servers();
+    }
+
+    static MeetingPlace place(HaProperties properties) {
+        HaProperties.Zookeeper zookeeper = properties.zookeeper();
+        String servers = connectString(zookeeper);
+        String host = properties.ownNode().host();
+        // Each machine may have a server of the ensemble, or a proxy to it, at localhost.
+        boolean expectsOthers = zookeeper.isExternal()
+                && properties.security().key() != null
+                && StringUtils.hasText(host)
+                && !host.equals("::1")
+                && !NodeIdentity.isLoopback(host);
+        return new MeetingPlace(
+                servers,
+                NodeIdentity.isLoopback(servers) && !expectsOthers,
+                auth(zookeeper) == null,
+                directory(zookeeper));
+    }
+
+    /** Returns {@code ha.zookeeper.auth}, or null if its password is empty, as after a missing file or variable. */
+    private static @Nullable String auth(HaProperties.Zookeeper zookeeper) {
+        String auth = zookeeper.auth();
+        return auth == null || auth.matches("[^:]*:\\s*") ? null : auth;
+    }
+
+    /** Beside the data of the development server, so that only who works with the same data has the same key. */
+    private static Path directory(HaProperties.Zookeeper zookeeper) {
+        if (zookeeper.isExternal() || !zookeeper.embedded().ensemble().isEmpty()) {
+            return MeetingPlace.USUAL_DIRECTORY;
+        }
+        Path configured = zookeeper.embedded().dataDir();
+        return configured != null
+                ? configured
+                : DevelopmentServer.defaultDataDir(zookeeper.embedded().port());
+    }
+
+    static CoordinationServer external(HaProperties.Zookeeper zookeeper, String connectString) {
+        return new CoordinationServer(connectString, null, null, zookeeper.tickTime(), () -> null, () -> {});
+    }
+
+    static CoordinationServer ensemble(
+            HaProperties.Zookeeper zookeeper, String nodeId, Path dataDir, ClusterKeys keys) {
+        EnsembleSettings ensemble = EnsembleSettings.parse(
+                zookeeper.embedded().ensemble(), zookeeper.embedded().remoteClients());
+        String connectString = ensemble.connectString(nodeId);
+        ServerLogin login = new ServerLogin(keys.all(), auth(zookeeper));
+        Duration tick = DevelopmentServer.tickTime(zookeeper.tickTime(), zookeeper.sessionTimeout());
+        EnsemblePeer peer = new EnsemblePeer(ensemble, nodeId, dataDir, tick, login);
+        peer.start();
+        String own = ensemble.peerOf(nodeId).map(ensemble::clientAddress).orElse(null);
+        return new CoordinationServer(connectString, own, login, tick, peer, peer::close);
+    }
+
+    static CoordinationServer development(HaProperties.Zookeeper zookeeper, MeetingPlace place, ClusterKeys keys) {
+        // Applications with different keys share this server, so the key file beside its data is accepted, too.
+        List<byte[]> accepted = new ArrayList<>(keys.all());
+        try {
+            accepted.add(ClusterKeyLookup.ofThisMachine(place));
+        } catch (MissingSecretException e) {
+            log.debug(
+                    "No key file in {}: only ha.security.key admits nodes to the development server",
+                    place.directory(),
+                    e);
+        }
+        ServerLogin login = new ServerLogin(accepted, auth(zookeeper));
+        Duration tick = DevelopmentServer.tickTime(zookeeper.tickTime(), zookeeper.sessionTimeout());
+        DevelopmentServer server = new DevelopmentServer(zookeeper.embedded().port(), place.directory(), tick, login);
+        log.warn(
+                "No ZooKeeper is configured: the nodes of this machine share a development server at {}. Set"
+                        + " ha.zookeeper.connect-string or ha.zookeeper.embedded.ensemble to survive the loss of a machine",
+                server.connectString());
+        server.start();
+        return new CoordinationServer(server.connectString(), null, login, tick, server, server::close);
+    }
+
+    @Override
+    public @Nullable String check() {
+        return hosted.check();
+    }
+
+    @Override
+    public void close() {
+        stop.run();
+    }
+}

@@ -1,0 +1,64 @@
+package org.hatask.internal.autoconfigure;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import javax.sql.DataSource;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.beans.BeanWrapper;
+import org.springframework.beans.PropertyAccessorFactory;
+
+/**
+ * Where a database is, by the URL of its driver.
+ *
+ * @param text without parameters, among which there may be a password
+ */
+record DatabaseAddress(String text, boolean isOnThisMachine) {
+
+    private static final Logger log = LoggerFactory.getLogger(DatabaseAddress.class);
+    private static final Pattern SERVERS = Pattern.compile("jdbc:[^/]*://(?:[^/@]*@)?([^/?;]*).*");
+
+    static DatabaseAddress of(DataSource dataSource) {
+        try (Connection connection = dataSource.getConnection()) {
+            return of(connection.getMetaData().getURL());
+        } catch (SQLException e) {
+            log.warn("The database by which the nodes find each other cannot be reached yet: {}", e.getMessage());
+            return configured(dataSource)
+                    .map(DatabaseAddress::of)
+                    .orElse(new DatabaseAddress("an address that is not known yet", false));
+        }
+    }
+
+    /** What the pool was told, by the names that pools have for it. */
+    private static Optional<String> configured(DataSource dataSource) {
+        BeanWrapper pool = PropertyAccessorFactory.forBeanPropertyAccess(dataSource);
+        return Stream.of("jdbcUrl", "url")
+                .filter(pool::isReadableProperty)
+                .map(pool::getPropertyValue)
+                .filter(String.class::isInstance)
+                .map(String.class::cast)
+                .findFirst();
+    }
+
+    static DatabaseAddress of(String url) {
+        String plain =
+                url.replaceFirst("[?;].*", "").replaceFirst("//[^/@]*@", "//").replaceAll(",password=[^,)]*", "");
+        Matcher servers = SERVERS.matcher(url);
+        boolean local = servers.matches()
+                ? servers.group(1).isEmpty() || NodeIdentity.isLoopback(servers.group(1))
+                : url.startsWith("jdbc:h2:");
+        return new DatabaseAddress(plain, local);
+    }
+
+    /**
+     * Databases are often reached through a proxy on each machine. So who has given the nodes a key, which those of one machine do not
+     * need, may have several machines.
+     */
+    MeetingPlace place(boolean hasKey) {
+        return new MeetingPlace(text, isOnThisMachine && !hasKey, false, MeetingPlace.USUAL_DIRECTORY);
+    }
+}

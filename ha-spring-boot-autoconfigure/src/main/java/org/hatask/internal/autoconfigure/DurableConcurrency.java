@@ -1,0 +1,109 @@
+package org.hatask.internal.autoconfigure;
+
+import java.util.Comparator;
+import java.util.stream.Stream;
+import javax.sql.DataSource;
+import org.hatask.internal.durable.ReservedAccess;
+import org.hatask.internal.durable.TaskStore;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.boot.jdbc.metadata.CompositeDataSourcePoolMetadataProvider;
+import org.springframework.boot.jdbc.metadata.DataSourcePoolMetadata;
+import org.springframework.boot.jdbc.metadata.DataSourcePoolMetadataProvider;
+import org.springframework.boot.jdbc.metadata.HikariDataSourcePoolMetadata;
+import org.springframework.util.ClassUtils;
+
+/**
+ * Fits {@code ha.durable.concurrency} to the application's connection pool. Any durable task may hold a connection for as long as it runs,
+ * and no annotation shows that reliably.
+ */
+final class DurableConcurrency {
+
+    private static final Logger log = LoggerFactory.getLogger(DurableConcurrency.class);
+
+    private static final boolean POOL_METADATA_PRESENT = ClassUtils.isPresent(
+            "org.springframework.boot.jdbc.metadata.DataSourcePoolMetadataProvider",
+            DurableConcurrency.class.getClassLoader());
+
+    private DurableConcurrency() {}
+
+    /**
+     * Returns the number of slots for one task name, and warns if the settings contradict each other.
+     *
+     * @param configured the value of the property, or null
+     * @param threads the value of {@code ha.executor.threads}
+     * @param taskNames the number of durable and scheduled tasks in this application
+     */
+    static int choose(@Nullable Integer configured, int threads, int taskNames, BeanFactory beans) {
+        Pool pool = POOL_METADATA_PRESENT ? Pools.find(beans) : null;
+        // All names together get twice the slots of one name, so two fifths leave a fifth of the pool free.
+        int fitting = pool == null ? threads : Math.max(1, pool.size() * 2 / 5);
+        int concurrency = configured != null ? configured : Math.min(threads, fitting);
+        int running = Math.min(concurrency, threads) * Math.min(taskNames, 2);
+
+        if (concurrency > threads) {
+            log.warn(
+                    "ha.durable.concurrency is {}, but ha.executor.threads is {}. At most {} durable tasks of one name run at a time."
+                            + " Raise ha.executor.threads or lower ha.durable.concurrency",
+                    concurrency,
+                    threads,
+                    threads);
+        }
+        if (pool != null && pool.known() && running >= pool.size()) {
+            log.warn(
+                    "Up to {} durable tasks run at a time on this node (ha.durable.concurrency is {}), but the connection pool has only {}"
+                            + " connections. If these tasks use transactions, web requests will wait for a connection and may fail."
+                            + " Enlarge the pool (spring.datasource.hikari.maximum-pool-size) or lower ha.durable.concurrency",
+                    running,
+                    concurrency,
+                    pool.size());
+        } else if (pool != null && configured == null && concurrency < threads) {
+            log.info(
+                    "This node runs up to {} durable tasks of one name at a time, to leave room in the connection pool ({}). To run"
+                            + " more, set ha.durable.concurrency",
+                    concurrency,
+                    pool.known() ? pool.size() + " connections" : "its size is unknown");
+        }
+        return concurrency;
+    }
+
+    /**
+     * @param size the connections that the application can use
+     * @param known false if the size is assumed
+     */
+    private record Pool(int size, boolean known) {}
+
+    /** Loaded only if Spring Boot's JDBC support is present. */
+    private static final class Pools {
+
+        /** Spring Boot's default, assumed if a wrapper or JNDI hides the pool. */
+        private static final int ASSUMED_SIZE = 10;
+
+        /** The connections that HA Task keeps for itself from a pool other than HikariCP. */
+        private static final int BORROWED = 3;
+
+        /** Returns the primary pool, or the smallest pool if none is primary; null if there is no data source. */
+        static @Nullable Pool find(BeanFactory beans) {
+            DataSourcePoolMetadataProvider metadata = new CompositeDataSourcePoolMetadataProvider(
+                    beans.getBeanProvider(DataSourcePoolMetadataProvider.class).stream()
+                            .toList());
+            ObjectProvider<DataSource> dataSources = beans.getBeanProvider(DataSource.class);
+            boolean borrows = beans.getBeanProvider(TaskStore.class).getIfAvailable() instanceof ReservedAccess;
+            DataSource primary = dataSources.getIfUnique();
+            return (primary != null ? Stream.of(primary) : dataSources.stream())
+                    .map(dataSource -> of(metadata.getDataSourcePoolMetadata(dataSource), borrows))
+                    .min(Comparator.comparing(Pool::size))
+                    .orElse(null);
+        }
+
+        private static Pool of(@Nullable DataSourcePoolMetadata metadata, boolean borrows) {
+            Integer max = metadata == null ? null : metadata.getMax();
+            int size = max != null && max > 0 ? max : ASSUMED_SIZE;
+            int kept = borrows && !(metadata instanceof HikariDataSourcePoolMetadata) ? BORROWED : 0;
+            return new Pool(Math.max(1, size - kept), max != null && max > 0);
+        }
+    }
+}

@@ -1,0 +1,41 @@
+package org.hatask.internal.autoconfigure;
+
+import org.springframework.boot.actuate.autoconfigure.endpoint.expose.IncludeExcludeEndpointFilter;
+import org.springframework.boot.actuate.endpoint.EndpointId;
+import org.springframework.boot.actuate.endpoint.ExposableEndpoint;
+import org.springframework.context.annotation.Condition;
+import org.springframework.context.annotation.ConditionContext;
+import org.springframework.core.env.Environment;
+import org.springframework.core.type.AnnotatedTypeMetadata;
+
+/** How much of {@code /actuator/ha} is served over HTTP. It depends on settings only, never on the request. */
+enum EndpointExposure {
+    NONE,
+
+    /** Exposed by {@link HaDefaults}, and the application has not asked for details. */
+    OVERVIEW,
+
+    /** Exposed by the application's list, or by {@link HaDefaults} for the console. */
+    FULL;
+
+    static final EndpointId ID = EndpointId.of("ha");
+
+    static EndpointExposure of(Environment environment) {
+        if (!new IncludeExcludeEndpointFilter<>(
+                        ExposableEndpoint.class, environment, "management.endpoints.web.exposure")
+                .match(ID)) {
+            return NONE;
+        }
+        boolean hasConsole = environment.getProperty("ha.console.enabled", Boolean.class, false);
+        return HaDefaults.hasExposedTheEndpoint(environment) && !hasConsole ? OVERVIEW : FULL;
+    }
+
+    /** Matches {@link #OVERVIEW}. */
+    static final class OnOverview implements Condition {
+
+        @Override
+        public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
+            return of(context.getEnvironment()) == OVERVIEW;
+        }
+    }
+}

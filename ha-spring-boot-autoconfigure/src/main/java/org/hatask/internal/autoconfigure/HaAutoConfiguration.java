@@ -1,0 +1,458 @@
+package org.hatask.internal.autoconfigure;
+
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.stream.Stream;
+import org.hatask.HaCluster;
+import org.hatask.internal.cluster.ClusterState;
+import org.hatask.internal.cluster.Coordination;
+import org.hatask.internal.cluster.MasterElection;
+import org.hatask.internal.cluster.Membership;
+import org.hatask.internal.cluster.NodeTasks;
+import org.hatask.internal.coordination.CrashWitnesses;
+import org.hatask.internal.coordination.Store;
+import org.hatask.internal.coordination.groups.DeclarationGate;
+import org.hatask.internal.coordination.groups.StoreGroups;
+import org.hatask.internal.dispatch.Dispatcher;
+import org.hatask.internal.dispatch.FiringProcessor;
+import org.hatask.internal.dispatch.HaTaskInterceptor;
+import org.hatask.internal.dispatch.LoadBalancerNodeChooser;
+import org.hatask.internal.dispatch.NodeChooser;
+import org.hatask.internal.dispatch.NodeLoads;
+import org.hatask.internal.dispatch.RetryBudget;
+import org.hatask.internal.dispatch.RoleRouter;
+import org.hatask.internal.dispatch.Strategies;
+import org.hatask.internal.dispatch.TaskLoadBalancer;
+import org.hatask.internal.durable.DurableSchedules;
+import org.hatask.internal.durable.DurableTasks;
+import org.hatask.internal.durable.TaskManager;
+import org.hatask.internal.durable.TaskStore;
+import org.hatask.internal.durable.Transaction;
+import org.hatask.internal.durable.WorkerSettings;
+import org.hatask.internal.execute.ArgumentCodec;
+import org.hatask.internal.execute.ByValue;
+import org.hatask.internal.execute.CallerContext;
+import org.hatask.internal.execute.ExecutorSettings;
+import org.hatask.internal.execute.InvalidTaskException;
+import org.hatask.internal.execute.KnownBeans;
+import org.hatask.internal.execute.StateCodec;
+import org.hatask.internal.execute.TaskDefaults;
+import org.hatask.internal.execute.TaskDefinition;
+import org.hatask.internal.execute.TaskDefinitionFactory;
+import org.hatask.internal.execute.TaskExecutor;
+import org.hatask.internal.execute.TaskInvoker;
+import org.hatask.internal.execute.TaskObserver;
+import org.hatask.internal.execute.TaskOverride;
+import org.hatask.internal.execute.TaskRegistry;
+import org.hatask.internal.failure.NodeHealth;
+import org.hatask.internal.lifecycle.ClusterEvents;
+import org.hatask.internal.lifecycle.CrashTakeover;
+import org.hatask.internal.lifecycle.LocalCluster;
+import org.hatask.internal.lifecycle.MasterRole;
+import org.hatask.internal.lifecycle.NodeLifecycle;
+import org.hatask.internal.link.LinkTransport;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.annotation.AnnotatedBeanDefinition;
+import org.springframework.beans.factory.config.BeanDefinition;
+import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
+import org.springframework.beans.factory.config.BeanPostProcessor;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.beans.factory.support.BeanDefinitionRegistry;
+import org.springframework.beans.factory.support.RootBeanDefinition;
+import org.springframework.boot.LazyInitializationExcludeFilter;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.AutoConfigurationPackages;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
+import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.cloud.client.ServiceInstance;
+import org.springframework.cloud.client.loadbalancer.reactive.ReactiveLoadBalancer;
+import org.springframework.cloud.loadbalancer.annotation.LoadBalancerClientSpecification;
+import org.springframework.cloud.loadbalancer.core.ReactorServiceInstanceLoadBalancer;
+import org.springframework.cloud.loadbalancer.support.LoadBalancerClientFactory;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.ApplicationEventPublisher;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Import;
+import org.springframework.core.Ordered;
+import org.springframework.core.annotation.Order;
+import org.springframework.core.env.Environment;
+import org.springframework.scheduling.TaskScheduler;
+import org.springframework.scheduling.annotation.ScheduledAnnotationBeanPostProcessor;
+import org.springframework.util.CustomizableThreadCreator;
+import org.springframework.util.function.SingletonSupplier;
+
+/** The engine: tasks are found, dispatched and executed, and the node joins and leaves with the application. */
+@AutoConfiguration(
+        after = {HaCoordinationAutoConfiguration.class, HaLinkAutoConfiguration.class},
+        afterName = "org.springframework.cloud.loadbalancer.config.LoadBalancerAutoConfiguration")
+@EnableConfigurationProperties(HaProperties.class)
+@Import({HaFailureConfiguration.class, HaContextConfiguration.class, HaSupervisionConfiguration.class})
+public class HaAutoConfiguration {
+
+    /** Static, and what it needs looked up late, so that no other bean is made before its time because of it. */
+    @Bean
+    static HaTaskBeanPostProcessor haTaskBeanPostProcessor(ConfigurableListableBeanFactory beans) {
+        return new HaTaskBeanPostProcessor(
+                beans,
+                () -> beans.getBean(TaskDefinitionFactory.class),
+                () -> new HaTaskInterceptor.Engine(
+                        beans.getBean(Dispatcher.class),
+                        beans.getBean(TaskInvoker.class),
+                        beans.getBean(ClusterState.class),
+                        beans.getBean(StoreGroups.class),
+                        beans.getBean(DurableTasks.class),
+                        threadsOfSchedulers(beans)));
+    }
+
+    private static List<String> threadsOfSchedulers(ConfigurableListableBeanFactory beans) {
+        return beans.getBeansOfType(TaskScheduler.class, false, false).values().stream()
+                .filter(CustomizableThreadCreator.class::isInstance)
+                .map(scheduler -> ((CustomizableThreadCreator) scheduler).getThreadNamePrefix())
+                .toList();
+    }
+
+    /** Lets Spring's processor of {@code @Scheduled}, which has another name in each generation, be ours, which is one. */
+    @Bean
+    static BeanFactoryPostProcessor haFiringProcessor() {
+        return beans -> {
+            BeanDefinitionRegistry registry = (BeanDefinitionRegistry) beans;
+            for (String name : beans.getBeanNamesForType(ScheduledAnnotationBeanPostProcessor.class, true, false)) {
+                BeanDefinition spring = registry.getBeanDefinition(name);
+                if (spring.getRole() == BeanDefinition.ROLE_INFRASTRUCTURE
+                        && !FiringProcessor.class.getName().equals(spring.getBeanClassName())) {
+                    RootBeanDefinition ours = new RootBeanDefinition(FiringProcessor.class);
+                    ours.setRole(BeanDefinition.ROLE_INFRASTRUCTURE);
+                    ours.getPropertyValues().addPropertyValues(spring.getPropertyValues());
+                    registry.removeBeanDefinition(name);
+                    registry.registerBeanDefinition(name, ours);
+                }
+            }
+        };
+    }
+
+    /** Lazy initialisation is for what the application does: the engine works by itself, not when somebody asks for it. */
+    @Bean
+    static LazyInitializationExcludeFilter haIsNotLazy() {
+        String here = HaAutoConfiguration.class.getPackageName() + ".";
+        return (name, definition, type) -> definition instanceof AnnotatedBeanDefinition annotated
+                && annotated.getFactoryMethodMetadata() != null
+                && annotated.getFactoryMethodMetadata().getDeclaringClassName().startsWith(here);
+    }
+
+    @Bean
+    TaskDefinitionFactory haTaskDefinitionFactory(HaProperties properties, Environment environment) {
+        TaskDefaults defaults = new TaskDefaults(
+                properties.dispatch().timeout(), properties.failureDetection().slowAfter());
+        return new TaskDefinitionFactory(
+                environment::resolveRequiredPlaceholders,
+                defaults,
+                properties::role,
+                properties.tasks(),
+                properties.dispatch().balance(),
+                properties.partitions());
+    }
+
+    @Bean
+    TaskRegistrar haTaskRegistrar(
+            ConfigurableListableBeanFactory beans,
+            HaTaskBeanPostProcessor processor,
+            TaskDefinitionFactory definitions,
+            HaProperties properties,
+            Environment environment) {
+        Map<String, TaskOverride> configured = properties.tasks();
+        return new TaskRegistrar(beans, processor, definitions, configured.keySet(), environment);
+    }
+
+    @Bean
+    TaskInvoker haTaskInvoker(BeanFactory beans) {
+        return new TaskInvoker(beans);
+    }
+
+    @Bean
+    static KnownBeans haKnownBeans(BeanFactory beans) {
+        return new KnownBeans(beans);
+    }
+
+    @Bean
+    @ConditionalOnMissingBean
+    ArgumentCodec haArgumentCodec(HaProperties properties, BeanFactory beans, KnownBeans known) {
+        return new StateCodec(
+                Math.toIntExact(properties.link().maxMessageSize().toBytes()),
+                AutoConfigurationPackages.has(beans) ? AutoConfigurationPackages.get(beans) : List.of(),
+                known::contains);
+    }
+
+    @Bean
+    TaskExecutor haTaskExecutor(
+            HaProperties properties,
+            StoreGroups masterships,
+            ClusterState cluster,
+            TaskInvoker invoker,
+            ObjectProvider<TaskObserver> observers,
+            ObjectProvider<CallerContext> callerContext,
+            Environment environment) {
+        boolean virtualThreads = Runtime.version().feature() >= 21
+                && environment.getProperty("spring.threads.virtual.enabled", Boolean.class, false);
+        return new TaskExecutor(
+                new ExecutorSettings(
+                        properties.executor().effectiveThreads(),
+                        properties.executor().queueCapacity(),
+                        virtualThreads),
+                masterships,
+                () -> cluster.view().self(),
+                invoker,
+                System::nanoTime,
+                TaskObserver.of(observers.orderedStream().toList()),
+                callerContext.getIfAvailable(() -> CallerContext.NONE));
+    }
+
+    /** Tasks in flight on every node. */
+    @Bean
+    NodeLoads haNodeLoads(
+            HaProperties properties, ClusterState cluster, TaskExecutor executor, LinkTransport transport) {
+        NodeLoads loads = new NodeLoads(
+                () -> cluster.view().self(),
+                executor::inFlight,
+                properties.link().heartbeatInterval(),
+                System::nanoTime);
+        transport.addReportListener(loads);
+        cluster.addListener((before, after) -> loads.retainOnly(after.members()));
+        return loads;
+    }
+
+    @Bean
+    Strategies haStrategies(HaProperties properties, ClusterState cluster, NodeLoads loads, TaskExecutor executor) {
+        return new Strategies(
+                () -> cluster.view().self(),
+                loads,
+                executor.threads(),
+                properties.dispatch().preferZone(),
+                bound -> ThreadLocalRandom.current().nextInt(bound));
+    }
+
+    /**
+     * What {@code @LoadBalancerClient} would register, without the warning that it causes on an auto-configuration. Of two
+     * specifications for one service the later replaces the earlier, and an application's come before those of
+     * auto-configurations; so this one brings the application's along, ahead of ours, which then gives way.
+     */
+    @Bean
+    @ConditionalOnBean(LoadBalancerClientFactory.class)
+    @Order(Ordered.LOWEST_PRECEDENCE)
+    static LoadBalancerClientSpecification haLoadBalancerSpecification(
+            ObjectProvider<LoadBalancerClientSpecification> others) {
+        Stream<Class<?>> theirs = others.stream()
+                .filter(other -> LoadBalancerNodeChooser.SERVICE_ID.equals(other.getName()))
+                .flatMap(other -> Arrays.stream(other.getConfiguration()));
+        return new LoadBalancerClientSpecification(
+                LoadBalancerNodeChooser.SERVICE_ID,
+                Stream.concat(theirs, Stream.of(HaLoadBalancerConfiguration.class))
+                        .toArray(Class<?>[]::new));
+    }
+
+    @Bean
+    @ConditionalOnMissingBean
+    NodeChooser haNodeChooser(ObjectProvider<LoadBalancerClientFactory> factory, Strategies strategies) {
+        return new LoadBalancerNodeChooser(() -> balancer(factory.getIfAvailable(), strategies));
+    }
+
+    /** With Spring Cloud LoadBalancer switched off for the application, ours stays what it is by default. */
+    private static ReactiveLoadBalancer<ServiceInstance> balancer(
+            @Nullable LoadBalancerClientFactory factory, Strategies strategies) {
+        ReactiveLoadBalancer<ServiceInstance> own = factory == null
+                ? null
+                : factory.getInstance(LoadBalancerNodeChooser.SERVICE_ID, ReactorServiceInstanceLoadBalancer.class);
+        return own != null ? own : new TaskLoadBalancer(strategies);
+    }
+
+    @Bean
+    RetryBudget haRetryBudget(HaProperties properties) {
+        return new RetryBudget(
+                properties.dispatch().retryShare(), properties.dispatch().retryBudgetMinimum(), System::nanoTime);
+    }
+
+    @Bean
+    Dispatcher haDispatcher(
+            HaProperties properties,
+            ClusterState cluster,
+            TaskExecutor executor,
+            LinkTransport transport,
+            NodeChooser chooser,
+            NodeHealth health,
+            NodeLoads loads,
+            RetryBudget budget,
+            HaThreads threads,
+            ArgumentCodec codec,
+            ObjectProvider<TaskObserver> observers) {
+        return new Dispatcher(
+                cluster,
+                executor,
+                transport,
+                chooser,
+                health,
+                properties.strategy() == HaProperties.Strategy.MANUAL,
+                loads,
+                budget,
+                properties.election().waitTime(),
+                threads.callbacks(),
+                TaskObserver.of(observers.orderedStream().toList()),
+                new ByValue(codec, properties.warnsOfChangedArguments()));
+    }
+
+    /** Depends on the node's life cycle, so that it starts after it and stops before it; and the node leaves after its last word. */
+    @Bean
+    TaskManager haTaskManager(
+            HaProperties properties,
+            ConfigurableListableBeanFactory beans,
+            ClusterState cluster,
+            StoreGroups masterships,
+            TaskExecutor executor,
+            ArgumentCodec codec,
+            TaskRegistrar registrar,
+            HaThreads threads,
+            ClusterEvents events,
+            NodeLifecycle node) {
+        TaskManager manager = new TaskManager(
+                SingletonSupplier.of(() -> store(properties, beans)),
+                () -> workerSettings(properties.durable(), executor, registrar.registry(), beans),
+                new TaskManager.Parts(
+                        cluster,
+                        masterships,
+                        executor,
+                        codec,
+                        registrar::registry,
+                        beans.getBeanNamesForType(ScheduledAnnotationBeanPostProcessor.class, true, false).length > 0,
+                        threads.callbacks(),
+                        event -> threads.callbacks().execute(() -> events.publish(event))));
+        node.setBeforeLeaving(manager::finish);
+        return manager;
+    }
+
+    private static WorkerSettings workerSettings(
+            HaProperties.Durable durable, TaskExecutor executor, TaskRegistry tasks, BeanFactory beans) {
+        int names =
+                (int) tasks.all().stream().filter(TaskDefinition::isRecorded).count();
+        return durable.settings(DurableConcurrency.choose(durable.concurrency(), executor.threads(), names, beans));
+    }
+
+    /** The store is made late, but must not be closed before the manager has written its last. */
+    private static TaskStore store(HaProperties properties, ConfigurableListableBeanFactory beans) {
+        TaskStore store = beans.getBeanProvider(TaskStore.class).getIfAvailable(() -> {
+            throw new InvalidTaskException(
+                    "The application has durable tasks but no store to keep them in.",
+                    "Set ha.task-store.type to zookeeper, jdbc, or memory for tests and a single node, or define a bean of"
+                            + " type TaskStore.");
+        });
+        if (properties.enabled() && properties.taskStore().encrypt() && !store.encrypts()) {
+            throw new InvalidTaskException(
+                    "ha.task-store.encrypt is true, but the task store "
+                            + store.getClass().getName() + " does not encrypt.",
+                    "Remove the property, or remove the TaskStore bean and set ha.task-store.type=jdbc.");
+        }
+        for (String name : beans.getBeanNamesForType(TaskStore.class, true, false)) {
+            beans.registerDependentBean(name, "haTaskManager");
+        }
+        return store;
+    }
+
+    @Bean
+    DurableTasks haTasks(
+            TaskRegistrar registrar,
+            ClusterState cluster,
+            ArgumentCodec codec,
+            TaskManager manager,
+            TaskExecutor executor) {
+        return new DurableTasks(registrar::registry, cluster, codec, manager, executor.callerContext());
+    }
+
+    @Bean
+    static BeanPostProcessor haTransactionPostProcessor() {
+        return Transaction.postProcessor();
+    }
+
+    @Bean
+    DurableSchedules haSchedules(DurableTasks tasks, TaskManager manager) {
+        return new DurableSchedules(tasks, manager);
+    }
+
+    @Bean
+    HaCluster haCluster(ClusterName name, ClusterState cluster, StoreGroups masterships, HaProperties properties) {
+        return new LocalCluster(name.value(), cluster, masterships, properties.partitions() != null);
+    }
+
+    @Bean
+    ClusterEvents haClusterEvents(
+            ClusterName name, ClusterState cluster, Store store, ApplicationEventPublisher publisher) {
+        ClusterEvents events = new ClusterEvents(name.value(), publisher, store.loop(), store.problems());
+        cluster.addListener(events);
+        return events;
+    }
+
+    @Bean
+    RoleReadiness haRoleReadiness(
+            HaProperties properties, ClusterState cluster, MasterRole role, ConfigurableApplicationContext context) {
+        boolean onlyThePrimary = properties.topology() == HaProperties.Topology.PRIMARY_BACKUP;
+        RoleReadiness readiness = new RoleReadiness(context, cluster, () -> !onlyThePrimary || role.isActive());
+        cluster.addListener(readiness);
+        return readiness;
+    }
+
+    @Bean
+    @ConditionalOnProperty(prefix = "ha.election", name = "crash-takeover", matchIfMissing = true)
+    CrashTakeover haCrashTakeover(
+            ClusterState cluster,
+            MasterElection election,
+            StoreGroups groups,
+            Store store,
+            TaskManager durable,
+            LinkTransport transport) {
+        CrashWitnesses witnesses = new CrashWitnesses(store, cluster, durable::processDied);
+        return new CrashTakeover(cluster, election, groups::isGone, witnesses, transport);
+    }
+
+    @Bean
+    NodeLifecycle haNodeLifecycle(
+            ClusterName name,
+            ClusterState cluster,
+            NodeIdentity identity,
+            TaskRegistrar registrar,
+            Coordination coordination,
+            DeclarationGate gate,
+            Membership membership,
+            MasterElection election,
+            StoreGroups groups,
+            TaskExecutor executor,
+            LinkTransport transport,
+            Dispatcher dispatcher,
+            HaProperties properties,
+            Environment environment) {
+        cluster.addListener((before, after) -> transport.retainOnly(after.members()));
+        return new NodeLifecycle(
+                name.value(),
+                cluster,
+                () -> identity.complete()
+                        .withTasks(NodeTasks.of(registrar.registry().signatures())),
+                coordination,
+                gate::admit,
+                membership,
+                election,
+                groups,
+                executor,
+                transport,
+                dispatcher::awaitCalls,
+                task -> RoleRouter.anotherNodeCanExecute(cluster.view(), task),
+                HaCoordinationAutoConfiguration.drainLimits(properties, environment),
+                properties.strategy() == HaProperties.Strategy.MANUAL);
+    }
+
+    @Bean
+    static ShutdownDeadline haShutdownDeadline(ApplicationContext context) {
+        return new ShutdownDeadline(context);
+    }
+}

@@ -1,0 +1,335 @@
+package org.hatask.internal.autoconfigure;
+
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
+import org.hatask.internal.cluster.ClusterState;
+import org.hatask.internal.cluster.GroupOperations;
+import org.hatask.internal.cluster.MasterDuties;
+import org.hatask.internal.cluster.MasterElection;
+import org.hatask.internal.cluster.MastershipListener;
+import org.hatask.internal.cluster.Membership;
+import org.hatask.internal.cluster.Operations;
+import org.hatask.internal.coordination.Store;
+import org.hatask.internal.coordination.StoreElection;
+import org.hatask.internal.coordination.StoreElection.Strategy;
+import org.hatask.internal.coordination.StoreMembership;
+import org.hatask.internal.coordination.StoreOperations;
+import org.hatask.internal.coordination.groups.DeclarationGate;
+import org.hatask.internal.coordination.groups.GroupOrders;
+import org.hatask.internal.coordination.groups.StoreGroups;
+import org.hatask.internal.coordination.memory.MemoryServer;
+import org.hatask.internal.coordination.memory.MemoryStore;
+import org.hatask.internal.execute.Drains;
+import org.hatask.internal.execute.TaskExecutor;
+import org.hatask.internal.jdbc.coordination.JdbcCoordinationSettings;
+import org.hatask.internal.jdbc.coordination.JdbcStore;
+import org.hatask.internal.lifecycle.ClusterEvents;
+import org.hatask.internal.lifecycle.GroupRole;
+import org.hatask.internal.lifecycle.MasterRole;
+import org.hatask.internal.link.ClusterKeys;
+import org.hatask.internal.link.MemoryNetwork;
+import org.hatask.internal.zookeeper.ZooKeeperSettings;
+import org.hatask.internal.zookeeper.ZooKeeperStore;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.ListableBeanFactory;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
+import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.boot.sql.init.dependency.DependsOnDatabaseInitialization;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Primary;
+import org.springframework.core.env.Environment;
+import org.springframework.util.StringUtils;
+import org.springframework.util.function.SingletonSupplier;
+
+/** Who is in the cluster and who leads it, and by what the nodes find that out. */
+@AutoConfiguration
+@EnableConfigurationProperties(HaProperties.class)
+public class HaCoordinationAutoConfiguration {
+
+    private static final Logger log = LoggerFactory.getLogger(HaCoordinationAutoConfiguration.class);
+
+    /** Whatever is configured: a node that is a cluster of its own, and those of a test, shall find nobody else. */
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnBean(MemoryServer.class)
+    static class InMemory {
+
+        @Bean
+        MeetingPlace haMeetingPlace(MemoryStore store) {
+            return new MeetingPlace(store.name(), true, false, MeetingPlace.USUAL_DIRECTORY);
+        }
+
+        @Bean
+        ClusterKeys haClusterKeys(MemoryNetwork network) {
+            return network.keys();
+        }
+
+        @Bean
+        MemoryStore haCoordinationStore(ClusterName cluster, MemoryServer server) {
+            return new MemoryStore(cluster.value(), server);
+        }
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnMissingBean(MemoryServer.class)
+    @ConditionalOnProperty(prefix = "ha.coordination", name = "type", havingValue = "zookeeper", matchIfMissing = true)
+    static class ByZooKeeper {
+
+        @Bean
+        MeetingPlace haMeetingPlace(HaProperties properties) {
+            return CoordinationServer.place(properties);
+        }
+
+        /** Nothing is started or asked before the key is known, by which the nodes know each other. */
+        @Bean(destroyMethod = "close")
+        CoordinationServer haCoordinationServer(
+                HaProperties properties,
+                ClusterName cluster,
+                NodeIdentity identity,
+                MeetingPlace place,
+                ClusterKeys keys) {
+            HaProperties.Zookeeper zookeeper = properties.zookeeper();
+            String external = zookeeper.connectString();
+            if (StringUtils.hasText(external)) {
+                return CoordinationServer.external(zookeeper, external);
+            }
+            if (zookeeper.embedded().ensemble().isEmpty()) {
+                return CoordinationServer.development(zookeeper, place, keys);
+            }
+            Path configured = zookeeper.embedded().dataDir();
+            Path dataDir = configured != null
+                    ? configured
+                    : Path.of(System.getProperty("user.home"), ".ha-task", cluster.value(), identity.id());
+            return CoordinationServer.ensemble(zookeeper, identity.id(), dataDir, keys);
+        }
+
+        @Bean
+        ZooKeeperStore haCoordinationStore(
+                HaProperties properties, ClusterName cluster, CoordinationServer server, MeetingPlace place) {
+            if (place.isOpen() && server.login() == null) {
+                log.info(
+                        "[{}] no ha.zookeeper.auth is set: whoever reaches ZooKeeper at {} can say who is member and"
+                                + " master, and delete durable tasks",
+                        cluster.value(),
+                        server.connectString());
+            }
+            return new ZooKeeperStore(new ZooKeeperSettings(
+                    cluster.value(),
+                    server.connectString(),
+                    properties.zookeeper().sessionTimeout(),
+                    server.tickTime(),
+                    properties.zookeeper().connectionTimeout(),
+                    properties.zookeeper().auth(),
+                    server.own(),
+                    server.login()));
+        }
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnMissingBean(MemoryServer.class)
+    @ConditionalOnProperty(prefix = "ha.coordination", name = "type", havingValue = "jdbc")
+    static class ByDatabase {
+
+        private final ApplicationDataSource source;
+
+        ByDatabase(HaProperties properties, ConfigurableListableBeanFactory beans) {
+            source = ApplicationDataSource.find(
+                    "ha.coordination", properties.coordination().dataSource(), beans);
+        }
+
+        @Bean
+        MeetingPlace haMeetingPlace(HaProperties properties) {
+            return DatabaseAddress.of(source.dataSource())
+                    .place(properties.security().key() != null);
+        }
+
+        @Bean
+        @DependsOnDatabaseInitialization
+        JdbcStore haCoordinationStore(
+                HaProperties properties, ClusterName cluster, NodeIdentity identity, MeetingPlace place) {
+            source.isUsedBy("haCoordinationStore");
+            HaProperties.Coordination settings = properties.coordination();
+            return JdbcStore.over(
+                    source.dataSource(),
+                    new JdbcCoordinationSettings(
+                            cluster.value(),
+                            identity.id(),
+                            source.name(),
+                            place.address(),
+                            settings.table(),
+                            settings.sessionTimeout(),
+                            properties.jdbc().createsTables()));
+        }
+    }
+
+    @Bean
+    ClusterName haClusterName(HaProperties properties, Environment environment, ListableBeanFactory beans) {
+        return ClusterName.of(properties, environment, beans);
+    }
+
+    @Bean(destroyMethod = "close")
+    HaThreads haThreads() {
+        return HaThreads.start();
+    }
+
+    @Bean
+    NodeIdentity haNodeIdentity(HaProperties properties, MeetingPlace place, ApplicationContext context) {
+        return new NodeIdentity(properties.ownNode(), place.isOnThisMachine(), context);
+    }
+
+    @Bean
+    ClusterState haClusterState(NodeIdentity identity, HaThreads threads) {
+        ClusterState cluster = new ClusterState(identity.provisional(), threads.events());
+        cluster.startsOn(Thread.currentThread());
+        return cluster;
+    }
+
+    @Bean
+    @ConditionalOnMissingBean
+    ClusterKeys haClusterKeys(HaProperties properties, MeetingPlace place) {
+        return ClusterKeyLookup.find(properties.security(), place);
+    }
+
+    /** Primary, so that every bean that injects a {@link Store} uses it through the gate. */
+    @Bean
+    @Primary
+    DeclarationGate haDeclarationGate(HaProperties properties, Store store, ClusterState cluster, BeanFactory beans) {
+        return new DeclarationGate(
+                store,
+                cluster,
+                () -> beans.getBean(TaskRegistrar.class)
+                        .registry()
+                        .placements(Objects.requireNonNullElse(properties.partitions(), Map.of())),
+                store instanceof ZooKeeperStore
+                        ? properties.zookeeper().connectionTimeout()
+                        : properties.coordination().sessionTimeout());
+    }
+
+    @Bean
+    @ConditionalOnMissingBean
+    Membership haMembership(Store store, ClusterState cluster) {
+        return new StoreMembership(store, cluster);
+    }
+
+    @Bean
+    @ConditionalOnMissingBean
+    MasterElection haMasterElection(HaProperties properties, Store store, ClusterState cluster, MasterRole role) {
+        Strategy strategy =
+                switch (properties.strategy()) {
+                    case LEADER_LATCH -> Strategy.OLDEST;
+                    case LOWEST_NODE_ID -> Strategy.LOWEST_NODE_ID;
+                    case MANUAL -> Strategy.ASSIGNED;
+                };
+        return new StoreElection(strategy, store, cluster, role);
+    }
+
+    /** Also exists without groups, because it answers for the mastership of the cluster too. */
+    @Bean
+    StoreGroups haGroups(
+            HaProperties properties,
+            Store store,
+            ClusterState cluster,
+            MasterElection election,
+            BeanFactory beans,
+            ClusterEvents events,
+            Environment environment) {
+        return new StoreGroups(
+                store,
+                cluster,
+                election.mastership(),
+                () -> beans.getBean(TaskRegistrar.class)
+                        .registry()
+                        .groups(Objects.requireNonNullElse(properties.partitions(), Map.of())),
+                new GroupRole(
+                        SingletonSupplier.of(() -> beans.getBean(TaskExecutor.class)),
+                        events,
+                        cluster,
+                        drainLimits(properties, environment)));
+    }
+
+    @Bean
+    Operations haOperations(HaProperties properties, Store store, ClusterState cluster) {
+        return new StoreOperations(
+                store,
+                cluster,
+                properties.strategy() == HaProperties.Strategy.MANUAL,
+                properties.election().waitTime());
+    }
+
+    @Bean
+    GroupOperations haGroupOperations(HaProperties properties, StoreGroups groups, ClusterName name) {
+        return new GroupOrders(groups, name.value(), properties.election().waitTime());
+    }
+
+    /** The executor knows the mastership and is told of its end, so what the role needs is looked up late. */
+    @Bean
+    MasterRole haMasterRole(
+            BeanFactory beans,
+            HaThreads threads,
+            ClusterEvents events,
+            ObjectProvider<RoleReadiness> readiness,
+            ObjectProvider<MasterDuties> duties,
+            HaProperties properties,
+            Environment environment) {
+        return new MasterRole(
+                SingletonSupplier.of(() -> new MasterRole.Parts(
+                        beans.getBean(TaskExecutor.class),
+                        beans.getBean(MasterElection.class),
+                        beans.getBean(Operations.class),
+                        duties.getIfAvailable(() -> MasterDuties.NONE))),
+                new Audience(threads.events(), events, SingletonSupplier.of(readiness::getObject)),
+                threads.duties(),
+                drainLimits(properties, environment));
+    }
+
+    @Bean
+    SmartInitializingSingleton haMasterRolePreparation(MasterRole role) {
+        return role::prepare;
+    }
+
+    static Drains.Limits drainLimits(HaProperties properties, Environment environment) {
+        return new Drains.Limits(
+                ShutdownDeadline.drainTimeout(environment),
+                properties.election().waitTime());
+    }
+
+    /** Listeners of the application are told on the thread that tells them everything. */
+    private record Audience(Executor later, ClusterEvents events, Supplier<RoleReadiness> readiness)
+            implements MastershipListener {
+
+        @Override
+        public void gained(long epoch) {
+            later.execute(() -> {
+                readiness.get().changed();
+                events.gained(epoch);
+            });
+        }
+
+        @Override
+        public void lost(long epoch, String cause) {
+            later.execute(() -> {
+                readiness.get().changed();
+                events.lost(epoch, cause);
+            });
+        }
+
+        /** Traffic is refused before the beans of the primary stop. */
+        @Override
+        public CompletableFuture<?> handingOver(long epoch, String cause) {
+            return CompletableFuture.runAsync(() -> readiness.get().changed(), later);
+        }
+    }
+}

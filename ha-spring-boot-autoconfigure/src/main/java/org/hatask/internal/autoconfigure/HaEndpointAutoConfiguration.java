@@ -1,0 +1,177 @@
+package org.hatask.internal.autoconfigure;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import java.time.Clock;
+import java.util.function.Supplier;
+import org.hatask.internal.actuator.DurableDesk;
+import org.hatask.internal.actuator.HaEndpoint;
+import org.hatask.internal.actuator.HaHealth;
+import org.hatask.internal.actuator.HaOverviewExtension;
+import org.hatask.internal.actuator.HaReport;
+import org.hatask.internal.actuator.HaReporter;
+import org.hatask.internal.actuator.OutageLog;
+import org.hatask.internal.actuator.RecentEvents;
+import org.hatask.internal.cluster.ClusterState;
+import org.hatask.internal.cluster.Coordination;
+import org.hatask.internal.cluster.GroupOperations;
+import org.hatask.internal.cluster.MasterElection;
+import org.hatask.internal.cluster.Operations;
+import org.hatask.internal.dispatch.Dispatcher;
+import org.hatask.internal.durable.TaskManager;
+import org.hatask.internal.execute.TaskExecutor;
+import org.hatask.internal.failure.NodeHealth;
+import org.hatask.internal.link.LinkTransport;
+import org.hatask.internal.metrics.RunnableMeters;
+import org.hatask.internal.standby.ColdStandby;
+import org.hatask.internal.standby.StandbyStatus;
+import org.hatask.internal.supervision.Supervisor;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.boot.actuate.autoconfigure.endpoint.condition.ConditionalOnAvailableEndpoint;
+import org.springframework.boot.actuate.endpoint.OperationFilter;
+import org.springframework.boot.actuate.endpoint.web.WebOperation;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Conditional;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.core.env.Environment;
+import org.springframework.util.ClassUtils;
+
+/** What operators see, where Spring Boot's actuator is there. */
+@AutoConfiguration(after = {HaAutoConfiguration.class, HaStandbyAutoConfiguration.class})
+@ConditionalOnClass(
+        name = {
+            "org.springframework.boot.actuate.endpoint.annotation.Endpoint",
+            "org.springframework.boot.actuate.autoconfigure.endpoint.condition.ConditionalOnAvailableEndpoint"
+        })
+@ConditionalOnBean(Dispatcher.class)
+public class HaEndpointAutoConfiguration {
+
+    @Bean
+    @ConditionalOnAvailableEndpoint
+    HaEndpoint haEndpoint(HaReporter reporter, Operations operations, GroupOperations groups, TaskManager durable) {
+        return new HaEndpoint(reporter, operations, groups, new DurableDesk(durable));
+    }
+
+    @Bean
+    @ConditionalOnAvailableEndpoint
+    @Conditional(EndpointExposure.OnOverview.class)
+    HaOverviewExtension haOverviewExtension(HaReporter reporter) {
+        return new HaOverviewExtension(reporter);
+    }
+
+    /** Operations that are filtered out get no mapping in any web stack, so no request can reach them. */
+    @Bean
+    OperationFilter<WebOperation> haWebOperationFilter(ApplicationContext context) {
+        return (operation, endpoint, defaultAccess) -> {
+            Environment environment = context.getEnvironment();
+            if (!endpoint.equals(EndpointExposure.ID) || !HaDefaults.hasExposedTheEndpoint(environment)) {
+                return true;
+            }
+            return hasExactGuard(context)
+                    && (EndpointExposure.of(environment) == EndpointExposure.FULL
+                            || context.containsBean("haOverviewExtension")
+                                    && HaOverviewExtension.isOverview(operation));
+        };
+    }
+
+    /**
+     * Returns whether {@link HaEndpointGuardConfiguration} matches paths exactly like the stack that serves the endpoints. In a servlet
+     * application without a {@code DispatcherServlet} bean that stack is Jersey, whatever else is on the class path.
+     */
+    private static boolean hasExactGuard(ApplicationContext context) {
+        if (!context.containsBean("servletContext")) {
+            return true;
+        }
+        String mvc = "org.springframework.web.servlet.DispatcherServlet";
+        ClassLoader loader = context.getClassLoader();
+        return ClassUtils.isPresent(mvc, loader)
+                && context.getBeanNamesForType(ClassUtils.resolveClassName(mvc, loader), false, false).length > 0;
+    }
+
+    @Bean
+    RecentEvents haRecentEvents(ClusterState cluster, LinkTransport transport) {
+        RecentEvents events = new RecentEvents(
+                node -> transport.links().stream()
+                        .anyMatch(link -> link.leaving() && link.incarnation().equals(node.incarnation())),
+                Clock.systemUTC());
+        cluster.addListener(events);
+        return events;
+    }
+
+    @Bean
+    HaReporter haReporter(
+            ClusterName name,
+            HaProperties properties,
+            ClusterState cluster,
+            MasterElection election,
+            Coordination coordination,
+            TaskRegistrar registrar,
+            Dispatcher dispatcher,
+            TaskExecutor executor,
+            LinkTransport transport,
+            NodeHealth health,
+            RecentEvents events,
+            ObjectProvider<ColdStandby> standby,
+            TaskManager durable,
+            Supervisor supervisor) {
+        HaReporter reporter = new HaReporter(
+                name.value(),
+                Architectures.of(properties),
+                cluster,
+                election,
+                coordination,
+                registrar::registry,
+                dispatcher,
+                executor,
+                transport,
+                health,
+                events,
+                status(standby),
+                durable::outlook,
+                supervisor,
+                Clock.systemUTC());
+        transport.answerPollsWith(reporter::statistics);
+        return reporter;
+    }
+
+    private static Supplier<@Nullable StandbyStatus> status(ObjectProvider<ColdStandby> standby) {
+        return () -> {
+            ColdStandby cold = standby.getIfAvailable();
+            return cold == null ? null : cold.status();
+        };
+    }
+
+    @Bean
+    HaHealth haHealth(
+            ClusterState cluster,
+            MasterElection election,
+            Coordination coordination,
+            ObjectProvider<ColdStandby> standby,
+            HaReporter reporter,
+            ObjectProvider<HaEndpoint> endpoint,
+            Environment environment) {
+        boolean detailed =
+                endpoint.getIfAvailable() != null && EndpointExposure.of(environment) == EndpointExposure.FULL;
+        return new HaHealth(cluster, election.mastership(), coordination, status(standby), reporter, detailed);
+    }
+
+    @Bean
+    OutageLog haOutageLog(HaReporter reporter) {
+        return new OutageLog(reporter);
+    }
+
+    /** The same judgement as a metric. */
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnClass(MeterRegistry.class)
+    static class Measured {
+
+        @Bean
+        RunnableMeters<HaReport.Work> haRunnableMeters(HaReporter reporter) {
+            return new RunnableMeters<>(HaReport.Work.values(), reporter::canRun);
+        }
+    }
+}

@@ -1,0 +1,139 @@
+package org.hatask.internal.autoconfigure;
+
+import io.github.resilience4j.circuitbreaker.CircuitBreakerRegistry;
+import java.time.Clock;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Supplier;
+import org.hatask.internal.cluster.ClusterState;
+import org.hatask.internal.cluster.MasterElection;
+import org.hatask.internal.cluster.Node;
+import org.hatask.internal.execute.TaskExecutor;
+import org.hatask.internal.failure.Condition;
+import org.hatask.internal.failure.FailureSettings;
+import org.hatask.internal.failure.HealthListener;
+import org.hatask.internal.failure.HealthTimer;
+import org.hatask.internal.failure.NodeBreakers;
+import org.hatask.internal.failure.NodeHealth;
+import org.hatask.internal.failure.SelfReport;
+import org.hatask.internal.failure.SickTask;
+import org.hatask.internal.failure.StuckTaskWatchdog;
+import org.hatask.internal.lifecycle.ClusterEvents;
+import org.hatask.internal.link.LinkInfo;
+import org.hatask.internal.link.LinkTransport;
+import org.hatask.internal.link.NodeReport;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.util.function.SingletonSupplier;
+
+/** Who is fit for work. */
+@Configuration(proxyBeanMethods = false)
+class HaFailureConfiguration {
+
+    /**
+     * The links carry its judgement and it listens to them, so one of the two has to look the other up: at the first call
+     * or tick, when both are there. The nodes' breakers are in the application's registry, where it has one.
+     */
+    @Bean
+    NodeHealth haNodeHealth(
+            HaProperties properties,
+            ClusterState cluster,
+            ClusterEvents events,
+            HaThreads threads,
+            ObjectProvider<CircuitBreakerRegistry> registry,
+            ObjectProvider<LinkTransport> transport,
+            ObjectProvider<StuckTaskWatchdog> stuckTasks) {
+        Supplier<LinkTransport> links = SingletonSupplier.of(transport::getObject);
+        Supplier<StuckTaskWatchdog> own = SingletonSupplier.of(stuckTasks::getObject);
+        FailureSettings settings = properties.failureDetection().settings();
+        return new NodeHealth(
+                settings,
+                new NodeBreakers(
+                        registry.getIfUnique(CircuitBreakerRegistry::ofDefaults),
+                        settings,
+                        System::nanoTime,
+                        Clock.systemUTC()),
+                properties.dispatch().timeout(),
+                cluster::view,
+                node -> links.get().isReachable(node),
+                () -> words(
+                        cluster.view().self(), own.get().state(), links.get().links()),
+                new Changes(threads.events(), cluster, events),
+                System::nanoTime,
+                Clock.systemUTC());
+    }
+
+    @Bean
+    StuckTaskWatchdog haStuckTaskWatchdog(
+            HaProperties properties,
+            TaskExecutor executor,
+            ClusterState cluster,
+            NodeHealth health,
+            MasterElection election) {
+        // Where the operator alone decides nobody stands in for the master.
+        boolean staysMaster = properties.strategy() == HaProperties.Strategy.MANUAL;
+        return new StuckTaskWatchdog(
+                executor,
+                () -> cluster.view().self().id(),
+                health::isBlamed,
+                () -> health.hasHealthyOthers()
+                        && !(staysMaster && election.mastership().isHeld()),
+                election::standAside);
+    }
+
+    @Bean(destroyMethod = "close")
+    HealthTimer haHealthTimer(StuckTaskWatchdog stuckTasks, NodeHealth health, LinkTransport transport) {
+        return new HealthTimer(stuckTasks, health);
+    }
+
+    /** The last word of every node, and that of this one. */
+    private static List<SelfReport> words(Node self, StuckTaskWatchdog.State own, List<LinkInfo> links) {
+        Map<String, LinkInfo> latest = new HashMap<>();
+        for (LinkInfo link : links) {
+            if (link.report() != null) {
+                latest.merge(link.incarnation(), link, (a, b) -> a.lastSeen().isAfter(b.lastSeen()) ? a : b);
+            }
+        }
+        List<SelfReport> words = new ArrayList<>();
+        words.add(new SelfReport(self.id(), self.incarnation(), own.suspect(), own.overdue()));
+        latest.forEach((incarnation, link) -> {
+            NodeReport report = link.report();
+            if (report != null) {
+                words.add(new SelfReport(link.nodeId(), incarnation, report.suspect(), report.overdue()));
+            }
+        });
+        return words;
+    }
+
+    /** Changes are told on the thread of all events, with the view of the moment. */
+    private record Changes(Executor later, ClusterState cluster, ClusterEvents events) implements HealthListener {
+
+        @Override
+        public void healthChanged(Node node, Condition before, Condition after) {
+            tell(() -> events.healthChanged(cluster.view(), node, before, after));
+        }
+
+        @Override
+        public void panicChanged(boolean panic, int sick, int living) {
+            tell(() -> events.panicChanged(panic, sick, living));
+        }
+
+        @Override
+        public void sickTask(SickTask task) {
+            tell(() -> events.sickTask(task));
+        }
+
+        private void tell(Runnable news) {
+            try {
+                later.execute(news);
+            } catch (RejectedExecutionException e) {
+                // This node is closing, and nobody listens any more.
+            }
+        }
+    }
+}

@@ -1,0 +1,174 @@
+package org.hatask.internal.autoconfigure;
+
+import jakarta.websocket.server.ServerContainer;
+import java.util.List;
+import java.util.function.Supplier;
+import org.hatask.internal.cluster.ClusterState;
+import org.hatask.internal.cluster.MasterElection;
+import org.hatask.internal.cluster.Node;
+import org.hatask.internal.execute.ArgumentCodec;
+import org.hatask.internal.execute.TaskExecutor;
+import org.hatask.internal.failure.StuckTaskWatchdog;
+import org.hatask.internal.link.ClusterKeys;
+import org.hatask.internal.link.LinkServer;
+import org.hatask.internal.link.LinkSettings;
+import org.hatask.internal.link.LinkTransport;
+import org.hatask.internal.link.MemoryNetwork;
+import org.hatask.internal.link.MemoryPort;
+import org.hatask.internal.link.NodeReport;
+import org.hatask.internal.link.ReactiveLinkServer;
+import org.hatask.internal.link.TaskReceiver;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.annotation.Value;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnWebApplication;
+import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.boot.ssl.SslBundles;
+import org.springframework.boot.web.servlet.FilterRegistrationBean;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Lazy;
+import org.springframework.core.Ordered;
+import org.springframework.core.env.Environment;
+import org.springframework.util.StringUtils;
+import org.springframework.web.context.WebApplicationContext;
+
+/** The connections between nodes. */
+@AutoConfiguration(after = HaCoordinationAutoConfiguration.class)
+@EnableConfigurationProperties(HaProperties.class)
+public class HaLinkAutoConfiguration {
+
+    @Bean
+    TaskReceiver haTaskReceiver(TaskRegistrar registrar, ArgumentCodec codec, TaskExecutor executor) {
+        return new TaskReceiver(registrar::registry, codec, executor);
+    }
+
+    /** Made when it is needed: what it names may not be where tests run. */
+    @Bean
+    @Lazy
+    LinkTls haLinkTls(HaProperties properties, ObjectProvider<SslBundles> bundles, Environment environment) {
+        return LinkTls.of(properties.link().ssl().bundle(), bundles.getIfAvailable(), environment);
+    }
+
+    @Bean(destroyMethod = "close")
+    LinkTransport haLinkTransport(
+            HaProperties properties,
+            ClusterName cluster,
+            ClusterState state,
+            ClusterKeys keys,
+            ArgumentCodec codec,
+            TaskReceiver receiver,
+            TaskExecutor executor,
+            StuckTaskWatchdog stuckTasks,
+            MasterElection election,
+            ObjectProvider<MemoryPort> memory,
+            ObjectProvider<LinkTls> tls) {
+        Supplier<Node> self = () -> state.view().self();
+        Supplier<NodeReport> report = () -> report(executor, stuckTasks.state())
+                .withEpoch(election.mastership().heldEpoch());
+        LinkSettings settings = settings(properties.link());
+        MemoryPort port = memory.getIfAvailable();
+        return port != null
+                ? new LinkTransport(cluster.value(), self, keys, codec, receiver, report, settings, port)
+                : new LinkTransport(cluster.value(), self, keys, codec, receiver, report, settings, tls.getObject());
+    }
+
+    private static NodeReport report(TaskExecutor executor, StuckTaskWatchdog.State stuck) {
+        List<NodeReport.RunningTask> running = executor.running().stream()
+                .map(task -> new NodeReport.RunningTask(
+                        task.task(), task.taskId(), task.age().toMillis()))
+                .toList();
+        return NodeReport.ofThisProcess(executor.inFlight(), running, stuck.suspect(), stuck.overdue());
+    }
+
+    private static LinkSettings settings(HaProperties.Link link) {
+        LinkSettings defaults = LinkSettings.defaults();
+        int maxMessage = Math.toIntExact(link.maxMessageSize().toBytes());
+        return new LinkSettings(
+                link.connectTimeout(),
+                link.heartbeatInterval(),
+                defaults.missedHeartbeats(),
+                maxMessage,
+                Math.max(defaults.sendQueueSize(), maxMessage),
+                link.maxWaiting() == null
+                        ? LinkSettings.shareOfHeap(maxMessage)
+                        : link.maxWaiting().toBytes(),
+                defaults.departedIdle(),
+                defaults.maxHandshakes(),
+                defaults.maxServed(),
+                defaults.flushTimeout());
+    }
+
+    /** Between nodes of one process: nobody else can come in. */
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnBean(MemoryNetwork.class)
+    static class InMemory {
+
+        @Bean(destroyMethod = "close")
+        MemoryPort haMemoryPort(MemoryNetwork network) {
+            return new MemoryPort(network);
+        }
+
+        @Bean
+        LinkClosing haLinkClosing(LinkTransport transport) {
+            return LinkClosing.afterRequests(transport);
+        }
+    }
+
+    /** Where other nodes' links are accepted in applications on a servlet container. */
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnMissingBean(MemoryNetwork.class)
+    @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.SERVLET)
+    @ConditionalOnClass(ServerContainer.class)
+    static class Server {
+
+        /** Before every other filter: the link proves who speaks by itself, so nobody needs to let it through. */
+        @Bean
+        FilterRegistrationBean<LinkServer> haLinkServer(LinkTransport transport) {
+            FilterRegistrationBean<LinkServer> registration = new FilterRegistrationBean<>(new LinkServer(transport));
+            registration.addUrlPatterns(LinkServer.PATH);
+            registration.setOrder(Ordered.HIGHEST_PRECEDENCE);
+            registration.setAsyncSupported(true);
+            return registration;
+        }
+
+        @Bean
+        LinkDoor haLinkDoor(WebApplicationContext context) {
+            return new LinkDoor.OfServlets(context);
+        }
+
+        @Bean
+        LinkClosing haLinkClosing(LinkTransport transport) {
+            return LinkClosing.afterRequests(transport);
+        }
+    }
+
+    /** Where they are accepted in reactive applications. */
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnMissingBean(MemoryNetwork.class)
+    @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.REACTIVE)
+    @ConditionalOnClass(name = "reactor.netty.http.server.HttpServer")
+    static class ReactiveServer {
+
+        @Bean
+        ReactiveLinkServer haLinkServer(LinkTransport transport, ApplicationContext context) {
+            return new ReactiveLinkServer(transport, context);
+        }
+
+        @Bean
+        LinkClosing haLinkClosing(LinkTransport transport) {
+            return LinkClosing.beforeRequestsEnd(transport);
+        }
+
+        @Bean
+        LinkDoor haLinkDoor(@Value("${spring.webflux.base-path:}") String base) {
+            // As WebFlux itself reads it, with a slash before it and none behind.
+            String bare = StringUtils.trimTrailingCharacter(StringUtils.trimLeadingCharacter(base.strip(), '/'), '/');
+            return new LinkDoor.OfNetty(bare.isEmpty() ? "" : "/" + bare);
+        }
+    }
+}

@@ -1,0 +1,52 @@
+package org.hatask.internal.autoconfigure;
+
+import java.time.Clock;
+import org.hatask.internal.cluster.ClusterState;
+import org.hatask.internal.coordination.memory.MemoryServer;
+import org.hatask.internal.coordination.memory.MemoryStore;
+import org.hatask.internal.durable.MemoryTaskStore;
+import org.hatask.internal.durable.TaskStore;
+import org.hatask.internal.lifecycle.MasterRole;
+import org.hatask.internal.lifecycle.NodeLifecycle;
+import org.hatask.internal.link.MemoryNetwork;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
+import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.context.annotation.Bean;
+
+/**
+ * What makes a node a cluster of its own ({@code ha.enabled=false}): all that nodes share is in the memory of its process. Tests of
+ * clusters bring the first three themselves, the same for several nodes.
+ */
+@AutoConfiguration(
+        before = {
+            HaCoordinationAutoConfiguration.class,
+            HaLinkAutoConfiguration.class,
+            HaTaskStoreAutoConfiguration.class
+        })
+@ConditionalOnProperty(prefix = "ha", name = "enabled", havingValue = "false")
+@EnableConfigurationProperties(HaProperties.class)
+public class HaLoneNodeAutoConfiguration {
+
+    @Bean
+    MemoryServer haMemoryServer() {
+        return new MemoryServer();
+    }
+
+    @Bean
+    MemoryNetwork haMemoryNetwork() {
+        return new MemoryNetwork();
+    }
+
+    @Bean
+    @ConditionalOnMissingBean
+    TaskStore haTaskStore(HaProperties properties) {
+        return new MemoryTaskStore(Clock.systemUTC(), properties.taskStore().maxCharacters());
+    }
+
+    @Bean
+    LoneNodeStart haLoneNodeStart(ClusterState cluster, MasterRole role, MemoryStore store, NodeLifecycle node) {
+        return new LoneNodeStart(cluster, role, store.loop());
+    }
+}

@@ -1,0 +1,66 @@
+package org.hatask.internal.autoconfigure;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.hatask.internal.cluster.Coordination;
+import org.hatask.internal.coordination.Store;
+import org.hatask.internal.durable.TaskManager;
+import org.hatask.internal.lifecycle.NodeLifecycle;
+import org.hatask.internal.supervision.GuardedScheduler;
+import org.hatask.internal.supervision.Supervised;
+import org.hatask.internal.supervision.Supervisor;
+import org.springframework.boot.availability.ApplicationAvailability;
+import org.springframework.boot.availability.AvailabilityChangeEvent;
+import org.springframework.boot.availability.AvailabilityState;
+import org.springframework.boot.availability.LivenessState;
+import org.springframework.boot.availability.ReadinessState;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+
+/** Connects the {@link Supervisor} to the parts of the engine and to Spring Boot's availability states. */
+@Configuration(proxyBeanMethods = false)
+class HaSupervisionConfiguration {
+
+    /** Depends on the node and the task manager, so it starts after them and stops before them. */
+    @Bean
+    Supervisor haSupervisor(
+            List<Supervised> beans,
+            Store store,
+            Coordination coordination,
+            NodeLifecycle node,
+            TaskManager durable,
+            ApplicationContext context) {
+        List<Supervised> parts = new ArrayList<>();
+        parts.add(store.loop());
+        parts.addAll(beans);
+        // The order of a shutdown. Every step has a time limit, because the failed part may not answer.
+        List<Runnable> leave = List.of(durable::engineFailed, node::stop, durable::close, coordination::close);
+        return new Supervisor(
+                parts,
+                () -> leave.forEach(HaSupervisionConfiguration::runGuarded),
+                () -> {
+                    publish(context, LivenessState.BROKEN);
+                    publish(context, ReadinessState.REFUSING_TRAFFIC);
+                },
+                Duration.ofSeconds(1));
+    }
+
+    private static void runGuarded(Runnable step) {
+        try {
+            step.run();
+        } catch (RuntimeException | Error e) {
+            GuardedScheduler.logFailure(e);
+        }
+    }
+
+    /** Publishes again if the state was overwritten, which Spring Boot does at the end of startup. */
+    private static void publish(ApplicationContext context, AvailabilityState state) {
+        ApplicationAvailability availability =
+                context.getBeanProvider(ApplicationAvailability.class).getIfUnique();
+        if (availability != null && availability.getState(state.getClass()) != state) {
+            AvailabilityChangeEvent.publish(context, state);
+        }
+    }
+}

@@ -1,0 +1,139 @@
+package org.hatask.internal.autoconfigure;
+
+import java.time.Clock;
+import org.hatask.internal.cluster.ClusterState;
+import org.hatask.internal.durable.MemoryTaskStore;
+import org.hatask.internal.durable.TaskStore;
+import org.hatask.internal.jdbc.coordination.JdbcStore;
+import org.hatask.internal.jdbc.tasks.JdbcStoreSettings;
+import org.hatask.internal.jdbc.tasks.JdbcTaskStore;
+import org.hatask.internal.link.ClusterKeys;
+import org.hatask.internal.zookeeper.ZooKeeperStore;
+import org.hatask.internal.zookeeper.tasks.ZooKeeperTaskStore;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingClass;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
+import org.springframework.boot.autoconfigure.condition.NoneNestedConditions;
+import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.boot.sql.init.dependency.DependsOnDatabaseInitialization;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Conditional;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Lazy;
+import org.springframework.core.env.Environment;
+
+/** Where durable tasks are kept. */
+@AutoConfiguration(
+        after = HaCoordinationAutoConfiguration.class,
+        afterName = {
+            "org.springframework.boot.autoconfigure.jdbc.DataSourceAutoConfiguration",
+            "org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration"
+        })
+@ConditionalOnMissingBean(TaskStore.class)
+@EnableConfigurationProperties(HaProperties.class)
+public class HaTaskStoreAutoConfiguration {
+
+    private static final String SPRING_JDBC = "org.springframework.jdbc.core.JdbcTemplate";
+
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnProperty(prefix = "ha.task-store", name = "type", havingValue = "zookeeper", matchIfMissing = true)
+    @ConditionalOnBean(ZooKeeperStore.class)
+    static class InZooKeeper {
+
+        /** Made when it is first needed: never, where there is no durable task. */
+        @Bean
+        @Lazy
+        TaskStore haTaskStore(ZooKeeperStore clients, ClusterKeys keys) {
+            return new ZooKeeperTaskStore(clients.access(), keys.all());
+        }
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnProperty(prefix = "ha.task-store", name = "type", havingValue = "memory")
+    static class InMemory {
+
+        @Bean
+        TaskStore haTaskStore(HaProperties properties) {
+            return new MemoryTaskStore(Clock.systemUTC(), properties.taskStore().maxCharacters());
+        }
+
+        @Bean
+        SmartInitializingSingleton haMemoryStoreWarning(
+                ObjectProvider<ClusterState> cluster, ObjectProvider<TaskRegistrar> tasks) {
+            return () -> cluster.ifAvailable(state -> state.addListener(
+                    new MemoryStoreWarning(() -> tasks.getObject().registry())));
+        }
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnProperty(prefix = "ha.task-store", name = "type", havingValue = "jdbc")
+    @ConditionalOnClass(name = SPRING_JDBC)
+    static class InDatabase {
+
+        @Bean
+        @DependsOnDatabaseInitialization
+        TaskStore haTaskStore(HaProperties properties, Environment environment, ConfigurableListableBeanFactory beans) {
+            return make(properties, environment, beans);
+        }
+
+        static TaskStore make(HaProperties properties, Environment environment, ConfigurableListableBeanFactory beans) {
+            HaProperties.TaskStore settings = properties.taskStore();
+            ApplicationDataSource source = ApplicationDataSource.find("ha.task-store", settings.dataSource(), beans);
+            source.isUsedBy("haTaskStore");
+            return new JdbcTaskStore(
+                    source.dataSource(),
+                    new JdbcStoreSettings(
+                            source.name(),
+                            settings.table(),
+                            ClusterName.of(properties, environment, beans).value(),
+                            settings.maxCharacters(),
+                            settings.statementTimeout(),
+                            properties.jdbc().createsTables(),
+                            properties.taskEncryption()));
+        }
+    }
+
+    static final class NotChosen extends NoneNestedConditions {
+
+        NotChosen() {
+            super(ConfigurationPhase.REGISTER_BEAN);
+        }
+
+        @ConditionalOnProperty(prefix = "ha.task-store", name = "type")
+        static class Chosen {}
+    }
+
+    /** Where nothing is said of it, in the database that the nodes coordinate by. */
+    @Configuration(proxyBeanMethods = false)
+    @Conditional(NotChosen.class)
+    @ConditionalOnBean(JdbcStore.class)
+    static class BesideCoordination {
+
+        /** Made when it is first needed: never, where there is no durable task. */
+        @Bean
+        @Lazy
+        @DependsOnDatabaseInitialization
+        TaskStore haTaskStore(HaProperties properties, Environment environment, ConfigurableListableBeanFactory beans) {
+            return InDatabase.make(properties, environment, beans);
+        }
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnProperty(prefix = "ha.task-store", name = "type", havingValue = "jdbc")
+    @ConditionalOnMissingClass(SPRING_JDBC)
+    static class WithoutSpringJdbc {
+
+        WithoutSpringJdbc() {
+            throw new ApplicationDataSource.NoDataSourceException(
+                    "ha.task-store.type is jdbc, but Spring's JDBC is not on the class path.",
+                    "Add spring-boot-starter-jdbc (or spring-boot-starter-data-jpa) and the driver of your database, or set"
+                            + " another ha.task-store.type.");
+        }
+    }
+}

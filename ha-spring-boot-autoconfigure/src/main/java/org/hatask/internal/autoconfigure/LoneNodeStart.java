@@ -1,0 +1,62 @@
+package org.hatask.internal.autoconfigure;
+
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.hatask.internal.cluster.ClusterState;
+import org.hatask.internal.coordination.Loop;
+import org.hatask.internal.lifecycle.MasterRole;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.context.SmartLifecycle;
+
+/**
+ * Waits until a node that is alone leads itself, which takes a moment: whoever uses the application finds it so from the start. It depends
+ * on the node's own life cycle, and so follows it.
+ */
+final class LoneNodeStart implements SmartLifecycle {
+
+    private static final Logger log = LoggerFactory.getLogger(LoneNodeStart.class);
+
+    private static final Duration AT_MOST = Duration.ofSeconds(10);
+    private static final Duration PAUSE = Duration.ofMillis(1);
+
+    private final ClusterState cluster;
+    private final MasterRole role;
+    private final Loop loop;
+    private final CompletableFuture<Void> leads = new CompletableFuture<>();
+    private volatile boolean running;
+
+    LoneNodeStart(ClusterState cluster, MasterRole role, Loop loop) {
+        this.cluster = cluster;
+        this.role = role;
+        this.loop = loop;
+    }
+
+    @Override
+    public void start() {
+        log.info("ha.enabled=false, as in any @SpringBootTest that does not set it: this node is a cluster of its own."
+                + " It leads and runs all schedules, whatever other instances of the application do");
+        loop.execute(this::look);
+        leads.completeOnTimeout(null, AT_MOST.toMillis(), TimeUnit.MILLISECONDS).join();
+        running = true;
+    }
+
+    private void look() {
+        if (role.isActive() && cluster.view().masterNode().isPresent()) {
+            leads.complete(null);
+        } else if (!leads.isDone()) {
+            loop.schedule(PAUSE, this::look);
+        }
+    }
+
+    @Override
+    public void stop() {
+        running = false;
+    }
+
+    @Override
+    public boolean isRunning() {
+        return running;
+    }
+}

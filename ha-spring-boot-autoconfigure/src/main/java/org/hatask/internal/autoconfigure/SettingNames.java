@@ -1,0 +1,88 @@
+package org.hatask.internal.autoconfigure;
+
+import java.lang.reflect.Parameter;
+import java.util.List;
+import java.util.Locale;
+import org.hatask.HaException;
+import org.jspecify.annotations.Nullable;
+import org.springframework.boot.context.event.ApplicationContextInitializedEvent;
+import org.springframework.boot.context.properties.bind.Name;
+import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
+import org.springframework.boot.context.properties.source.ConfigurationPropertyName.Form;
+import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
+import org.springframework.boot.context.properties.source.IterableConfigurationPropertySource;
+import org.springframework.boot.context.properties.source.UnboundElementsSourceFilter;
+import org.springframework.context.ApplicationListener;
+import org.springframework.core.env.ConfigurableEnvironment;
+
+/**
+ * Ends the start at a property below {@code ha} that does not exist: a misspelt one would have no effect, and a node would go by a default
+ * that nobody chose. So would a switch that is neither true nor false. What is below {@code ha.tasks} is looked at when the tasks are
+ * known, see {@link TaskSettings}.
+ */
+final class SettingNames implements ApplicationListener<ApplicationContextInitializedEvent> {
+
+    private static final ConfigurationPropertyName HA = ConfigurationPropertyName.of("ha");
+
+    /** They decide which beans there are, and for those conditions "off", "no" and "0" are as good as "true". */
+    private static final List<String> SWITCHES =
+            List.of("ha.enabled", "ha.console.enabled", "ha.election.crash-takeover");
+
+    @Override
+    public void onApplicationEvent(ApplicationContextInitializedEvent event) {
+        ConfigurableEnvironment environment = event.getApplicationContext().getEnvironment();
+        // Those of the process and of its environment may be meant for others, as Spring Boot has it, too.
+        UnboundElementsSourceFilter isOfTheApplication = new UnboundElementsSourceFilter();
+        ConfigurationPropertySources.get(environment).forEach(source -> {
+            if (source instanceof IterableConfigurationPropertySource known && isOfTheApplication.apply(source)) {
+                known.stream().filter(HA::isAncestorOf).forEach(SettingNames::check);
+            }
+        });
+        SWITCHES.forEach(name -> checkSwitch(name, environment.getProperty(name)));
+    }
+
+    private static void checkSwitch(String name, @Nullable String value) {
+        if (value != null && !value.equalsIgnoreCase("true") && !value.equalsIgnoreCase("false")) {
+            throw new InvalidSwitchException(name, value);
+        }
+    }
+
+    private static void check(ConfigurationPropertyName property) {
+        Class<?> type = HaProperties.class;
+        for (int i = 1; i < property.getNumberOfElements() && type.isRecord(); i++) {
+            String element = property.getElement(i, Form.UNIFORM);
+            List<Parameter> settings = List.of(type.getDeclaredConstructors()[0].getParameters());
+            type = settings.stream()
+                    .filter(setting -> name(setting).replace("-", "").equals(element))
+                    .findFirst()
+                    .orElseThrow(() -> new UnknownSettingException(property, settings))
+                    .getType();
+        }
+    }
+
+    private static String name(Parameter setting) {
+        Name other = setting.getAnnotation(Name.class);
+        return other != null
+                ? other.value()
+                : setting.getName().replaceAll("([A-Z])", "-$1").toLowerCase(Locale.ROOT);
+    }
+
+    private static final class InvalidSwitchException extends HaException {
+        InvalidSwitchException(String name, String value) {
+            super("The property " + name + " is '" + value + "'.", "Write true or false.", null);
+        }
+    }
+
+    /** Nothing has this name. */
+    private static final class UnknownSettingException extends HaException {
+        UnknownSettingException(ConfigurationPropertyName property, List<Parameter> known) {
+            super(
+                    "The property " + property + " has no effect: HA Task has none of this name.",
+                    "Correct or remove it, or give it another prefix if it is your application's. There are: "
+                            + String.join(
+                                    ", ", known.stream().map(SettingNames::name).toList())
+                            + ".",
+                    null);
+        }
+    }
+}

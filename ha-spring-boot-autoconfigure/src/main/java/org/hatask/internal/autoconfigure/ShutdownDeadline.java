@@ -1,0 +1,193 @@
+package org.hatask.internal.autoconfigure;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import org.hatask.internal.cluster.Coordination;
+import org.hatask.internal.cluster.MasterElection;
+import org.hatask.internal.cluster.Membership;
+import org.hatask.internal.coordination.groups.StoreGroups;
+import org.hatask.internal.dispatch.Dispatcher;
+import org.hatask.internal.durable.TaskManager;
+import org.hatask.internal.durable.TaskStore;
+import org.hatask.internal.execute.TaskExecutor;
+import org.hatask.internal.link.LinkTransport;
+import org.hatask.internal.supervision.EngineThreads;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.beans.factory.config.DestructionAwareBeanPostProcessor;
+import org.springframework.beans.factory.support.MergedBeanDefinitionPostProcessor;
+import org.springframework.beans.factory.support.RootBeanDefinition;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.ApplicationListener;
+import org.springframework.context.event.ContextClosedEvent;
+import org.springframework.context.support.AbstractApplicationContext;
+import org.springframework.context.support.DefaultLifecycleProcessor;
+import org.springframework.core.Ordered;
+import org.springframework.core.env.Environment;
+
+/**
+ * Gives the close of the application context one deadline, so that the timeouts of its steps do not add up. With default settings:
+ *
+ * <ul>
+ *   <li>20s: running tasks are interrupted. The node then releases them and leaves the cluster.
+ *   <li>23s: calls that this node still waits for fail, so that web requests and scheduled methods return.
+ *   <li>24s: Spring stops waiting for its lifecycle phases.
+ *   <li>25s: Spring stops waiting for the engine's beans to close, which takes long only if a store is unreachable.
+ * </ul>
+ *
+ * <p>If the application sets {@value #PROPERTY}, that time replaces the 20s, and each of Spring's phases keeps its full timeout.
+ */
+final class ShutdownDeadline
+        implements ApplicationListener<ContextClosedEvent>,
+                MergedBeanDefinitionPostProcessor,
+                DestructionAwareBeanPostProcessor,
+                Ordered {
+
+    private static final Logger log = LoggerFactory.getLogger(ShutdownDeadline.class);
+
+    private static final String PROPERTY = "spring.lifecycle.timeout-per-shutdown-phase";
+    private static final Duration DEFAULT_DRAIN = Duration.ofSeconds(20);
+    private static final Duration CALLS_END = Duration.ofSeconds(3);
+    private static final Duration PHASES_END = Duration.ofSeconds(4);
+    private static final Duration BEANS_END = Duration.ofSeconds(5);
+
+    /** The time that a step gets even after its deadline. */
+    private static final long SHORTEST_WAIT_MILLIS = 200;
+
+    /** The beans whose {@code close()} waits for a store or for other nodes. */
+    private static final List<Class<?>> SLOW_TO_CLOSE = List.of(
+            TaskManager.class,
+            TaskStore.class,
+            LinkTransport.class,
+            StoreGroups.class,
+            MasterElection.class,
+            Membership.class,
+            Coordination.class,
+            CoordinationServer.class);
+
+    private final ApplicationContext context;
+    private final Set<String> managed = ConcurrentHashMap.newKeySet();
+    private final CountDownLatch phasesEnded = new CountDownLatch(1);
+
+    /** When the drain ends; null until the context starts to close. */
+    private volatile @Nullable Long drainEnd;
+
+    ShutdownDeadline(ApplicationContext context) {
+        this.context = context;
+    }
+
+    /** Returns how long running tasks may take to finish before a shutdown or a hand-over. */
+    static Duration drainTimeout(Environment environment) {
+        return Binder.get(environment).bind(PROPERTY, Duration.class).orElse(DEFAULT_DRAIN);
+    }
+
+    @Override
+    public void onApplicationEvent(ContextClosedEvent event) {
+        if (event.getApplicationContext() != context) {
+            return;
+        }
+        // Spring's executors close on this event, so durable tasks must see the shutdown before the lifecycles stop.
+        context.getBeanProvider(TaskManager.class).ifAvailable(TaskManager::stop);
+        Environment environment = context.getEnvironment();
+        drainEnd = System.nanoTime() + drainTimeout(environment).toNanos();
+        if (!Binder.get(environment).bind(PROPERTY, Duration.class).isBound()) {
+            List<AutoCloseable> calls = List.of(
+                    context.getBean(Dispatcher.class),
+                    context.getBean(TaskExecutor.class),
+                    context.getBean(TaskManager.class)::failResultWaits,
+                    context.getBean(LinkTransport.class));
+            Object phases = context.getBean(AbstractApplicationContext.LIFECYCLE_PROCESSOR_BEAN_NAME);
+            EngineThreads.create("ha-shutdown", () -> limitPhases(phases, calls))
+                    .start();
+        }
+    }
+
+    /** Spring reads its timeout whenever it starts to wait for a phase, so the timeout is kept at the remaining time. */
+    private void limitPhases(Object phases, List<AutoCloseable> calls) {
+        boolean callsEnded = false;
+        try {
+            do {
+                if (phases instanceof DefaultLifecycleProcessor processor) {
+                    processor.setTimeoutPerShutdownPhase(Math.max(SHORTEST_WAIT_MILLIS, millisUntil(PHASES_END)));
+                }
+                if (!callsEnded && millisUntil(CALLS_END) <= 0) {
+                    callsEnded = true;
+                    log.warn(
+                            "The time for the shutdown is over. Calls of tasks that this node still waits for fail. If they"
+                                    + " need more time, set {}",
+                            PROPERTY);
+                    calls.forEach(part -> startClosing(part, "a part of the engine"));
+                }
+            } while (!phasesEnded.await(50, TimeUnit.MILLISECONDS));
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private long millisUntil(Duration afterDrain) {
+        Long end = drainEnd;
+        return afterDrain.plusNanos(end == null ? 0 : end - System.nanoTime()).toMillis();
+    }
+
+    private static boolean isSlowToClose(Class<?> type) {
+        return AutoCloseable.class.isAssignableFrom(type)
+                && SLOW_TO_CLOSE.stream().anyMatch(slow -> slow.isAssignableFrom(type));
+    }
+
+    /** Takes over the call of {@code close()} from Spring, except for the application's own beans. */
+    @Override
+    public void postProcessMergedBeanDefinition(RootBeanDefinition definition, Class<?> type, String name) {
+        if (name.startsWith("ha") && isSlowToClose(type)) {
+            managed.add(name);
+            definition.registerExternallyManagedDestroyMethod("close");
+        }
+    }
+
+    @Override
+    public boolean requiresDestruction(Object bean) {
+        return isSlowToClose(bean.getClass());
+    }
+
+    @Override
+    public void postProcessBeforeDestruction(Object bean, String name) {
+        phasesEnded.countDown();
+        if (!managed.contains(name)) {
+            return;
+        }
+        Thread closing = startClosing((AutoCloseable) bean, "bean " + name);
+        try {
+            closing.join(Math.max(SHORTEST_WAIT_MILLIS, millisUntil(BEANS_END)));
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        if (closing.isAlive()) {
+            log.warn(
+                    "Bean {} did not close in time, probably because its store is unreachable. The shutdown continues",
+                    name);
+        }
+    }
+
+    private static Thread startClosing(AutoCloseable part, String what) {
+        Thread thread = EngineThreads.create("ha-shutdown-close", () -> {
+            try {
+                part.close();
+            } catch (Exception e) {
+                log.warn("Closing {} failed. The shutdown continues", what, e);
+            }
+        });
+        thread.start();
+        return thread;
+    }
+
+    /** Starts the clock before the application's listeners run. */
+    @Override
+    public int getOrder() {
+        return HIGHEST_PRECEDENCE;
+    }
+}

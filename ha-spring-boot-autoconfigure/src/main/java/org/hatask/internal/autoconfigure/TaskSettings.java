@@ -1,0 +1,67 @@
+package org.hatask.internal.autoconfigure;
+
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.Locale;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.hatask.internal.execute.InvalidTaskException;
+import org.hatask.internal.execute.TaskOverride;
+import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
+import org.springframework.boot.context.properties.source.ConfigurationPropertyName.Form;
+import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
+import org.springframework.boot.context.properties.source.IterableConfigurationPropertySource;
+import org.springframework.core.env.Environment;
+
+/** Finds what is written below {@code ha.tasks} and would have no effect, since Spring Boot ignores what it cannot bind. */
+final class TaskSettings {
+
+    private static final ConfigurationPropertyName TASKS = ConfigurationPropertyName.of("ha.tasks");
+    private static final int NAME = TASKS.getNumberOfElements();
+
+    private static final Set<String> ATTRIBUTES = Arrays.stream(TaskOverride.class.getRecordComponents())
+            .map(component -> component.getName().toLowerCase(Locale.ROOT))
+            .collect(Collectors.toSet());
+
+    private TaskSettings() {}
+
+    /**
+     * @param tasks the names of all tasks
+     * @throws InvalidTaskException at the first one
+     */
+    static void check(Environment environment, Collection<String> tasks) {
+        ConfigurationPropertySources.get(environment).forEach(source -> {
+            if (source instanceof IterableConfigurationPropertySource known) {
+                known.stream().filter(TASKS::isAncestorOf).forEach(property -> check(property, tasks));
+            }
+        });
+    }
+
+    private static void check(ConfigurationPropertyName property, Collection<String> tasks) {
+        int last = property.getNumberOfElements();
+        if (last > NAME + 1 && ATTRIBUTES.contains(property.getElement(NAME + 1, Form.UNIFORM))) {
+            return;
+        }
+        // Without brackets each dot of the name has begun a new element.
+        StringBuilder name = new StringBuilder(property.getElement(NAME, Form.UNIFORM));
+        for (int i = NAME + 1; i < last; i++) {
+            name.append('.').append(property.getElement(i, Form.UNIFORM));
+            for (String task : tasks) {
+                if (uniform(task).contentEquals(name)) {
+                    throw new InvalidTaskException(
+                            "The property " + property + " has no effect: the name of task '" + task + "' has dots.",
+                            "Write the name in brackets: ha.tasks.\"[" + task + "]\"."
+                                    + (i + 1 < last ? property.subName(i + 1) : "…"));
+                }
+            }
+        }
+        throw new InvalidTaskException(
+                "The property " + property + " has no effect: it names no setting of a task.",
+                "Write ha.tasks.\"[name of the task]\".setting, with one of the settings role, timeout, slow-after,"
+                        + " on-node-loss, off-role, retry, balance, former-names, delivery and misfire.");
+    }
+
+    private static String uniform(String task) {
+        return task.toLowerCase(Locale.ROOT).replaceAll("[^a-z0-9.]", "");
+    }
+}

@@ -1,5 +1,0 @@
-/** What Spring Boot 3 calls by names of its own. */
-@NullMarked
-package org.hatask.boot3;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** What Spring Boot 4 calls by names of its own. */
-@NullMarked
-package org.hatask.boot4;
-
-import org.jspecify.annotations.NullMarked;

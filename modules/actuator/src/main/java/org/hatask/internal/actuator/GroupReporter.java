@@ -1,0 +1,131 @@
+package org.hatask.internal.actuator;
+
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.hatask.internal.cluster.Assignment;
+import org.hatask.internal.cluster.Assignment.Leader;
+import org.hatask.internal.cluster.Assignment.State;
+import org.hatask.internal.cluster.ClusterView;
+import org.hatask.internal.cluster.Node;
+import org.jspecify.annotations.Nullable;
+
+/** Who is master of which group in one picture of the cluster. A process that is no member any more leads nothing. */
+final class GroupReporter {
+
+    /** Of groups, the most that a sentence names. */
+    private static final int MOST_NAMED = 5;
+
+    private final ClusterView view;
+    private final Map<String, Instant> gone;
+    private final Map<String, String> present;
+
+    /** @param departed nodes whose departure this node has seen */
+    GroupReporter(ClusterView view, List<HaReport.Departed> departed) {
+        this.view = view;
+        this.gone = departed.stream()
+                .collect(Collectors.toMap(HaReport.Departed::incarnation, HaReport.Departed::at, (a, b) -> a));
+        this.present = view.members().stream().collect(Collectors.toMap(Node::incarnation, Node::id, (a, b) -> a));
+    }
+
+    /** Groups with how many partitions of each, for a sentence. */
+    static String named(Map<String, Integer> partitions) {
+        String names = partitions.entrySet().stream()
+                .limit(MOST_NAMED)
+                .map(group -> group.getValue() == 1 ? group.getKey() : group.getKey() + " (" + group.getValue() + ")")
+                .collect(Collectors.joining(", "));
+        int more = partitions.size() - MOST_NAMED;
+        return more > 0 ? names + " and " + more + " more" : names;
+    }
+
+    List<HaReport.Group> groups() {
+        return view.assignment().groups().entrySet().stream()
+                .map(group -> group(group.getKey(), group.getValue()))
+                .toList();
+    }
+
+    private HaReport.Group group(String name, List<State> states) {
+        Map<String, List<State>> led = new TreeMap<>();
+        List<Instant> masterless = new ArrayList<>();
+        for (State state : states) {
+            String master = master(state);
+            if (master == null) {
+                masterless.add(masterlessSince(state));
+            } else {
+                led.computeIfAbsent(master, any -> new ArrayList<>()).add(state);
+            }
+        }
+        return new HaReport.Group(
+                name,
+                states.size(),
+                led.entrySet().stream()
+                        .map(master -> master(master.getKey(), master.getValue()))
+                        .toList(),
+                masterless.stream()
+                        .min(Instant::compareTo)
+                        .map(since -> new HaReport.MasterlessPartitions(masterless.size(), since))
+                        .orElse(null),
+                new TreeSet<>(view.assignment().drained().getOrDefault(name, Set.of())));
+    }
+
+    private @Nullable String master(State state) {
+        Leader master = state.master();
+        return master == null ? null : present.get(master.incarnation());
+    }
+
+    private Instant masterlessSince(State state) {
+        Leader former = state.master();
+        return former == null
+                ? change(state.epoch()).at()
+                : gone.getOrDefault(former.incarnation(), view.self().startedAt());
+    }
+
+    private HaReport.GroupMaster master(String id, List<State> states) {
+        Map<String, Integer> handingOver = new TreeMap<>();
+        states.stream()
+                .map(State::next)
+                .filter(Objects::nonNull)
+                .forEach(next -> handingOver.merge(next.nodeId(), 1, Integer::sum));
+        long epoch = states.stream().mapToLong(State::epoch).max().orElse(0);
+        Assignment.Change newest = change(epoch);
+        return new HaReport.GroupMaster(id, states.size(), handingOver, epoch, newest.at(), newest.cause());
+    }
+
+    /** What was never changed has been so as long as this node knows. */
+    private Assignment.Change change(long epoch) {
+        return Objects.requireNonNullElseGet(
+                view.assignment().changes().get(epoch),
+                () -> new Assignment.Change(view.self().startedAt(), "not known"));
+    }
+
+    /** Each partition of a group, or null when there is no such group. */
+    @Nullable
+    List<HaReport.PartitionInfo> partitions(String group) {
+        List<State> states = view.assignment().groups().get(group);
+        return states == null
+                ? null
+                : IntStream.range(0, states.size())
+                        .mapToObj(number -> partition(number, states.get(number)))
+                        .toList();
+    }
+
+    private HaReport.PartitionInfo partition(int number, State state) {
+        Leader next = state.next();
+        Assignment.Change change = change(state.epoch());
+        return new HaReport.PartitionInfo(
+                number,
+                master(state),
+                next == null ? null : next.nodeId(),
+                state.order(),
+                state.epoch(),
+                change.at(),
+                change.cause());
+    }
+}

@@ -1,0 +1,297 @@
+package org.hatask.internal.actuator;
+
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.hatask.Role;
+import org.hatask.internal.cluster.ClusterState;
+import org.hatask.internal.cluster.ClusterView;
+import org.hatask.internal.cluster.Coordination;
+import org.hatask.internal.cluster.Master;
+import org.hatask.internal.cluster.MasterElection;
+import org.hatask.internal.cluster.Node;
+import org.hatask.internal.cluster.Orders;
+import org.hatask.internal.dispatch.Dispatcher;
+import org.hatask.internal.dispatch.Explanation;
+import org.hatask.internal.durable.DurableOutlook;
+import org.hatask.internal.execute.TaskDefinition;
+import org.hatask.internal.execute.TaskExecutor;
+import org.hatask.internal.execute.TaskRegistry;
+import org.hatask.internal.failure.NodeHealth;
+import org.hatask.internal.link.LinkTransport;
+import org.hatask.internal.standby.StandbyStatus;
+import org.hatask.internal.supervision.Supervisor;
+import org.jspecify.annotations.Nullable;
+
+/** Gathers what this node knows of the cluster. Asks no store, so it answers also while ZooKeeper is away. */
+public final class HaReporter {
+
+    private final String clusterName;
+    private final HaReport.Architecture architecture;
+    private final ClusterState cluster;
+    private final MasterElection election;
+    private final Coordination coordination;
+    private final Supplier<TaskRegistry> registry;
+    private final Dispatcher dispatcher;
+    private final TaskExecutor executor;
+    private final NodeHealth health;
+    private final MemberReporter members;
+    private final StatisticsPoller poller;
+    private final FirstSeen firstSeen = new FirstSeen();
+    private final RecentEvents events;
+    private final Supervisor supervisor;
+    private final Clock clock;
+    private final Supplier<@Nullable StandbyStatus> standby;
+    private final Supplier<@Nullable DurableOutlook> durable;
+
+    public HaReporter(
+            String clusterName,
+            HaReport.Architecture architecture,
+            ClusterState cluster,
+            MasterElection election,
+            Coordination coordination,
+            Supplier<TaskRegistry> registry,
+            Dispatcher dispatcher,
+            TaskExecutor executor,
+            LinkTransport transport,
+            NodeHealth health,
+            RecentEvents events,
+            Supplier<@Nullable StandbyStatus> standby,
+            Supplier<@Nullable DurableOutlook> durable,
+            Supervisor supervisor,
+            Clock clock) {
+        this.clusterName = clusterName;
+        this.architecture = architecture;
+        this.cluster = cluster;
+        this.election = election;
+        this.coordination = coordination;
+        this.registry = registry;
+        this.dispatcher = dispatcher;
+        this.executor = executor;
+        this.health = health;
+        this.members = new MemberReporter(registry, transport, health);
+        this.poller = new StatisticsPoller(transport::poll, System::nanoTime);
+        this.events = events;
+        this.standby = standby;
+        this.durable = durable;
+        this.supervisor = supervisor;
+        this.clock = clock;
+    }
+
+    /** What this node has counted, for another that asks. Thread-safe. */
+    public byte[] statistics() {
+        return StatisticsPoller.write(ownStatistics());
+    }
+
+    private NodeStatistics ownStatistics() {
+        return NodeStatistics.of(cluster.view().self().id(), registry.get(), dispatcher, executor);
+    }
+
+    /** With the figures of all nodes, for which it may wait a second. */
+    HaReport report() {
+        ClusterView view = cluster.view();
+        List<Node> others = view.members().stream()
+                .filter(node -> !node.isSameProcessAs(view.self()))
+                .toList();
+        Map<String, NodeStatistics> all = new HashMap<>(poller.poll(others));
+        all.put(view.self().id(), ownStatistics());
+        return report(new ClusterStatistics(all));
+    }
+
+    HaReport report(ClusterStatistics statistics) {
+        ClusterView view = cluster.view();
+        HaReport.OwnNode self = ownNode(view);
+        Concerns.Known known = known(view, self, statistics);
+        return new HaReport(
+                known.now(),
+                Concerns.judge(known, firstSeen),
+                clusterName,
+                architecture.topology(),
+                architecture,
+                self,
+                known.master(),
+                known.masterless(),
+                known.members(),
+                known.groups(),
+                known.departed(),
+                statistics.totals(),
+                registry.get().all().stream()
+                        .map(task -> task(view, task, statistics.byNode(task.name())))
+                        .toList(),
+                statistics.blocked(),
+                known.failureDetection(),
+                known.coordination(),
+                history(),
+                appointed(view.orders().appointment()),
+                view.orders().actions(),
+                events.events(),
+                known.standby());
+    }
+
+    /** How the cluster is: the same wherever it is shown. */
+    HaReport.Status status() {
+        ClusterView view = cluster.view();
+        return Concerns.judge(known(view, ownNode(view), ClusterStatistics.NONE), firstSeen);
+    }
+
+    Supervisor.@Nullable Failure engineFailure() {
+        return supervisor.failure();
+    }
+
+    /** Whether tasks of this kind can run now; null where this application has none. Thread-safe. */
+    public @Nullable Boolean canRun(HaReport.Work work) {
+        return status().canRun().get(work);
+    }
+
+    private Concerns.Known known(ClusterView view, HaReport.OwnNode self, ClusterStatistics statistics) {
+        List<HaReport.Departed> departed = events.departed();
+        List<HaReport.Group> groups = new GroupReporter(view, departed).groups();
+        return new Concerns.Known(
+                clock.instant(),
+                self,
+                master(view),
+                masterless(view, self),
+                architecture.election().equals("manual"),
+                members.members(view, groups, statistics),
+                groups,
+                departed,
+                coordination(),
+                failureDetection(),
+                standby.get(),
+                registry.get().all().stream()
+                        .filter(task -> !task.isRecorded())
+                        .map(TaskDefinition::role)
+                        .collect(Collectors.toSet()),
+                durable.get(),
+                supervisor.failure());
+    }
+
+    private List<HaReport.Change> history() {
+        return election.history().stream()
+                .map(change -> new HaReport.Change(
+                        change.epoch(),
+                        change.nodeId(),
+                        change.incarnation(),
+                        change.since(),
+                        change.cause(),
+                        change.gap() == null ? null : change.gap().toMillis()))
+                .toList();
+    }
+
+    private static HaReport.@Nullable Appointed appointed(Orders.@Nullable Appointment appointment) {
+        return appointment == null
+                ? null
+                : new HaReport.Appointed(
+                        appointment.nodeId(), appointment.demoted(), appointment.at(), appointment.by());
+    }
+
+    /** Each partition of a group; null when there is no such group. */
+    @Nullable
+    List<HaReport.PartitionInfo> partitions(String group) {
+        return new GroupReporter(cluster.view(), events.departed()).partitions(group);
+    }
+
+    /** Why the task's calls go where they go; null when there is no such task. */
+    @Nullable
+    Explanation explain(String taskName, @Nullable String key) {
+        return registry.get()
+                .find(taskName)
+                .map(task -> dispatcher.explain(task, key))
+                .orElse(null);
+    }
+
+    private HaReport.OwnNode ownNode(ClusterView view) {
+        Node self = view.self();
+        return new HaReport.OwnNode(
+                self.id(),
+                self.incarnation(),
+                election.mastership().isHeld() ? Role.MASTER : Role.WORKER,
+                view.isJoined() ? self.state().name() : "JOINING",
+                self.uri(),
+                self.startedAt(),
+                executor.inFlight());
+    }
+
+    private static HaReport.@Nullable MasterInfo master(ClusterView view) {
+        Master master = view.master();
+        return master == null
+                ? null
+                : new HaReport.MasterInfo(
+                        master.nodeId(), master.incarnation(), master.epoch(), master.since(), master.cause());
+    }
+
+    /** Without coordination the last known master stands here; but each node knows of its own lease, and says so to the others. */
+    private HaReport.@Nullable Masterless masterless(ClusterView view, HaReport.OwnNode self) {
+        Master master = view.master();
+        Coordination.Status connection = coordination.status();
+        if (master != null
+                && connection.state() != Coordination.State.CONNECTED
+                && (master.is(view.self()) ? self.role() != Role.MASTER : members.isDeposedByItsOwnWord(view))) {
+            return new HaReport.Masterless(connection.since(), master.nodeId(), master.epoch());
+        }
+        Instant since = view.masterlessSince();
+        Master former = view.formerMaster();
+        return since == null
+                ? null
+                : new HaReport.Masterless(
+                        since, former == null ? null : former.nodeId(), former == null ? null : former.epoch());
+    }
+
+    private HaReport.FailureDetection failureDetection() {
+        return new HaReport.FailureDetection(
+                health.isPanic(),
+                health.sickTasks().stream()
+                        .map(task -> new HaReport.SickTask(task.task(), task.nodes(), task.since()))
+                        .toList());
+    }
+
+    private static HaReport.Task task(ClusterView view, TaskDefinition task, Map<String, HaReport.TaskOnNode> byNode) {
+        HaReport.TaskOnNode figures = ClusterStatistics.sum(byNode.values());
+        List<String> nodes = new ArrayList<>();
+        Map<String, String> missingOn = new TreeMap<>();
+        for (Node node : view.members()) {
+            node.lacks(task.nameOn(node), task.signature())
+                    .ifPresentOrElse(lack -> missingOn.put(node.id(), lack), () -> nodes.add(node.id()));
+        }
+        return new HaReport.Task(
+                task.name(),
+                task.role(),
+                nodes,
+                missingOn,
+                task.method().getDeclaringClass().getName() + "."
+                        + task.method().getName(),
+                task.retry().maxAttempts(),
+                timeout(task),
+                figures.calls(),
+                figures.perSecond(),
+                figures.failures(),
+                figures.retries(),
+                figures.p50Millis(),
+                figures.p99Millis(),
+                figures.executed(),
+                figures.usualMillis(),
+                byNode);
+    }
+
+    private static @Nullable Duration timeout(TaskDefinition task) {
+        Duration timeout = (task.isDurable() || task.scheduled() ? task.asRun() : task).timeout();
+        return timeout.equals(TaskDefinition.NO_LIMIT) ? null : timeout;
+    }
+
+    private HaReport.CoordinationInfo coordination() {
+        Coordination.Status status = coordination.status();
+        return new HaReport.CoordinationInfo(
+                status.state().name(),
+                status.since(),
+                status.connectString(),
+                status.sessionTimeout(),
+                status.problem());
+    }
+}

@@ -1,0 +1,63 @@
+package org.hatask.internal.actuator;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.hatask.internal.dispatch.Dispatcher;
+import org.hatask.internal.dispatch.TaskStatistics;
+import org.hatask.internal.execute.TaskDefinition;
+import org.hatask.internal.execute.TaskExecutor;
+import org.hatask.internal.execute.TaskRegistry;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What one node has counted since its start, as it travels to another that asks.
+ *
+ * @param queued attempts that wait for a thread
+ * @param tasks by name, those that were called or executed there
+ * @param blocked calls that wait there for a node
+ */
+record NodeStatistics(int queued, Map<String, HaReport.TaskOnNode> tasks, List<HaReport.Blocked> blocked) {
+
+    NodeStatistics {
+        tasks = Map.copyOf(tasks);
+        blocked = List.copyOf(blocked);
+        if (!tasks.values().stream().allMatch(task -> task.perSecond() >= 0 && task.perSecond() <= task.calls())) {
+            throw new IllegalArgumentException("a rate that cannot be");
+        }
+    }
+
+    static NodeStatistics of(String node, TaskRegistry registry, Dispatcher dispatcher, TaskExecutor executor) {
+        Map<String, HaReport.TaskOnNode> tasks = new HashMap<>();
+        List<HaReport.Blocked> blocked = new ArrayList<>();
+        for (TaskDefinition task : registry.all()) {
+            TaskStatistics.Snapshot calls = dispatcher.statistics(task);
+            long executed = executor.executed(task.name());
+            if (calls.calls() > 0 || executed > 0) {
+                tasks.put(
+                        task.name(),
+                        new HaReport.TaskOnNode(
+                                calls.calls(),
+                                calls.perSecond(),
+                                calls.failures(),
+                                calls.retries(),
+                                millis(calls.p50()),
+                                millis(calls.p99()),
+                                executed,
+                                millis(executor.usualDuration(task.name()))));
+            }
+            TaskStatistics.Blocked waiting = calls.blocked();
+            if (waiting != null) {
+                blocked.add(new HaReport.Blocked(
+                        task.name(), node, waiting.calls(), waiting.longest().toMillis(), waiting.reason()));
+            }
+        }
+        return new NodeStatistics(executor.queued(), tasks, blocked);
+    }
+
+    private static @Nullable Double millis(@Nullable Duration duration) {
+        return duration == null ? null : duration.toNanos() / 1_000 / 1_000.0;
+    }
+}

@@ -1,0 +1,104 @@
+package org.hatask.internal.actuator;
+
+import java.util.EnumSet;
+import java.util.Set;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.hatask.internal.actuator.HaReport.Severity;
+import org.hatask.internal.actuator.HaReport.Work;
+import org.hatask.internal.execute.DaemonThreads;
+import org.hatask.internal.supervision.GuardedScheduler;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.context.SmartLifecycle;
+
+/**
+ * Says in the log that tasks cannot run, why and what to do, once that lasts longer than an election; and when they can again. That the
+ * store of durable tasks is silent is told elsewhere. Looks every five seconds while the application runs, on a thread of its own.
+ */
+public final class OutageLog implements SmartLifecycle {
+
+    private static final long PERIOD_SECONDS = 5;
+
+    /** How many looks in a row an election may take. */
+    private static final int PATIENCE = 2;
+
+    private static final Logger log = LoggerFactory.getLogger(OutageLog.class);
+
+    private final Supplier<HaReport.Status> status;
+    private volatile @Nullable ScheduledExecutorService timer;
+
+    private int looks;
+    private final Set<Work> told = EnumSet.noneOf(Work.class);
+
+    public OutageLog(HaReporter reporter) {
+        this(reporter::status);
+    }
+
+    OutageLog(Supplier<HaReport.Status> status) {
+        this.status = status;
+    }
+
+    void look() {
+        HaReport.Status now = status.get();
+        Set<Work> blocked = EnumSet.noneOf(Work.class);
+        now.canRun().forEach((work, can) -> {
+            if (!can && work != Work.DURABLE) {
+                blocked.add(work);
+            }
+        });
+        looks = blocked.isEmpty() ? 0 : looks + 1;
+        String over = told.stream()
+                .filter(work -> !blocked.contains(work))
+                .map(Work::name)
+                .collect(Collectors.joining(" and "));
+        if (!over.isEmpty()) {
+            log.info("{} tasks can run again", over);
+            told.retainAll(blocked);
+        }
+        if (looks > PATIENCE && !blocked.equals(told)) {
+            log.warn("{}. {}", now.summary(), reasons(now));
+            told.addAll(blocked);
+        }
+    }
+
+    private static String reasons(HaReport.Status status) {
+        return status.concerns().stream()
+                .filter(concern -> concern.severity() == Severity.CRITICAL)
+                .map(concern ->
+                        (concern.node() == null ? "" : concern.node() + " ") + concern.text() + ". " + concern.advice())
+                .collect(Collectors.joining(". "));
+    }
+
+    private void lookAgain() {
+        try {
+            look();
+        } catch (RuntimeException e) {
+            log.error("Whether tasks can run could not be judged; trying again", e);
+        }
+    }
+
+    @Override
+    public void start() {
+        ScheduledExecutorService started = new GuardedScheduler(1, new DaemonThreads("ha-status-"));
+        started.scheduleWithFixedDelay(this::lookAgain, PERIOD_SECONDS, PERIOD_SECONDS, TimeUnit.SECONDS);
+        timer = started;
+    }
+
+    @Override
+    public void stop() {
+        ScheduledExecutorService started = timer;
+        if (started != null) {
+            started.shutdownNow();
+            timer = null;
+        }
+    }
+
+    @Override
+    public boolean isRunning() {
+        return timer != null;
+    }
+}

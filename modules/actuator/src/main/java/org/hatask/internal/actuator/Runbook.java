@@ -1,0 +1,31 @@
+package org.hatask.internal.actuator;
+
+import java.util.Locale;
+
+/** The sections of docs/operations.md that say what to do about a concern. */
+enum Runbook {
+    NO_MASTER,
+    GROUP_WITHOUT_MASTER,
+    NO_NODE_FOR_TASKS,
+    DURABLE_STORE_SILENT,
+    TASKS_FAILED,
+    DURABLE_TASKS_PAUSED,
+    DURABLE_TASKS_WITHOUT_NODE,
+    DURABLE_TASKS_WITHOUT_KEY,
+    COORDINATION_LOST,
+    COORDINATION_PROBLEM,
+    NODE_GONE,
+    NODE_UNREACHABLE,
+    NODE_SICK,
+    NODE_DRAINED,
+    MANY_NODES_SICK,
+    TASK_OVERDUE,
+    LONG_RUN,
+    STANDBY_FAILED,
+    ENGINE_FAILED;
+
+    /** Such as {@code no-master}, the anchor of its heading. */
+    String anchor() {
+        return name().toLowerCase(Locale.ROOT).replace('_', '-');
+    }
+}

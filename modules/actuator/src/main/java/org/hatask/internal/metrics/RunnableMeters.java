@@ -1,0 +1,38 @@
+package org.hatask.internal.metrics;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.Tags;
+import io.micrometer.core.instrument.binder.MeterBinder;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** Which tasks can run now. */
+public final class RunnableMeters<E extends Enum<E>> implements MeterBinder {
+
+    private final E[] kinds;
+    private final Function<E, @Nullable Boolean> canRun;
+
+    /**
+     * @param kinds of tasks
+     * @param canRun asked at every scrape; null for a kind that the application does not have
+     */
+    public RunnableMeters(E[] kinds, Function<E, @Nullable Boolean> canRun) {
+        this.kinds = kinds.clone();
+        this.canRun = canRun;
+    }
+
+    @Override
+    public void bindTo(MeterRegistry registry) {
+        StateGauges.register(
+                registry,
+                "ha.tasks.runnable",
+                "1 while tasks of this kind can run, 0 while they cannot",
+                Tags.empty(),
+                "tasks",
+                kinds,
+                kind -> {
+                    Boolean can = canRun.apply(kind);
+                    return can == null ? Double.NaN : StateGauges.of(can);
+                });
+    }
+}

@@ -1,0 +1,330 @@
+package org.hatask.internal.actuator;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Files;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.hatask.Role;
+import org.hatask.internal.actuator.HaReport.Level;
+import org.hatask.internal.actuator.HaReport.Severity;
+import org.hatask.internal.actuator.HaReport.Work;
+import org.hatask.internal.durable.DurableOutlook;
+import org.hatask.internal.durable.StoreSilence;
+import org.hatask.internal.durable.UnrunnableTasks;
+import org.hatask.support.Documentation;
+import org.junit.jupiter.api.Test;
+
+class ConcernsTest {
+
+    private static final Instant NOON = Instant.parse("2026-11-29T12:00:00Z");
+    private static final URI ADDRESS = URI.create("http://n1");
+    private static final HaReport.OwnNode SELF = new HaReport.OwnNode("n1", "a", Role.MASTER, "UP", ADDRESS, NOON, 0);
+    private static final HaReport.Health WELL = new HaReport.Health("UP", null, NOON);
+    private static final HaReport.Health LOST = new HaReport.Health("UNREACHABLE", "connection refused", NOON);
+
+    private HaReport.MasterInfo master = new HaReport.MasterInfo("n1", "a", 3, NOON, "first master");
+    private HaReport.Masterless masterless;
+    private final FirstSeen firstSeen = new FirstSeen();
+    private Instant now = NOON.plusSeconds(60);
+    private boolean operated;
+    private HaReport.OwnNode self = SELF;
+    private List<HaReport.Group> groups = List.of();
+    private List<HaReport.Departed> departed = List.of();
+    private HaReport.FailureDetection failureDetection = new HaReport.FailureDetection(false, List.of());
+    private String connection = "CONNECTED";
+    private String meetingPlace = "zk:2181";
+    private DurableOutlook durable = new DurableOutlook(null, Map.of(), List.of(), List.of(), List.of(), 0);
+
+    private Map<String, Integer> leads = Map.of();
+
+    private HaReport.Status judge(HaReport.Member... members) {
+        return Concerns.judge(
+                new Concerns.Known(
+                        now,
+                        self,
+                        master,
+                        masterless,
+                        operated,
+                        List.of(members),
+                        groups,
+                        departed,
+                        new HaReport.CoordinationInfo(connection, NOON, meetingPlace, Duration.ofSeconds(6), null),
+                        failureDetection,
+                        null,
+                        Set.of(Role.MASTER, Role.ANY),
+                        durable,
+                        null),
+                firstSeen);
+    }
+
+    private HaReport.Member member(String id, String incarnation, String state, HaReport.Health health) {
+        return member(id, incarnation, state, health, null);
+    }
+
+    private HaReport.Member member(
+            String id, String incarnation, String state, HaReport.Health health, HaReport.Drained drained) {
+        return new HaReport.Member(
+                id,
+                incarnation,
+                null,
+                ADDRESS,
+                NOON,
+                Role.WORKER,
+                leads,
+                state,
+                drained,
+                health,
+                true,
+                true,
+                1,
+                null,
+                null,
+                null,
+                null,
+                null,
+                null,
+                null);
+    }
+
+    private static List<String> texts(HaReport.Status status, Severity severity) {
+        return status.concerns().stream()
+                .filter(concern -> concern.severity() == severity)
+                .map(concern -> (concern.node() == null ? "" : concern.node() + " ") + concern.text())
+                .toList();
+    }
+
+    private static void assertOutage(HaReport.Status status, Work work, String text, String advice) {
+        assertThat(status.level()).isEqualTo(Level.OUTAGE);
+        assertThat(status.canRun()).containsEntry(work, false).containsEntry(Work.ANY, true);
+        assertThat(texts(status, Severity.CRITICAL)).containsExactly(text);
+        assertThat(status.concerns().get(0).advice()).isEqualTo(advice);
+    }
+
+    @Test
+    void allIsWellWithAMasterAndHealthyMembers() {
+        assertThat(judge(
+                        member("n1", "a", "UP", WELL),
+                        member("n2", "b", "UP", new HaReport.Health("RAMPING", "back", NOON))))
+                .isEqualTo(new HaReport.Status(
+                        Level.OK,
+                        null,
+                        "All tasks can run",
+                        Map.of(Work.MASTER, true, Work.ANY, true, Work.DURABLE, true),
+                        List.of()));
+    }
+
+    @Test
+    void aDrainedNodeIsNoFault() {
+        HaReport.Status status = judge(
+                member("n1", "a", "UP", WELL),
+                member("n2", "b", "DRAINED", WELL, new HaReport.Drained(NOON, "olga", "new fans")),
+                member("n3", "c", "DRAINING", WELL));
+
+        assertThat(status.level()).isEqualTo(Level.OK);
+        assertThat(status.since()).isNull();
+        assertThat(texts(status, Severity.INFO))
+                .containsExactly("n2 was drained by olga: new fans", "n3 is about to stop");
+    }
+
+    @Test
+    void withoutAMasterItsTasksCannotRun() {
+        master = null;
+        masterless = new HaReport.Masterless(NOON.plusSeconds(7), "n3", 2L);
+
+        HaReport.Status status = judge(member("n1", "a", "UP", WELL));
+
+        assertOutage(
+                status,
+                Work.MASTER,
+                "There is no master. The last one was n3, in epoch 2",
+                "Another node is elected by itself, within the session timeout");
+        assertThat(status.since()).isEqualTo(NOON.plusSeconds(7));
+        assertThat(status.summary()).isEqualTo("MASTER tasks cannot run, ANY and DURABLE tasks can");
+
+        operated = true;
+        assertThat(judge(member("n1", "a", "UP", WELL)).concerns().get(0).advice())
+                .isEqualTo("Promote a node, or start the last master again");
+    }
+
+    private static HaReport.Group group(String name, int partitions, int masterless, int forSeconds) {
+        return new HaReport.Group(
+                name,
+                partitions,
+                List.of(),
+                new HaReport.MasterlessPartitions(
+                        masterless, NOON.plusSeconds(60).minusSeconds(forSeconds)),
+                Set.of());
+    }
+
+    @Test
+    void groupsThatGetNoMasterWithinAnElectionKeepTheirTasksWaiting() {
+        groups = List.of(group("accounts", 64, 3, 30), group("imports", 1, 1, 10), group("exports", 1, 1, 1));
+
+        HaReport.Status status = judge(member("n1", "a", "UP", WELL));
+
+        assertOutage(
+                status,
+                Work.GROUP,
+                "No node leads accounts (3), imports",
+                "Start a node that may be master, or resume one: with 'group' where it is drained for that");
+        assertThat(status.since()).isEqualTo(NOON.plusSeconds(30));
+        assertThat(status.summary()).isEqualTo("GROUP tasks cannot run, MASTER, ANY and DURABLE tasks can");
+
+        groups = List.of(group("exports", 1, 1, 1));
+        assertThat(judge(member("n1", "a", "UP", WELL)).level()).isEqualTo(Level.OK);
+    }
+
+    @Test
+    void groupsWaitForAMasterThatCannotBeReached() {
+        groups = List.of(new HaReport.Group("accounts", 64, List.of(), null, Set.of()));
+        HaReport.Member well = member("n1", "a", "UP", WELL);
+        leads = Map.of("accounts", 21);
+
+        assertOutage(
+                judge(well, member("n2", "b", "UP", LOST)),
+                Work.GROUP,
+                "n2 leads accounts (21) and cannot be reached",
+                "See that it runs, and its address");
+    }
+
+    @Test
+    void aMasterWhoseLeaseIsOverIsNoneAnyMore() {
+        connection = "LOST";
+        masterless = new HaReport.Masterless(NOON, "n1", 3L);
+
+        HaReport.Status status = judge(member("n1", "a", "UP", WELL));
+
+        assertOutage(
+                status,
+                Work.MASTER,
+                "There is no master. The last one was n1, in epoch 3",
+                "There is a master again when ZooKeeper answers");
+        assertThat(texts(status, Severity.WARNING)).singleElement().asString().contains("ZooKeeper is out of reach");
+    }
+
+    /** As where it was paused together with the majority of the quorum. */
+    @Test
+    void aMasterThatCannotBeReachedIsAsGoodAsNone() {
+        connection = "SUSPENDED";
+        meetingPlace = "jdbc:postgresql://db/desk";
+        master = new HaReport.MasterInfo("n2", "b", 4, NOON, "promotion");
+
+        HaReport.Status status = judge(member("n1", "a", "UP", WELL), member("n2", "b", "UP", LOST));
+
+        assertOutage(
+                status,
+                Work.MASTER,
+                "n2 is master and cannot be reached",
+                "There is a master again when the database answers");
+        assertThat(texts(status, Severity.WARNING)).singleElement().asString().contains("The database is out of reach");
+    }
+
+    @Test
+    void aStoreOfDurableTasksThatDoesNotAnswerKeepsThemFromRunning() {
+        durable = new DurableOutlook(
+                new StoreSilence(NOON, "connection refused"), Map.of(), List.of(), List.of(), List.of(), 0);
+
+        HaReport.Status status = judge(member("n1", "a", "UP", WELL));
+
+        assertOutage(
+                status,
+                Work.DURABLE,
+                "The store of durable tasks does not answer: connection refused",
+                "See to the database, or ZooKeeper, that keeps them; they wait and are not lost");
+        assertThat(status.canRun()).containsEntry(Work.MASTER, true);
+    }
+
+    @Test
+    void durableTasksThatWaitInVainAreToldWithWhatToDo() {
+        durable = new DurableOutlook(
+                null,
+                Map.of("desk.confirm", 300L),
+                List.of(new UnrunnableTasks("desk.old", "void()", 2, "no node has a task of this name")),
+                List.of(),
+                List.of(),
+                0);
+
+        HaReport.Status status = judge(member("n1", "a", "UP", WELL));
+
+        assertThat(status.level()).isEqualTo(Level.DEGRADED);
+        assertThat(texts(status, Severity.WARNING))
+                .containsExactly(
+                        "Durable tasks desk.confirm are paused; waiting: 300",
+                        "2 durable tasks desk.old cannot be executed: no node has a task of this name");
+        assertThat(status.concerns())
+                .allSatisfy(concern -> assertThat(concern.advice()).isNotBlank());
+    }
+
+    @Test
+    void tasksThatNoNodeTakesCannotRun() {
+        HaReport.Status status = judge(member("n1", "a", "DRAINED", WELL), member("n2", "b", "UP", LOST));
+
+        assertThat(status.canRun()).containsEntry(Work.ANY, false);
+        assertThat(texts(status, Severity.CRITICAL)).containsExactly("No node takes ANY tasks");
+    }
+
+    @Test
+    void whatIsAmissIsToldWithWhomAndSinceTheFirstOfIt() {
+        departed = List.of(
+                new HaReport.Departed("n8", "h", NOON, HaReport.Departure.IN_ORDER),
+                new HaReport.Departed("n9", "i", NOON.minusSeconds(5), HaReport.Departure.VANISHED));
+        failureDetection = new HaReport.FailureDetection(
+                true, List.of(new HaReport.SickTask("desk.price", List.of("n2", "n3"), NOON)));
+
+        HaReport.Status status = judge(member("n1", "a", "UP", WELL), member("n3", "c", "UP", LOST));
+
+        assertThat(status.level()).isEqualTo(Level.DEGRADED);
+        assertThat(status.since()).isEqualTo(NOON.minusSeconds(5));
+        assertThat(texts(status, Severity.WARNING))
+                .containsExactly(
+                        "n3 is UNREACHABLE: connection refused",
+                        "n9 is gone and did not sign off",
+                        "Task desk.price is overdue wherever it runs: n2, n3",
+                        "So many nodes look sick that all of them are used");
+    }
+
+    @Test
+    void aMasterThatIsNoMemberIsReachedByNoCallAndANodeThatHasNotJoinedIsAmiss() {
+        self = new HaReport.OwnNode("n1", "a", Role.WORKER, "JOINING", ADDRESS, NOON, 0);
+
+        HaReport.Status status = judge(member("n1", "another", "UP", WELL));
+
+        assertOutage(status, Work.MASTER, "n1 is master and no member, so that no call reaches it", "See its log");
+        assertThat(texts(status, Severity.WARNING)).containsExactly("n1 is no member of the cluster");
+    }
+
+    @Test
+    void everyRunbookIsInTheDocumentation() throws IOException {
+        List<String> headings = Files.readAllLines(Documentation.ROOT.resolve("docs/operations.md")).stream()
+                .filter(line -> line.startsWith("### "))
+                .map(line -> line.substring(4).toLowerCase(Locale.ROOT).replace(' ', '-'))
+                .toList();
+
+        assertThat(headings)
+                .containsAll(Stream.of(Runbook.values()).map(Runbook::anchor).toList());
+    }
+
+    @Test
+    void whatHasNoRecordedBeginningCountsFromWhenItWasFirstSeen() {
+        HaReport.Member n1 = member("n1", "a", "UP", WELL);
+        DurableOutlook well = durable;
+        for (int time = 0; time < 2; time++) {
+            Instant begin = now;
+            for (long waiting = 9; waiting < 12; waiting++) {
+                durable = new DurableOutlook(null, Map.of("mail", waiting), List.of(), List.of(), List.of(), 0);
+                assertThat(judge(n1).since()).isEqualTo(begin);
+                now = now.plusSeconds(5);
+            }
+            durable = well;
+            assertThat(judge(n1).since()).isNull();
+        }
+    }
+}

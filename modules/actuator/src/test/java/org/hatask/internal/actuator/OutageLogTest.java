@@ -1,0 +1,72 @@
+package org.hatask.internal.actuator;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import java.util.Map;
+import org.hatask.internal.actuator.HaReport.Concern;
+import org.hatask.internal.actuator.HaReport.Level;
+import org.hatask.internal.actuator.HaReport.Severity;
+import org.hatask.internal.actuator.HaReport.Status;
+import org.hatask.internal.actuator.HaReport.Work;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
+
+@ExtendWith(OutputCaptureExtension.class)
+class OutageLogTest {
+
+    private static final Status WELL =
+            new Status(Level.OK, null, "All tasks can run", Map.of(Work.MASTER, true), List.of());
+    private static final Status OUTAGE = new Status(
+            Level.OUTAGE,
+            null,
+            "MASTER tasks cannot run",
+            Map.of(Work.MASTER, false),
+            List.of(new Concern(
+                    Severity.CRITICAL, "n3", "is master and cannot be reached", null, "Promote n2", "no-master")));
+
+    private Status status = OUTAGE;
+    private final OutageLog log = new OutageLog(() -> status);
+
+    private void look(int times) {
+        for (int i = 0; i < times; i++) {
+            log.look();
+        }
+    }
+
+    @Test
+    void anOutageIsToldOnceAndItsEndToo(CapturedOutput output) {
+        look(4);
+        status = WELL;
+        look(2);
+
+        assertThat(output.toString().lines().filter(line -> line.contains(" tasks ")))
+                .satisfiesExactly(
+                        warning -> assertThat(warning)
+                                .contains("WARN")
+                                .endsWith("MASTER tasks cannot run. n3 is master and cannot be reached. Promote n2"),
+                        allClear -> assertThat(allClear).contains("INFO").endsWith("MASTER tasks can run again"));
+    }
+
+    @Test
+    void anElectionIsNoOutage(CapturedOutput output) {
+        look(2);
+        status = WELL;
+        look(1);
+
+        assertThat(output.toString()).doesNotContain(" tasks ");
+    }
+
+    @Test
+    void eachKindOfTasksHasItsOwnAllClear(CapturedOutput output) {
+        status = new Status(
+                Level.OUTAGE, null, "No task can run", Map.of(Work.MASTER, false, Work.WORKER, false), List.of());
+        look(3);
+        status = OUTAGE;
+        look(1);
+
+        assertThat(output).contains("WORKER tasks can run again").doesNotContain("MASTER tasks");
+    }
+}

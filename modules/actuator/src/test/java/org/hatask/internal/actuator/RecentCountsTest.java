@@ -1,0 +1,33 @@
+package org.hatask.internal.actuator;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import org.hatask.internal.durable.TaskCounts;
+import org.junit.jupiter.api.Test;
+
+class RecentCountsTest {
+
+    private final AtomicLong now = new AtomicLong();
+    private final AtomicInteger counted = new AtomicInteger();
+    private final RecentCounts counts = new RecentCounts(
+            () -> {
+                counted.incrementAndGet();
+                now.addAndGet(Duration.ofSeconds(2).toNanos());
+                return new TaskCounts(Map.of(), null, 0);
+            },
+            now::get);
+
+    @Test
+    void whoAsksAllTheTimeMakesTheStoreCountForATwentiethOfTheTimeAtTheMost() {
+        for (int second = 0; second < 400; second++) {
+            counts.get();
+            now.addAndGet(Duration.ofSeconds(1).toNanos());
+        }
+
+        assertThat(counted).hasValueBetween(5, 10);
+    }
+}

@@ -1,0 +1,242 @@
+package org.hatask.internal.codec;
+
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides which classes the values of a task may have. The answer depends only on the code of the application, never on input, and is
+ * the same for writing and reading. Thread-safe.
+ *
+ * <p>Allowed are JDK values, the classes in the application's packages, the classes that the signature declares at any depth, and the
+ * declared type of a field of an allowed class. A declared type also stands for its subtypes in its own package.
+ *
+ * <p>Any exception is allowed where an exception is declared. The fields of a foreign exception are <em>restricted</em>: their declared
+ * types allow nothing, except an enum. Only {@link #LIBRARY_VALUES} are added there.
+ */
+final class AllowedClasses {
+
+    /** The name of an array class. The group is the element class, unless that is primitive. */
+    private static final Pattern ARRAY = Pattern.compile("\\[{1,8}(?:L(.+);|[A-Z])");
+
+    private static final Pattern CLASS_NAME = Pattern.compile("[\\p{L}\\p{N}_$.\\-]{1,300}");
+
+    /** Data classes that common exceptions and library interfaces need, with their nested classes. Their fields are restricted. */
+    private static final Set<String> LIBRARY_VALUES = Set.of(
+            "org.hibernate.validator.internal.engine.ConstraintViolationImpl",
+            "org.hibernate.validator.internal.engine.path.MaterializedNode",
+            "org.hibernate.validator.internal.engine.path.MaterializedPath",
+            "org.hibernate.validator.internal.engine.path.NodeImpl",
+            "org.hibernate.validator.internal.engine.path.PathImpl",
+            "org.postgresql.util.ServerErrorMessage",
+            "org.springframework.context.support.DefaultMessageSourceResolvable",
+            "org.springframework.http.DefaultHttpStatusCode",
+            "org.springframework.http.HttpHeaders",
+            "org.springframework.http.HttpMethod",
+            "org.springframework.http.HttpStatus",
+            "org.springframework.http.MediaType",
+            "org.springframework.http.ProblemDetail",
+            "org.springframework.http.ReadOnlyHttpHeaders",
+            "org.springframework.security.authorization.AuthorizationDecision",
+            "org.springframework.security.core.authority.SimpleGrantedAuthority",
+            "org.springframework.security.oauth2.core.OAuth2Error",
+            "org.springframework.util.LinkedMultiValueMap",
+            "org.springframework.util.MultiValueMapAdapter",
+            "org.springframework.validation.BeanPropertyBindingResult",
+            "org.springframework.validation.DefaultMessageCodesResolver",
+            "org.springframework.validation.FieldError",
+            "org.springframework.validation.MapBindingResult",
+            "org.springframework.validation.ObjectError",
+            "org.springframework.validation.beanvalidation.SpringValidatorAdapter$ViolationFieldError",
+            "org.springframework.validation.beanvalidation.SpringValidatorAdapter$ViolationObjectError");
+
+    private enum Origin {
+        JDK,
+        APPLICATION,
+        /** Declared by the signature, a subtype of such a class in the same package, or a JSON tree. */
+        SIGNATURE,
+        LIBRARY_VALUE,
+        /** Both of the previous two. */
+        LIBRARY_VALUE_OF_SIGNATURE,
+        FOREIGN_EXCEPTION,
+        /** Allowed only where a field declares it. */
+        FOREIGN_VALUE,
+        /** Holds a connection, a thread, a logger or the like. Never allowed. */
+        FOREIGN_SERVICE
+    }
+
+    private final Shapes shapes;
+    private final ClassLoader loader;
+    private final Collection<String> roots;
+    private final Map<String, List<Class<?>>> signatureByPackage;
+    private final Map<Class<?>, Origin> origins = new ConcurrentHashMap<>();
+
+    /**
+     * @param loader the class loader of the application
+     * @param roots the packages of the application, including their subpackages
+     * @param signature the classes that the signature declares, at any depth
+     */
+    AllowedClasses(Shapes shapes, ClassLoader loader, Collection<String> roots, Set<Class<?>> signature) {
+        this.shapes = shapes;
+        this.loader = loader;
+        this.roots = List.copyOf(roots);
+        this.signatureByPackage = signature.stream().collect(Collectors.groupingBy(Class::getPackageName));
+    }
+
+    /** Returns whether the fields that a class declares are restricted, given whether the place of its object is. */
+    boolean restrictsFieldsOf(Class<?> owner, boolean restricted) {
+        return switch (origin(owner)) {
+            case APPLICATION -> false;
+            case FOREIGN_EXCEPTION, LIBRARY_VALUE, LIBRARY_VALUE_OF_SIGNATURE -> true;
+            default -> restricted;
+        };
+    }
+
+    boolean isForeignException(Class<?> type) {
+        return origin(type) == Origin.FOREIGN_EXCEPTION;
+    }
+
+    /** Throws unless a value at this place may have this class. */
+    void require(Place place, Class<?> type, boolean restricted) throws NotPortableException {
+        Class<?> declared = element(place.declared().raw());
+        Class<?> actual = element(type);
+        boolean allowed =
+                switch (origin(actual)) {
+                    case JDK, APPLICATION, SIGNATURE, LIBRARY_VALUE_OF_SIGNATURE -> true;
+                    case LIBRARY_VALUE -> restricted || !JdkTypes.isOfJdk(declared);
+                    case FOREIGN_EXCEPTION -> isError(declared);
+                    case FOREIGN_VALUE -> restricted ? actual == declared && actual.isEnum() : covers(declared, actual);
+                    case FOREIGN_SERVICE -> false;
+                };
+        if (!allowed) {
+            NotPortableException problem = restricted || !covers(declared, actual) ? null : problem(actual);
+            throw problem == null
+                    ? refused(actual.getName())
+                    : new NotPortableException(
+                            "cannot be serialized, because " + problem.getMessage() + ": make that field transient");
+        }
+    }
+
+    /** Returns the shape for a class name from the input. */
+    Shape find(Place place, String name, boolean restricted) throws NotPortableException {
+        JdkType known = JdkTypes.named(name);
+        Class<?> type = known != null ? known.key() : load(place, name, restricted);
+        if (type == null) {
+            return new UnknownError(name, shapes);
+        }
+        if (!place.accepts(type)) {
+            throw new NotPortableException("is no " + place);
+        }
+        return place.shape(type);
+    }
+
+    /** Loads an allowed class without initializing it. Returns null for an exception class that this node does not have. */
+    @Nullable
+    Class<?> load(Place place, String name, boolean restricted) throws NotPortableException {
+        Matcher array = ARRAY.matcher(name);
+        String element = array.matches() ? Objects.requireNonNullElse(array.group(1), "java.") : name;
+        if (!CLASS_NAME.matcher(element).matches()) {
+            // Not repeated in the message, where it could forge a log line.
+            throw new NotPortableException("has an invalid class name");
+        }
+        if (!mayBeAllowed(element(place.declared().raw()), element)) {
+            throw refused(element);
+        }
+        Class<?> type;
+        try {
+            type = Class.forName(name, false, loader);
+        } catch (ClassNotFoundException | LinkageError e) {
+            if (isError(place.declared().raw())) {
+                return null;
+            }
+            throw new NotPortableException("is of the class " + element + ", which this node does not have", e);
+        }
+        require(place, type, restricted);
+        return type;
+    }
+
+    /** Decides by the name alone, so that most refused classes are not even loaded. */
+    private boolean mayBeAllowed(Class<?> declared, String name) {
+        String itsPackage = name.substring(0, Math.max(0, name.lastIndexOf('.')));
+        return name.startsWith("java.")
+                || isError(declared)
+                || isOfApplication(itsPackage)
+                || signatureByPackage.containsKey(itsPackage)
+                || declared.getPackageName().equals(itsPackage)
+                || isLibraryValue(name)
+                || JsonTree.isTree(name);
+    }
+
+    private Origin origin(Class<?> type) {
+        Origin known = origins.get(type);
+        if (known == null) {
+            known = classify(type);
+            origins.put(type, known);
+        }
+        return known;
+    }
+
+    private Origin classify(Class<?> type) {
+        if (JdkTypes.isOfJdk(type) || JdkTypes.of(type) != null) {
+            return Origin.JDK;
+        }
+        if (isOfApplication(type.getPackageName())) {
+            return Origin.APPLICATION;
+        }
+        List<Class<?>> declared = signatureByPackage.getOrDefault(type.getPackageName(), List.of());
+        boolean isSubtype = declared.stream().anyMatch(each -> covers(each, type));
+        if (isLibraryValue(type.getName())) {
+            return isSubtype ? Origin.LIBRARY_VALUE_OF_SIGNATURE : Origin.LIBRARY_VALUE;
+        }
+        if (declared.contains(type) || JsonTree.isTree(type.getName())) {
+            return Origin.SIGNATURE;
+        }
+        if (isError(type)) {
+            return Origin.FOREIGN_EXCEPTION;
+        }
+        if (problem(type) != null) {
+            return Origin.FOREIGN_SERVICE;
+        }
+        return isSubtype ? Origin.SIGNATURE : Origin.FOREIGN_VALUE;
+    }
+
+    private @Nullable NotPortableException problem(Class<?> type) {
+        Survey survey = new Survey(shapes);
+        survey.look(type.getName(), shapes.place(type));
+        return survey.problem();
+    }
+
+    private static boolean covers(Class<?> declared, Class<?> type) {
+        return declared.isAssignableFrom(type) && declared.getPackageName().equals(type.getPackageName());
+    }
+
+    private boolean isOfApplication(String name) {
+        return roots.stream().anyMatch(root -> name.equals(root) || name.startsWith(root + "."));
+    }
+
+    private static boolean isLibraryValue(String name) {
+        int nested = name.indexOf('$');
+        return LIBRARY_VALUES.contains(name) || nested > 0 && LIBRARY_VALUES.contains(name.substring(0, nested));
+    }
+
+    private static Class<?> element(Class<?> type) {
+        return type.isArray() ? element(type.getComponentType()) : type;
+    }
+
+    private static boolean isError(Class<?> type) {
+        return Throwable.class.isAssignableFrom(type);
+    }
+
+    private static NotPortableException refused(String className) {
+        return new NotPortableException("is of the class " + className
+                + ", which neither the signature of the task nor the packages of the application name: declare the class"
+                + " in the signature, or add its package with @AutoConfigurationPackage");
+    }
+}

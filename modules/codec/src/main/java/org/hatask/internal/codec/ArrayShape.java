@@ -1,0 +1,90 @@
+package org.hatask.internal.codec;
+
+import com.fasterxml.jackson.core.JsonToken;
+import java.io.IOException;
+import java.lang.reflect.Array;
+import java.util.Map;
+
+/** An array, as one of JSON; bytes as a text within it. */
+final class ArrayShape extends Shape {
+
+    private final Class<?> component;
+    private final Place place;
+
+    /** @param place of what it holds */
+    ArrayShape(Class<?> type, Place place) {
+        super(type.getName(), type);
+        this.component = type.getComponentType();
+        this.place = place;
+    }
+
+    @Override
+    Map<String, Place> held() {
+        return Place.each(place);
+    }
+
+    @Override
+    void write(StateWriter out, Object value) throws IOException {
+        out.startArray();
+        if (value instanceof byte[] bytes) {
+            out.json().writeBinary(bytes);
+        } else if (value instanceof int[] numbers) {
+            for (int number : numbers) {
+                out.json().writeNumber(number);
+            }
+        } else if (value instanceof long[] numbers) {
+            for (long number : numbers) {
+                out.json().writeNumber(number);
+            }
+        } else if (value instanceof double[] numbers) {
+            for (double number : numbers) {
+                out.json().writeNumber(number);
+            }
+        } else {
+            items(out, value);
+        }
+        out.json().writeEndArray();
+    }
+
+    private void items(StateWriter out, Object value) throws IOException {
+        int length = Array.getLength(value);
+        for (int i = 0; i < length; i++) {
+            try {
+                out.value(place, Array.get(value, i));
+            } catch (NotPortableException e) {
+                throw e.in("[" + i + "]");
+            }
+        }
+    }
+
+    @Override
+    Object read(StateReader in, int number) throws IOException {
+        in.startArray(type().getTypeName());
+        if (component == byte.class) {
+            return bytes(in, number);
+        }
+        return in.made(number, in.items(false, place), parts -> {
+            Object array = Array.newInstance(component, parts.length);
+            for (int i = 0; i < parts.length; i++) {
+                try {
+                    Array.set(array, i, parts[i]);
+                } catch (IllegalArgumentException e) {
+                    throw in.misfit(component.getTypeName());
+                }
+            }
+            return array;
+        });
+    }
+
+    private Object bytes(StateReader in, int number) throws IOException {
+        if (in.json().nextToken() != JsonToken.VALUE_STRING) {
+            throw in.misfit("byte[]");
+        }
+        byte[] bytes = in.json().getBinaryValue();
+        if (in.json().nextToken() != JsonToken.END_ARRAY) {
+            throw in.misfit("byte[]");
+        }
+        in.there(number, bytes);
+        return bytes;
+    }
+}

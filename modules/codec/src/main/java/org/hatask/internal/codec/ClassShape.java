@@ -1,0 +1,39 @@
+package org.hatask.internal.codec;
+
+import com.fasterxml.jackson.core.JsonToken;
+import java.io.IOException;
+import java.util.Objects;
+import org.springframework.util.ClassUtils;
+
+/** A class as a value, such as the type that is to be found. Only what may be named at all, and it is not initialized. */
+final class ClassShape extends Shape {
+
+    private final Place any;
+
+    ClassShape(Shapes shapes) {
+        super(Class.class.getName(), Class.class);
+        this.any = shapes.place(Object.class);
+    }
+
+    @Override
+    boolean hasIdentity() {
+        return false;
+    }
+
+    @Override
+    void write(StateWriter out, Object value) throws IOException {
+        Class<?> type = (Class<?>) value;
+        out.require(any, type);
+        out.json().writeString(type.getName());
+    }
+
+    @Override
+    Object read(StateReader in, int number) throws IOException {
+        if (in.json().currentToken() != JsonToken.VALUE_STRING) {
+            throw in.misfit("class");
+        }
+        String name = in.json().getText();
+        Class<?> primitive = ClassUtils.resolvePrimitiveClassName(name);
+        return primitive != null ? primitive : Objects.requireNonNull(in.load(any, name));
+    }
+}

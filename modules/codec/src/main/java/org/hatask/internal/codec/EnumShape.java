@@ -1,0 +1,48 @@
+package org.hatask.internal.codec;
+
+import com.fasterxml.jackson.core.JsonToken;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.function.Supplier;
+import org.springframework.util.function.SingletonSupplier;
+
+/** A constant, by its name. */
+final class EnumShape extends Shape {
+
+    /** Filled on first use, because that initializes the class, which may turn out not to be allowed. */
+    private final Supplier<Map<String, Object>> constants;
+
+    EnumShape(Class<?> type) {
+        super(type.getName(), type);
+        this.constants = SingletonSupplier.of(() -> {
+            Map<String, Object> byName = new HashMap<>();
+            for (Object constant : type.getEnumConstants()) {
+                byName.put(((Enum<?>) constant).name(), constant);
+            }
+            return byName;
+        });
+    }
+
+    @Override
+    boolean hasIdentity() {
+        return false;
+    }
+
+    @Override
+    void write(StateWriter out, Object value) throws IOException {
+        out.json().writeString(((Enum<?>) value).name());
+    }
+
+    @Override
+    Object read(StateReader in, int number) throws IOException {
+        String name =
+                in.json().currentToken() == JsonToken.VALUE_STRING ? in.json().getText() : "";
+        Object constant = constants.get().get(name);
+        if (constant == null) {
+            throw new NotPortableException("is a constant that " + type().getName()
+                    + " does not have on this node, which may run another version of the application");
+        }
+        return constant;
+    }
+}

@@ -1,0 +1,298 @@
+package org.hatask.internal.codec;
+
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.EnumMap;
+import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Hashtable;
+import java.util.IdentityHashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.LinkedList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.PriorityQueue;
+import java.util.Properties;
+import java.util.Queue;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.Stack;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.Vector;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedDeque;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CopyOnWriteArraySet;
+import java.util.concurrent.LinkedBlockingDeque;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.springframework.util.LinkedCaseInsensitiveMap;
+
+/** Collections and maps of the JDK, and one map of Spring. A new one is one more line. */
+final class JdkContainers {
+
+    private static final Map<Class<?>, JdkType> ALL = new LinkedHashMap<>();
+
+    private static final List<Class<?>> USUAL = List.of(
+            ArrayList.class,
+            HashSet.class,
+            TreeSet.class,
+            ArrayDeque.class,
+            LinkedBlockingDeque.class,
+            HashMap.class,
+            TreeMap.class,
+            ConcurrentHashMap.class,
+            ConcurrentSkipListMap.class);
+
+    private static final Collection<Object> ANY = List.of();
+    private static final SortedSet<Object> NO_ELEMENTS = new TreeSet<>();
+    private static final SortedMap<Object, Object> NO_ENTRIES = new TreeMap<>();
+
+    /** <code>Set.of</code> and <code>Map.of</code> probe linearly, which is quadratic even for similar strings. Larger ones are hash tables. */
+    private static final int MAX_PROBED = 1000;
+
+    static {
+        filled(ArrayList.class, ArrayList::new);
+        filled(LinkedList.class, LinkedList::new);
+        filled(Vector.class, Vector::new);
+        filled(Stack.class, Stack::new);
+        filled(ArrayDeque.class, ArrayDeque::new);
+        filled(CopyOnWriteArrayList.class, CopyOnWriteArrayList::new);
+        filled(ConcurrentLinkedQueue.class, ConcurrentLinkedQueue::new);
+        filled(ConcurrentLinkedDeque.class, ConcurrentLinkedDeque::new);
+        filled(LinkedBlockingQueue.class, LinkedBlockingQueue::new);
+        filled(LinkedBlockingDeque.class, LinkedBlockingDeque::new);
+        filled(HashSet.class, HashSet::new);
+        filled(LinkedHashSet.class, LinkedHashSet::new);
+        filled(CopyOnWriteArraySet.class, CopyOnWriteArraySet::new);
+        filled(ConcurrentHashMap.KeySetView.class, ConcurrentHashMap::newKeySet);
+        sorted(TreeSet.class, TreeSet::new);
+        sorted(ConcurrentSkipListSet.class, ConcurrentSkipListSet::new);
+        sorted(PriorityQueue.class, PriorityQueue::new);
+
+        filled(HashMap.class, HashMap::new);
+        filled(LinkedHashMap.class, LinkedHashMap::new);
+        // A Hashtable chains the keys of a bucket, so input must not be able to predict the number of buckets.
+        filled(
+                Hashtable.class,
+                () -> new Hashtable<>(ThreadLocalRandom.current().nextInt(11, 64)));
+        filled(Properties.class, Properties::new);
+        filled(IdentityHashMap.class, IdentityHashMap::new);
+        filled(ConcurrentHashMap.class, ConcurrentHashMap::new);
+        sorted(TreeMap.class, TreeMap::new);
+        sorted(ConcurrentSkipListMap.class, ConcurrentSkipListMap::new);
+
+        made("java.util.Arrays.asList", Arrays.asList(0), Arrays::asList, null);
+        same(
+                made("java.util.List.of", List.of(), JdkContainers::listOf, null),
+                List.of(0),
+                List.of(0, 1).subList(0, 1));
+        same(
+                made("java.util.Set.of", Set.of(), JdkContainers::setOf, (budget, items) -> {
+                    budget.allKeys(items.length > MAX_PROBED ? new HashSet<>() : Set.of(), null, items);
+                }),
+                Set.of(0));
+        same(
+                made("java.util.Map.of", Map.of(), JdkContainers::mapOf, (budget, items) -> {
+                    budget.allKeys(items.length > 2 * MAX_PROBED ? new HashSet<>() : Set.of(), null, keys(items));
+                }),
+                Map.of(0, 0));
+        add(EnumSet.class, EnumSet.class.getName(), EnumContainers::set);
+        add(EnumMap.class, EnumMap.class.getName(), EnumContainers::map);
+        add(LinkedCaseInsensitiveMap.class, LinkedCaseInsensitiveMap.class.getName(), JdkContainers::caseInsensitive);
+
+        view("unmodifiableCollection", ANY, ArrayList::new, Collections::unmodifiableCollection);
+        same(
+                view("unmodifiableList", List.of(), ArrayList::new, Collections::unmodifiableList),
+                Collections.unmodifiableList(new LinkedList<>()),
+                Collections.emptyList(),
+                Collections.singletonList(0),
+                Collections.nCopies(1, 0));
+        same(
+                view("unmodifiableSet", Set.of(), LinkedHashSet::new, Collections::unmodifiableSet),
+                Collections.emptySet(),
+                Collections.singleton(0));
+        same(
+                view("unmodifiableMap", Map.of(), LinkedHashMap::new, Collections::unmodifiableMap),
+                Collections.emptyMap(),
+                Collections.singletonMap(0, 0));
+        view("unmodifiableSortedSet", NO_ELEMENTS, TreeSet::new, Collections::unmodifiableSortedSet);
+        view("unmodifiableNavigableSet", NO_ELEMENTS, TreeSet::new, set -> Collections.unmodifiableNavigableSet(set));
+        view("unmodifiableSortedMap", NO_ENTRIES, TreeMap::new, Collections::unmodifiableSortedMap);
+        view("unmodifiableNavigableMap", NO_ENTRIES, TreeMap::new, map -> Collections.unmodifiableNavigableMap(map));
+    }
+
+    private JdkContainers() {}
+
+    /** By the classes of their values, of which several may be one type. */
+    static Map<Class<?>, JdkType> all() {
+        return ALL;
+    }
+
+    /**
+     * As what a collection or map travels whose class says nothing of its own: a view, or one that a library fills when it is used.
+     *
+     * @return null when it is neither
+     */
+    static @Nullable Class<?> plain(Class<?> type) {
+        if (Map.class.isAssignableFrom(type)) {
+            return SortedMap.class.isAssignableFrom(type) ? TreeMap.class : LinkedHashMap.class;
+        }
+        if (Set.class.isAssignableFrom(type)) {
+            return SortedSet.class.isAssignableFrom(type) ? TreeSet.class : LinkedHashSet.class;
+        }
+        if (List.class.isAssignableFrom(type) || !Queue.class.isAssignableFrom(type)) {
+            return Collection.class.isAssignableFrom(type) ? ArrayList.class : null;
+        }
+        return LinkedList.class;
+    }
+
+    /** What stands for an interface as long as the value does not say more. */
+    static Class<?> usual(Class<?> declared) {
+        boolean isContainer = Iterable.class.isAssignableFrom(declared) || Map.class.isAssignableFrom(declared);
+        return USUAL.stream()
+                .filter(usual -> isContainer && declared.isAssignableFrom(usual))
+                .findFirst()
+                .orElse(declared);
+    }
+
+    private static JdkType add(Class<?> key, String name, JdkType.Maker maker) {
+        JdkType added = new JdkType(name, key, false, maker);
+        ALL.put(key, added);
+        return added;
+    }
+
+    /** What the JDK makes of several classes but is of one kind. */
+    private static void same(JdkType type, Object... samples) {
+        for (Object sample : samples) {
+            ALL.put(sample.getClass(), type);
+        }
+    }
+
+    private static <T> void filled(Class<T> type, Supplier<T> empty) {
+        add(
+                type,
+                type.getName(),
+                (shapes, declared) -> new Container(type, order -> empty.get(), false, shapes, declared));
+    }
+
+    private static <T> void sorted(Class<T> type, Function<@Nullable Comparator<Object>, T> empty) {
+        add(type, type.getName(), (shapes, declared) -> new Container(type, empty::apply, true, shapes, declared));
+    }
+
+    private static JdkType made(
+            String name, Object sample, Function<@Nullable Object[], Object> maker, Parts.@Nullable Cost cost) {
+        Class<?> key = sample.getClass();
+        return add(
+                key,
+                name,
+                (shapes, declared) -> new Parts<>(
+                        name,
+                        key,
+                        JdkContainers::items,
+                        maker::apply,
+                        cost,
+                        Container.places(shapes, Container.held(key, declared))));
+    }
+
+    /** A view of a collection or map that is there for it alone, and is all it consists of. */
+    private static <V, C> JdkType view(String name, V empty, Function<V, C> copy, Function<C, V> wrap) {
+        Class<?> inner = copy.apply(empty).getClass();
+        Class<?> key = wrap.apply(copy.apply(empty)).getClass();
+        String fullName = "java.util.Collections." + name;
+        return add(
+                key,
+                fullName,
+                (shapes, declared) -> new Parts<V>(
+                        fullName,
+                        key,
+                        value -> new Object[] {copy.apply(value)},
+                        parts -> wrap.apply(JdkValues.get(parts, 0)),
+                        shapes.place(Container.held(inner, declared))));
+    }
+
+    /** The rows of <code>JdbcTemplate</code>. Copying the fields would lose the anonymous map behind the case-insensitive views. */
+    private static Shape caseInsensitive(Shapes shapes, DeclaredType declared) {
+        return new Parts<LinkedCaseInsensitiveMap<?>>(
+                LinkedCaseInsensitiveMap.class.getName(),
+                LinkedCaseInsensitiveMap.class,
+                map -> new Object[] {map.getLocale(), new LinkedHashMap<>(map)},
+                parts -> {
+                    Map<String, Object> map = new LinkedCaseInsensitiveMap<>(JdkValues.<Locale>get(parts, 0));
+                    map.putAll(JdkValues.get(parts, 1));
+                    return map;
+                },
+                (budget, parts) -> {
+                    for (String key : JdkValues.<Map<String, ?>>get(parts, 1).keySet()) {
+                        // For some letters outside ASCII, toLowerCase reads or copies the whole key.
+                        budget.charge(1
+                                + key.length()
+                                        * (1 + key.chars().filter(c -> c > 127).count()));
+                    }
+                },
+                shapes.place(Locale.class),
+                shapes.place(Container.held(LinkedHashMap.class, declared)));
+    }
+
+    static @Nullable Object[] items(Object container) {
+        if (container instanceof Map<?, ?> map) {
+            List<@Nullable Object> items = new ArrayList<>(map.size() * 2);
+            map.forEach((key, value) -> {
+                items.add(key);
+                items.add(value);
+            });
+            return items.toArray();
+        }
+        return ((Collection<?>) container).toArray();
+    }
+
+    /** Returns the keys of alternating keys and values. */
+    static @Nullable Object[] keys(@Nullable Object[] items) {
+        @Nullable Object[] keys = new @Nullable Object[items.length / 2];
+        Arrays.setAll(keys, i -> items[2 * i]);
+        return keys;
+    }
+
+    /** Unlike <code>List.of</code>, the list of a stream can hold null. */
+    private static Object listOf(@Nullable Object[] items) {
+        return Arrays.stream(items).toList();
+    }
+
+    private static Object setOf(@Nullable Object[] items) {
+        return items.length > MAX_PROBED
+                ? Collections.unmodifiableSet(new LinkedHashSet<>(List.of(items)))
+                : Set.of(items);
+    }
+
+    private static Object mapOf(@Nullable Object[] items) {
+        if (items.length <= 2 * MAX_PROBED) {
+            return Map.ofEntries(entries(items));
+        }
+        Map<Object, Object> map = new LinkedHashMap<>();
+        Arrays.stream(entries(items)).forEach(entry -> map.put(entry.getKey(), entry.getValue()));
+        return Collections.unmodifiableMap(map);
+    }
+
+    private static Map.Entry<?, ?>[] entries(@Nullable Object[] items) {
+        Map.Entry<?, ?>[] entries = new Map.Entry<?, ?>[items.length / 2];
+        for (int i = 0; i < entries.length; i++) {
+            entries[i] = Map.entry(JdkValues.get(items, 2 * i), JdkValues.get(items, 2 * i + 1));
+        }
+        return entries;
+    }
+}

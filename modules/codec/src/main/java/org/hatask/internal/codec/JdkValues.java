@@ -1,0 +1,480 @@
+package org.hatask.internal.codec;
+
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import java.io.File;
+import java.io.IOException;
+import java.math.BigDecimal;
+import java.math.BigInteger;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.nio.charset.Charset;
+import java.nio.file.Path;
+import java.sql.Timestamp;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.time.LocalDateTime;
+import java.time.LocalTime;
+import java.time.MonthDay;
+import java.time.OffsetDateTime;
+import java.time.OffsetTime;
+import java.time.Period;
+import java.time.Year;
+import java.time.YearMonth;
+import java.time.ZoneId;
+import java.time.ZoneOffset;
+import java.time.ZonedDateTime;
+import java.time.format.DateTimeFormatter;
+import java.util.AbstractMap.SimpleEntry;
+import java.util.AbstractMap.SimpleImmutableEntry;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.Comparator;
+import java.util.Currency;
+import java.util.Date;
+import java.util.DoubleSummaryStatistics;
+import java.util.GregorianCalendar;
+import java.util.IntSummaryStatistics;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.LongSummaryStatistics;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalDouble;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TimeZone;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/** Values of the JDK other than collections. A new one is one more line. */
+final class JdkValues {
+
+    /** Digits of a number, whose conversion costs more than in proportion to them. */
+    static final int MAX_DIGITS = 1000;
+
+    /** The exponent of a decimal number. Rounding or adding writes out that many digits. */
+    private static final int MAX_EXPONENT = 10_000;
+
+    /** Characters of a regular expression, whose compilation is quadratic. */
+    private static final int MAX_PATTERN = 5_000;
+
+    /** Of those that are made of parts. */
+    private static final Set<Class<?>> IMMUTABLE = Set.of(
+            OptionalInt.class,
+            OptionalLong.class,
+            OptionalDouble.class,
+            Pattern.class,
+            InetAddress.class,
+            InetSocketAddress.class);
+
+    /** Beyond the year 9999, too, where it has no sign when it is written. */
+    private static final DateTimeFormatter YEAR_AND_MONTH = DateTimeFormatter.ofPattern("u-MM");
+
+    private static final List<JdkType> ALL = new ArrayList<>();
+    private static final Map<Class<?>, JdkType> FAMILIES = new LinkedHashMap<>();
+    private static final At TEXT = always(String.class);
+
+    static {
+        scalar(String.class, (json, value) -> json.writeString(value), JdkValues::text);
+        scalar(Boolean.class, (json, value) -> json.writeBoolean(value), (json, token) -> json.getBooleanValue());
+        scalar(Character.class, (json, value) -> json.writeString(value.toString()), JdkValues::character);
+        scalar(Byte.class, (json, value) -> json.writeNumber((short) value), (json, token) ->
+                (byte) whole(json, token, Byte.MIN_VALUE, Byte.MAX_VALUE));
+        scalar(Short.class, (json, value) -> json.writeNumber((short) value), (json, token) ->
+                (short) whole(json, token, Short.MIN_VALUE, Short.MAX_VALUE));
+        scalar(Integer.class, (json, value) -> json.writeNumber((int) value), (json, token) ->
+                (int) whole(json, token, Integer.MIN_VALUE, Integer.MAX_VALUE));
+        scalar(
+                Long.class,
+                (json, value) -> json.writeNumber((long) value),
+                (json, token) -> whole(json, token, Long.MIN_VALUE, Long.MAX_VALUE));
+        scalar(
+                Float.class,
+                (json, value) -> json.writeNumber((float) value),
+                (json, token) -> Float.valueOf(json.getText()));
+        scalar(
+                Double.class,
+                (json, value) -> json.writeNumber((double) value),
+                (json, token) -> Double.valueOf(json.getText()));
+        digits(BigInteger.class, BigInteger::new);
+        digits(BigDecimal.class, BigDecimal::new);
+
+        text(Instant.class, Instant::parse);
+        text(Duration.class, Duration::parse);
+        text(Period.class, Period::parse);
+        text(LocalDate.class, LocalDate::parse);
+        text(LocalTime.class, LocalTime::parse);
+        text(LocalDateTime.class, LocalDateTime::parse);
+        text(OffsetDateTime.class, OffsetDateTime::parse);
+        text(OffsetTime.class, OffsetTime::parse);
+        text(ZonedDateTime.class, ZonedDateTime::parse);
+        text(YearMonth.class, month -> YearMonth.parse(month, YEAR_AND_MONTH));
+        text(MonthDay.class, MonthDay::parse);
+        text(Year.class, year -> Year.of(Integer.parseInt(year)));
+        text(ZoneOffset.class, ZoneOffset::of);
+        FAMILIES.put(ZoneId.class, text(ZoneId.class, ZoneId::getId, ZoneId::of));
+
+        text(UUID.class, UUID::fromString);
+        text(URI.class, URI::create);
+        text(Locale.class, Locale::toLanguageTag, JdkValues::locale);
+        text(Currency.class, Currency::getInstance);
+        text(File.class, File::new);
+        FAMILIES.put(Path.class, text(Path.class, Path::toString, Path::of));
+        FAMILIES.put(Charset.class, text(Charset.class, Charset::name, Charset::forName));
+
+        parts(Object.class, value -> new Object[0], parts -> new Object());
+        parts(
+                Optional.class,
+                value -> value.isPresent() ? new Object[] {value.get()} : new Object[0],
+                parts -> parts.length == 0 ? Optional.empty() : Optional.of(get(parts, 0)),
+                held(Optional.class));
+        parts(
+                OptionalInt.class,
+                value -> value.isPresent() ? new Object[] {value.getAsInt()} : new Object[0],
+                parts -> parts.length == 0 ? OptionalInt.empty() : OptionalInt.of(get(parts, 0)),
+                always(int.class));
+        parts(
+                OptionalLong.class,
+                value -> value.isPresent() ? new Object[] {value.getAsLong()} : new Object[0],
+                parts -> parts.length == 0 ? OptionalLong.empty() : OptionalLong.of(get(parts, 0)),
+                always(long.class));
+        parts(
+                OptionalDouble.class,
+                value -> value.isPresent() ? new Object[] {value.getAsDouble()} : new Object[0],
+                parts -> parts.length == 0 ? OptionalDouble.empty() : OptionalDouble.of(get(parts, 0)),
+                always(double.class));
+        parts(
+                AtomicReference.class,
+                value -> new Object[] {value.get()},
+                parts -> new AtomicReference<>(parts[0]),
+                held(AtomicReference.class));
+        holder(AtomicBoolean.class, AtomicBoolean::get, AtomicBoolean::new, always(boolean.class));
+        holder(AtomicInteger.class, AtomicInteger::get, AtomicInteger::new, always(int.class));
+        holder(AtomicLong.class, AtomicLong::get, AtomicLong::new, always(long.class));
+        holder(LongAdder.class, LongAdder::sum, JdkValues::adder, always(long.class));
+        holder(StringBuilder.class, StringBuilder::toString, (String text) -> new StringBuilder(text), TEXT);
+        holder(StringBuffer.class, StringBuffer::toString, (String text) -> new StringBuffer(text), TEXT);
+        add(new JdkType(
+                BitSet.class.getName(),
+                BitSet.class,
+                false,
+                (shapes, declared) -> new Parts<BitSet>(
+                        BitSet.class.getName(),
+                        BitSet.class,
+                        bits -> new Object[] {bits.toByteArray()},
+                        parts -> BitSet.valueOf(JdkValues.<byte[]>get(parts, 0)),
+                        (budget, parts) -> budget.copy(parts[0]),
+                        shapes.place(byte[].class))));
+        parts(
+                Pattern.class,
+                value -> new Object[] {checked(value.pattern(), value.flags()), value.flags()},
+                parts -> Pattern.compile(checked(get(parts, 0), get(parts, 1)), get(parts, 1)),
+                TEXT,
+                always(int.class));
+
+        parts(
+                IntSummaryStatistics.class,
+                value -> new Object[] {value.getCount(), value.getMin(), value.getMax(), value.getSum()},
+                parts -> new IntSummaryStatistics(get(parts, 0), get(parts, 1), get(parts, 2), get(parts, 3)),
+                always(long.class),
+                always(int.class),
+                always(int.class),
+                always(long.class));
+        parts(
+                LongSummaryStatistics.class,
+                value -> new Object[] {value.getCount(), value.getMin(), value.getMax(), value.getSum()},
+                parts -> new LongSummaryStatistics(get(parts, 0), get(parts, 1), get(parts, 2), get(parts, 3)),
+                always(long.class));
+        parts(
+                DoubleSummaryStatistics.class,
+                value -> new Object[] {value.getCount(), value.getMin(), value.getMax(), value.getSum()},
+                parts -> new DoubleSummaryStatistics(get(parts, 0), get(parts, 1), get(parts, 2), get(parts, 3)),
+                always(long.class),
+                always(double.class),
+                always(double.class),
+                always(double.class));
+
+        holder(Date.class, Date::getTime, Date::new, always(long.class));
+        holder(java.sql.Date.class, Date::getTime, java.sql.Date::new, always(long.class));
+        holder(java.sql.Time.class, Date::getTime, java.sql.Time::new, always(long.class));
+        parts(
+                Timestamp.class,
+                value -> new Object[] {value.getTime(), value.getNanos()},
+                parts -> timestamp(get(parts, 0), get(parts, 1)),
+                always(long.class),
+                always(int.class));
+        parts(
+                GregorianCalendar.class,
+                value -> new Object[] {
+                    value.getTimeInMillis(),
+                    value.getTimeZone(),
+                    value.getGregorianChange(),
+                    value.getFirstDayOfWeek(),
+                    value.getMinimalDaysInFirstWeek(),
+                    value.isLenient()
+                },
+                JdkValues::calendar,
+                always(long.class),
+                always(TimeZone.class),
+                always(Date.class),
+                always(int.class),
+                always(int.class),
+                always(boolean.class));
+        FAMILIES.put(
+                TimeZone.class,
+                parts(
+                        TimeZone.class,
+                        JdkValues::idOf,
+                        parts -> TimeZone.getTimeZone(JdkValues.<String>get(parts, 0)),
+                        TEXT));
+        FAMILIES.put(
+                InetAddress.class,
+                parts(
+                        InetAddress.class,
+                        value -> new Object[] {hostOf(value), value.getAddress()},
+                        parts -> InetAddress.getByAddress((String) parts[0], get(parts, 1)),
+                        TEXT,
+                        always(byte[].class)));
+        parts(
+                InetSocketAddress.class,
+                value -> new Object[] {value.getAddress(), value.getHostString(), value.getPort()},
+                parts -> parts[0] == null
+                        ? InetSocketAddress.createUnresolved(get(parts, 1), get(parts, 2))
+                        : new InetSocketAddress((InetAddress) parts[0], get(parts, 2)),
+                always(InetAddress.class),
+                TEXT,
+                always(int.class));
+
+        FAMILIES.put(Map.Entry.class, entry(SimpleEntry.class.getName(), SimpleEntry.class, SimpleEntry::new));
+        entry(SimpleImmutableEntry.class.getName(), SimpleImmutableEntry.class, SimpleImmutableEntry::new);
+        entry("java.util.Map.entry", Map.entry(0, 0).getClass(), Map::entry);
+
+        add(new JdkType(Class.class.getName(), Class.class, false, (shapes, declared) -> new ClassShape(shapes)));
+
+        single("java.util.Comparator.naturalOrder", Comparator.naturalOrder());
+        single("java.util.Comparator.reverseOrder", Comparator.reverseOrder());
+        single("java.lang.String.CASE_INSENSITIVE_ORDER", String.CASE_INSENSITIVE_ORDER);
+    }
+
+    private JdkValues() {}
+
+    static List<JdkType> all() {
+        return ALL;
+    }
+
+    /** Types whose values are of classes that the JDK hides. */
+    static Map<Class<?>, JdkType> families() {
+        return FAMILIES;
+    }
+
+    // Scalars
+
+    private static <T> JdkType scalar(Class<T> type, Scalar.Writer<T> writer, Scalar.Reader<T> reader) {
+        Scalar<T> shape = new Scalar<>(type.getName(), type, writer, reader);
+        return add(new JdkType(type.getName(), type, true, (shapes, declared) -> shape));
+    }
+
+    private static <T> JdkType text(Class<T> type, Function<T, String> writer, Function<String, T> reader) {
+        return scalar(
+                type,
+                (json, value) -> json.writeString(writer.apply(value)),
+                (json, token) -> reader.apply(text(json, token)));
+    }
+
+    private static <T> JdkType text(Class<T> type, Function<String, T> reader) {
+        return text(type, T::toString, reader);
+    }
+
+    private static <T> void single(String name, T only) {
+        Scalar<T> shape =
+                new Scalar<>(name, only.getClass(), (json, value) -> json.writeBoolean(true), (json, token) -> only);
+        add(new JdkType(name, only.getClass(), true, (shapes, declared) -> shape));
+    }
+
+    private static JdkType add(JdkType type) {
+        ALL.add(type);
+        return type;
+    }
+
+    private static String text(JsonParser json, JsonToken token) throws IOException {
+        if (token != JsonToken.VALUE_STRING) {
+            throw new IllegalArgumentException("no text");
+        }
+        return json.getText();
+    }
+
+    private static Locale locale(String tag) {
+        if (tag.length() > Shape.SHORT) {
+            throw new IllegalArgumentException("language tag too long");
+        }
+        return Locale.forLanguageTag(tag);
+    }
+
+    private static char character(JsonParser json, JsonToken token) throws IOException {
+        String text = text(json, token);
+        if (text.length() != 1) {
+            throw new IllegalArgumentException("no character");
+        }
+        return text.charAt(0);
+    }
+
+    private static long whole(JsonParser json, JsonToken token, long least, long most) throws IOException {
+        long number = token == JsonToken.VALUE_NUMBER_INT ? json.getLongValue() : least - 1;
+        if (token != JsonToken.VALUE_NUMBER_INT || number < least || number > most) {
+            throw new IllegalArgumentException("no such number");
+        }
+        return number;
+    }
+
+    private static <T extends Number> void digits(Class<T> type, Function<String, T> reader) {
+        scalar(
+                type,
+                (json, value) -> {
+                    String digits = value.toString();
+                    if (digits.length() > MAX_DIGITS) {
+                        throw new NotPortableException("is a number of more than " + MAX_DIGITS + " digits");
+                    }
+                    if (hasHugeExponent(value)) {
+                        throw new NotPortableException(
+                                "is a number with an exponent beyond " + MAX_EXPONENT + ": pass it as a string");
+                    }
+                    json.writeString(digits);
+                },
+                (json, token) -> {
+                    String digits = text(json, token);
+                    if (digits.length() > MAX_DIGITS) {
+                        throw new IllegalArgumentException("too many digits");
+                    }
+                    T number = reader.apply(digits);
+                    if (hasHugeExponent(number)) {
+                        throw new IllegalArgumentException("exponent too large");
+                    }
+                    return number;
+                });
+    }
+
+    static boolean hasHugeExponent(Number number) {
+        return number instanceof BigDecimal decimal && Math.abs((long) decimal.scale()) > MAX_EXPONENT;
+    }
+
+    /** Canonical equivalence makes compiling exponential. */
+    private static String checked(String pattern, int flags) throws NotPortableException {
+        if (pattern.length() > MAX_PATTERN || (flags & Pattern.CANON_EQ) != 0) {
+            throw new NotPortableException(
+                    "is a Pattern with CANON_EQ or more than " + MAX_PATTERN + " characters: pass it as a string");
+        }
+        return pattern;
+    }
+
+    // What is made of parts
+
+    /** Where a part is, if the whole is declared so. */
+    private interface At extends BiFunction<Shapes, DeclaredType, Place> {}
+
+    private static At always(Class<?> type) {
+        return (shapes, declared) -> shapes.place(type);
+    }
+
+    private static At held(Class<?> generic) {
+        return (shapes, declared) -> shapes.place(declared.argumentOf(generic, 0));
+    }
+
+    private static <T> JdkType parts(Class<T> type, Parts.Taker<T> taker, StateReader.Maker maker, At... places) {
+        return add(new JdkType(
+                type.getName(),
+                type,
+                IMMUTABLE.contains(type),
+                (shapes, declared) -> new Parts<>(
+                        type.getName(),
+                        type,
+                        taker,
+                        maker,
+                        Arrays.stream(places)
+                                .map(place -> place.apply(shapes, declared))
+                                .toArray(Place[]::new))));
+    }
+
+    private static <T, P> JdkType holder(Class<T> type, Function<T, P> taken, Function<P, T> maker, At place) {
+        return parts(
+                type,
+                value -> new @Nullable Object[] {taken.apply(value)},
+                parts -> maker.apply(part(parts, 0)),
+                place);
+    }
+
+    private static JdkType entry(
+            String name, Class<?> key, BiFunction<@Nullable Object, @Nullable Object, Object> maker) {
+        return add(new JdkType(
+                name,
+                key,
+                false,
+                (shapes, declared) -> new Parts<Map.Entry<?, ?>>(
+                        name,
+                        key,
+                        entry -> new @Nullable Object[] {entry.getKey(), entry.getValue()},
+                        parts -> maker.apply(parts[0], parts[1]),
+                        shapes.place(declared.argumentOf(Map.Entry.class, 0)),
+                        shapes.place(declared.argumentOf(Map.Entry.class, 1)))));
+    }
+
+    /** A part that cannot be null. */
+    static <P> P get(@Nullable Object[] parts, int index) {
+        return Objects.requireNonNull(JdkValues.<P>part(parts, index));
+    }
+
+    @SuppressWarnings({"unchecked", "NullAway"}) // Its place has this type.
+    private static <P> P part(@Nullable Object[] parts, int index) {
+        return (P) parts[index];
+    }
+
+    private static LongAdder adder(long sum) {
+        LongAdder adder = new LongAdder();
+        adder.add(sum);
+        return adder;
+    }
+
+    private static Timestamp timestamp(long millis, int nanos) {
+        Timestamp timestamp = new Timestamp(millis);
+        timestamp.setNanos(nanos);
+        return timestamp;
+    }
+
+    /** Others know those zones that have names of their own. */
+    private static Object[] idOf(TimeZone zone) throws NotPortableException {
+        if (!TimeZone.getTimeZone(zone.getID()).hasSameRules(zone)) {
+            throw new NotPortableException("is a time zone with rules of its own");
+        }
+        return new Object[] {zone.getID()};
+    }
+
+    private static GregorianCalendar calendar(@Nullable Object[] parts) {
+        GregorianCalendar calendar = new GregorianCalendar(JdkValues.<TimeZone>get(parts, 1));
+        calendar.setGregorianChange(get(parts, 2));
+        calendar.setFirstDayOfWeek(get(parts, 3));
+        calendar.setMinimalDaysInFirstWeek(get(parts, 4));
+        calendar.setLenient(get(parts, 5));
+        calendar.setTimeInMillis(get(parts, 0));
+        return calendar;
+    }
+
+    /** Without asking anybody for it. */
+    private static @Nullable String hostOf(InetAddress address) {
+        String text = address.toString();
+        return text.startsWith("/") ? null : text.substring(0, text.indexOf('/'));
+    }
+}

@@ -1,0 +1,141 @@
+package org.hatask.internal.codec;
+
+import java.io.IOException;
+import java.lang.reflect.Method;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A <code>JsonNode</code> of Jackson 2 or 3, written as the maps, lists and scalars that it stands for. Uses reflection, because the
+ * engine has only one of the two versions.
+ */
+final class JsonTree extends Shape {
+
+    private static final Set<String> NODES =
+            Set.of("com.fasterxml.jackson.databind.JsonNode", "tools.jackson.databind.JsonNode");
+
+    private final Object mapper;
+    private final Method toValue;
+    private final Method toTree;
+    private final Place any;
+
+    private JsonTree(Class<?> node, Shapes shapes) throws ReflectiveOperationException {
+        super(node.getName(), node);
+        Class<?> type = Class.forName(node.getPackageName() + ".json.JsonMapper", true, node.getClassLoader());
+        this.mapper = type.getConstructor().newInstance();
+        this.toValue = method(type, "treeToValue", Class.class);
+        this.toTree = method(type, "valueToTree", Object.class);
+        this.any = shapes.place(Object.class);
+    }
+
+    static boolean isTree(String className) {
+        return NODES.contains(className);
+    }
+
+    /** The class of all nodes, if this is one of them; else null. */
+    static @Nullable Class<?> nodeOf(Class<?> type) {
+        for (Class<?> each = type; each != null; each = each.getSuperclass()) {
+            if (isTree(each.getName())) {
+                return each;
+            }
+        }
+        return null;
+    }
+
+    static Shape shape(Class<?> node, Shapes shapes) throws NotPortableException {
+        try {
+            return new JsonTree(node, shapes);
+        } catch (ReflectiveOperationException e) {
+            throw new NotPortableException("is of an unknown version of Jackson", e);
+        }
+    }
+
+    private static Method method(Class<?> mapper, String name, Class<?> lastParameter) throws NoSuchMethodException {
+        return Arrays.stream(mapper.getMethods())
+                .filter(method -> method.getName().equals(name)
+                        && method.getParameterTypes()[method.getParameterCount() - 1] == lastParameter)
+                .findFirst()
+                .orElseThrow(() -> new NoSuchMethodException(name));
+    }
+
+    @Override
+    void write(StateWriter out, Object value) throws IOException {
+        out.items(new @Nullable Object[] {plain(out, call(toValue, value, Object.class), 0)}, any);
+    }
+
+    /** Copies a tree without shared references, and turns the object of a <code>POJONode</code> into JSON as Jackson would. */
+    private @Nullable Object plain(StateWriter out, @Nullable Object value, int depth) throws NotPortableException {
+        if (isScalar(value)) {
+            return value instanceof byte[] bytes ? bytes.clone() : value;
+        }
+        if (depth > StateFormat.MAX_DEPTH) {
+            throw new NotPortableException("is nested too deeply");
+        }
+        out.refuseBean(value);
+        if (value instanceof Map<?, ?> map && map.keySet().stream().allMatch(String.class::isInstance)) {
+            Map<Object, @Nullable Object> copy = new LinkedHashMap<>();
+            for (Map.Entry<?, ?> entry : map.entrySet()) {
+                copy.put(entry.getKey(), plain(out, entry.getValue(), depth + 1));
+            }
+            return copy;
+        }
+        if (value instanceof List<?> list) {
+            List<@Nullable Object> copy = new ArrayList<>();
+            for (Object each : list) {
+                copy.add(plain(out, each, depth + 1));
+            }
+            return copy;
+        }
+        if (out.isInError()) {
+            // Jackson would follow its getters, which may lead to a bean.
+            throw new NotPortableException("is a JsonNode that wraps an object");
+        }
+        return plain(out, call(toValue, call(toTree, value), Object.class), depth + 1);
+    }
+
+    @Override
+    Object read(StateReader in, int number) throws IOException {
+        in.startArray(name());
+        @Nullable Object[] parts = in.tree(any);
+        if (parts.length != 1 || !isPlain(parts[0])) {
+            throw in.misfit(name());
+        }
+        Object tree = call(toTree, parts[0]);
+        in.there(number, tree);
+        return tree;
+    }
+
+    /** Jackson would call the getters of any other object. */
+    private static boolean isPlain(@Nullable Object value) {
+        if (value != null && value.getClass() == LinkedHashMap.class) {
+            return ((Map<?, ?>) value)
+                    .entrySet().stream()
+                            .allMatch(entry -> entry.getKey() instanceof String && isPlain(entry.getValue()));
+        }
+        if (value != null && value.getClass() == ArrayList.class) {
+            return ((List<?>) value).stream().allMatch(JsonTree::isPlain);
+        }
+        return isScalar(value);
+    }
+
+    private static boolean isScalar(@Nullable Object value) {
+        return value == null
+                || value instanceof String
+                || value instanceof Boolean
+                || value instanceof byte[]
+                || value instanceof Number && JdkTypes.isOfJdk(value.getClass());
+    }
+
+    private Object call(Method method, @Nullable Object... arguments) throws NotPortableException {
+        try {
+            return method.invoke(mapper, arguments);
+        } catch (ReflectiveOperationException e) {
+            throw Unreadable.because(e);
+        }
+    }
+}

@@ -1,0 +1,187 @@
+package org.hatask.internal.codec;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.lang.reflect.Field;
+import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Deque;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.springframework.asm.ClassReader;
+import org.springframework.asm.ClassVisitor;
+import org.springframework.asm.Handle;
+import org.springframework.asm.MethodVisitor;
+import org.springframework.asm.Opcodes;
+import org.springframework.asm.SpringAsmInfo;
+import org.springframework.util.ClassUtils;
+
+/**
+ * A method that runs on decoded objects and can descend into their fields. Finds out from the bytecode which fields it reads: an entity
+ * that is hashed by its id is cheap however many relations it has, and a generated <code>hashCode</code> visits them all.
+ */
+enum Operation {
+    HASH("hashCode"),
+    EQUALS("equals"),
+    COMPARE("compareTo"),
+    PRINT("toString", "getMessage", "getLocalizedMessage");
+
+    /** Calls that copy a collection or an array. */
+    private static final Set<String> COPYING =
+            Set.of("copyOf", "clone", "stream", "addAll", "putAll", "toArray", "<init>");
+
+    /**
+     * What an operation does for one class.
+     *
+     * @param isOverridden whether code outside the JDK implements it
+     * @param fields the fields that it may read
+     */
+    record Reads(boolean isOverridden, List<Field> fields) {}
+
+    private final List<String> methods;
+
+    @SuppressWarnings("ImmutableEnumChecker") // A cache.
+    private final ClassValue<Reads> reads = new ClassValue<>() {
+        @Override
+        protected Reads computeValue(Class<?> type) {
+            return analyze(type);
+        }
+    };
+
+    Operation(String... methods) {
+        this.methods = List.of(methods);
+    }
+
+    Reads reads(Class<?> type) {
+        return reads.get(type);
+    }
+
+    /** Returns whether a constructor of this record may copy its arguments. */
+    static boolean copiesComponents(Class<?> record) {
+        return new Code(record, List.of("<init>")).copies;
+    }
+
+    private Reads analyze(Class<?> type) {
+        List<Class<?>> hierarchy = hierarchy(type);
+        boolean isOverridden = hierarchy.stream()
+                .flatMap(each -> Arrays.stream(each.getDeclaredMethods()))
+                .map(Method::getName)
+                .anyMatch(methods::contains);
+        if (!isOverridden) {
+            return new Reads(false, List.of());
+        }
+        Code code = new Code(type, methods);
+        return new Reads(
+                true,
+                hierarchy.stream()
+                        .flatMap(each -> Arrays.stream(each.getDeclaredFields()))
+                        .filter(field -> !Modifier.isStatic(field.getModifiers()))
+                        .filter(field -> !field.getType().isPrimitive())
+                        .filter(field -> code.readsAll || code.fields.contains(field.getName()))
+                        .filter(Field::trySetAccessible)
+                        .toList());
+    }
+
+    private static List<Class<?>> hierarchy(Class<?> type) {
+        List<Class<?>> hierarchy = new ArrayList<>();
+        for (Class<?> each = type; each != null && !JdkTypes.isOfJdk(each); each = each.getSuperclass()) {
+            hierarchy.add(each);
+        }
+        return hierarchy;
+    }
+
+    /** Scans methods, and the methods of the same class and its supertypes that they call. Overloads count as one method. */
+    private static final class Code extends MethodVisitor {
+
+        private final Set<String> owners = new HashSet<>();
+        private final Set<String> seen = new HashSet<>();
+        private final Deque<String> pending = new ArrayDeque<>();
+        private final Set<String> fields = new HashSet<>();
+        private boolean readsAll;
+        private boolean copies;
+
+        Code(Class<?> type, List<String> methods) {
+            super(SpringAsmInfo.ASM_VERSION);
+            List<Class<?>> types = hierarchy(type);
+            ClassUtils.getAllInterfacesForClassAsSet(type).stream()
+                    .filter(each -> !JdkTypes.isOfJdk(each))
+                    .forEach(types::add);
+            types.forEach(each -> owners.add(each.getName().replace('.', '/')));
+            methods.forEach(this::follow);
+            try {
+                List<ClassReader> classes = new ArrayList<>();
+                for (Class<?> each : types) {
+                    try (InputStream bytes = each.getResourceAsStream(ClassUtils.getClassFileName(each))) {
+                        classes.add(new ClassReader(bytes));
+                    }
+                }
+                while (!pending.isEmpty()) {
+                    String method = pending.remove();
+                    classes.forEach(each -> scan(each, method));
+                }
+            } catch (IOException | RuntimeException e) {
+                // Without bytecode, assume the worst.
+                readsAll = true;
+                copies = true;
+            }
+        }
+
+        private void scan(ClassReader type, String method) {
+            type.accept(
+                    new ClassVisitor(api) {
+                        @Override
+                        public @Nullable MethodVisitor visitMethod(
+                                int access, String name, String descriptor, String signature, String[] exceptions) {
+                            return name.equals(method) ? Code.this : null;
+                        }
+                    },
+                    ClassReader.SKIP_DEBUG | ClassReader.SKIP_FRAMES);
+        }
+
+        private void follow(String method) {
+            if (seen.add(method)) {
+                pending.add(method);
+            }
+        }
+
+        @Override
+        public void visitFieldInsn(int opcode, String owner, String name, String descriptor) {
+            if (opcode == Opcodes.GETFIELD && owners.contains(owner)) {
+                fields.add(name);
+            }
+            // A comparator in a constant may read any field.
+            readsAll |= opcode == Opcodes.GETSTATIC && descriptor.equals("Ljava/util/Comparator;");
+        }
+
+        @Override
+        public void visitMethodInsn(int opcode, String owner, String name, String descriptor, boolean isInterface) {
+            if (owners.contains(owner)) {
+                follow(name);
+            } else {
+                // So may reflection, and a helper that gets the object.
+                String parameters = descriptor.substring(0, descriptor.indexOf(')'));
+                readsAll |= name.startsWith("reflection")
+                        || owner.equals("java/lang/reflect/Field")
+                        || owners.stream().anyMatch(each -> parameters.contains("L" + each + ";"));
+                copies |= COPYING.contains(name) && !owner.matches("java/lang/(Record|.*Exception)");
+            }
+        }
+
+        @Override
+        public void visitInvokeDynamicInsn(String name, String descriptor, Handle bootstrap, Object... arguments) {
+            // Lambdas, and the generated methods of a record.
+            for (Object argument : arguments) {
+                if (argument instanceof Handle handle && handle.getTag() == Opcodes.H_GETFIELD) {
+                    fields.add(handle.getName());
+                } else if (argument instanceof Handle handle && owners.contains(handle.getOwner())) {
+                    follow(handle.getName());
+                }
+            }
+        }
+    }
+}

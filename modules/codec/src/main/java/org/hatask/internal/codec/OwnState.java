@@ -1,0 +1,88 @@
+package org.hatask.internal.codec;
+
+import java.lang.invoke.MethodHandle;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.MethodType;
+import java.lang.reflect.Method;
+import java.sql.SQLException;
+import java.util.Arrays;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads and sets the state that the JDK keeps in an exception, bypassing overriding methods. An overridden getter may add text that the
+ * copy would add again, and no foreign method may run on input.
+ */
+final class OwnState {
+
+    private static final ClassValue<Map<String, MethodHandle>> METHODS = new ClassValue<>() {
+        @Override
+        protected Map<String, MethodHandle> computeValue(Class<?> type) {
+            return new ConcurrentHashMap<>();
+        }
+    };
+
+    private OwnState() {}
+
+    static @Nullable String message(Throwable error) throws NotPortableException {
+        return (String) call(error, "getMessage", MethodType.methodType(String.class), error);
+    }
+
+    static @Nullable Throwable cause(Throwable error) throws NotPortableException {
+        return (Throwable) call(error, "getCause", MethodType.methodType(Throwable.class), error);
+    }
+
+    static void setCause(Throwable error, Object cause) throws NotPortableException {
+        if (cause(error) != cause) {
+            call(error, "initCause", MethodType.methodType(Throwable.class, Throwable.class), error, cause);
+        }
+    }
+
+    static void setNext(Throwable error, Object next) throws NotPortableException {
+        call(error, "setNextException", MethodType.methodType(void.class, SQLException.class), error, next);
+    }
+
+    @SuppressWarnings("NullAway") // Throwable never returns null.
+    static StackTraceElement[] trace(Throwable error) throws NotPortableException {
+        return (StackTraceElement[])
+                call(error, "getStackTrace", MethodType.methodType(StackTraceElement[].class), error);
+    }
+
+    static void setTrace(Throwable error, StackTraceElement[] trace) throws NotPortableException {
+        call(error, "setStackTrace", MethodType.methodType(void.class, StackTraceElement[].class), error, trace);
+    }
+
+    private static @Nullable Object call(Throwable error, String name, MethodType type, Object... arguments)
+            throws NotPortableException {
+        try {
+            Map<String, MethodHandle> known = METHODS.get(error.getClass());
+            MethodHandle method = known.get(name);
+            if (method == null) {
+                method = find(error.getClass(), name, type);
+                known.put(name, method);
+            }
+            return method.invokeWithArguments(arguments);
+        } catch (Throwable e) {
+            throw Unreadable.because(e);
+        }
+    }
+
+    /** Finds the JDK's implementation, as the topmost overriding class would call it with <code>super</code>. */
+    private static MethodHandle find(Class<?> error, String name, MethodType type) throws ReflectiveOperationException {
+        Class<?> topmost = null;
+        for (Class<?> each = error; !JdkTypes.isOfJdk(each); each = each.getSuperclass()) {
+            topmost = declares(each, name) ? each : topmost;
+        }
+        if (topmost == null) {
+            Class<?> owner = SQLException.class.isAssignableFrom(error) ? SQLException.class : Throwable.class;
+            return MethodHandles.lookup().findVirtual(owner, name, type);
+        }
+        return MethodHandles.privateLookupIn(topmost, MethodHandles.lookup())
+                .findSpecial(topmost.getSuperclass(), name, type, topmost);
+    }
+
+    static boolean declares(Class<?> type, String method) {
+        return Arrays.stream(type.getDeclaredMethods()).map(Method::getName).anyMatch(method::equals);
+    }
+}

@@ -1,0 +1,72 @@
+package org.hatask.internal.codec;
+
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import java.io.IOException;
+import java.math.BigDecimal;
+import java.math.BigInteger;
+import java.util.Set;
+
+/** An immutable value that is one string, number or truth value. */
+final class Scalar<T> extends Shape {
+
+    private static final Set<Class<?>> NATURAL = Set.of(String.class, Integer.class, Double.class, Boolean.class);
+
+    private final Writer<T> writer;
+    private final Reader<T> reader;
+
+    interface Writer<T> {
+        void write(JsonGenerator json, T value) throws IOException;
+    }
+
+    /** Gets a parser at the value's only token, and may throw what it likes. */
+    interface Reader<T> {
+        T read(JsonParser json, JsonToken token) throws IOException;
+    }
+
+    Scalar(String name, Class<?> type, Writer<T> writer, Reader<T> reader) {
+        super(name, type);
+        this.writer = writer;
+        this.reader = reader;
+    }
+
+    @Override
+    boolean hasIdentity() {
+        return false;
+    }
+
+    @Override
+    boolean isNatural(Object value) {
+        return NATURAL.contains(type()) && !(value instanceof Double number && !Double.isFinite(number));
+    }
+
+    @Override
+    long roomAfter(Object value, long room) {
+        if (value instanceof BigDecimal number
+                        && (number.precision() > JdkValues.MAX_DIGITS / 2 || JdkValues.hasHugeExponent(number))
+                || value instanceof BigInteger whole && whole.bitLength() > JdkValues.MAX_DIGITS) {
+            return -1;
+        }
+        return room - (value instanceof String text ? SHORT + 6L * text.length() : SHORT);
+    }
+
+    @Override
+    @SuppressWarnings("unchecked") // It was found by the class of the value.
+    void write(StateWriter out, Object value) throws IOException {
+        writer.write(out.json(), (T) value);
+    }
+
+    @Override
+    Object read(StateReader in, int number) throws IOException {
+        JsonToken token = in.json().currentToken();
+        if (!token.isScalarValue()) {
+            throw in.misfit(type().getName());
+        }
+        try {
+            return reader.read(in.json(), token);
+        } catch (RuntimeException e) {
+            throw in.misfit(type().getName());
+        }
+    }
+}

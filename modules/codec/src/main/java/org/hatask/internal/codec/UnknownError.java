@@ -1,0 +1,80 @@
+package org.hatask.internal.codec;
+
+import com.fasterxml.jackson.core.JsonToken;
+import java.io.IOException;
+import java.util.List;
+import org.hatask.RemoteTaskException;
+import org.jspecify.annotations.Nullable;
+
+/** An exception that cannot be created on this node. It arrives as a {@link RemoteTaskException} with class name, message and cause. */
+final class UnknownError extends Shape {
+
+    /** Appended to the name of a class that must not be created. No class has such a name. */
+    private static final String TEXT_ONLY = "-text";
+
+    private final Place errors;
+
+    UnknownError(String name, Shapes shapes) {
+        super(name, RemoteTaskException.class);
+        this.errors = shapes.place(Throwable.class);
+    }
+
+    static UnknownError insteadOf(Class<?> type, Shapes shapes) {
+        return new UnknownError(type.getName() + TEXT_ONLY, shapes);
+    }
+
+    @Override
+    boolean hasMembers() {
+        return true;
+    }
+
+    @Override
+    void write(StateWriter out, Object value) throws IOException {
+        Throwable error = (Throwable) value;
+        out.errors().add(error);
+        out.json().writeFieldName(ThrowableShape.ARGUMENTS);
+        out.startArray();
+        out.json().writeString(ErrorPlan.text(error));
+        out.json().writeEndArray();
+        out.json().writeFieldName(ThrowableShape.CAUSE);
+        out.value(errors, OwnState.cause(error));
+    }
+
+    @Override
+    Object read(StateReader in, int number) throws IOException {
+        int index = in.startError();
+        String message = null;
+        Throwable cause = null;
+        while (in.json().currentToken() == JsonToken.FIELD_NAME) {
+            String member = in.json().currentName();
+            in.json().nextToken();
+            if (member.equals(ThrowableShape.ARGUMENTS)) {
+                message = firstText(in);
+            } else if (member.equals(ThrowableShape.CAUSE)) {
+                cause = in.value(errors) instanceof Throwable read ? read : null;
+            } else {
+                in.skip();
+            }
+            in.json().nextToken();
+        }
+        String node = in.origin() == null ? "" : in.origin();
+        String type = name().replace(TEXT_ONLY, "");
+        Throwable error =
+                new RemoteTaskException(type + (message == null ? "" : ": " + message), node, List.of(type), cause);
+        in.errors().set(index, error);
+        in.there(number, error);
+        return error;
+    }
+
+    private static @Nullable String firstText(StateReader in) throws IOException {
+        in.startArray("list of arguments");
+        String text = null;
+        while (in.json().nextToken() != JsonToken.END_ARRAY) {
+            if (text == null && in.json().currentToken() == JsonToken.VALUE_STRING) {
+                text = in.json().getText();
+            }
+            in.skip();
+        }
+        return text;
+    }
+}

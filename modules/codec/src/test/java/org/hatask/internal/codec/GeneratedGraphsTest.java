@@ -1,0 +1,80 @@
+package org.hatask.internal.codec;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.stream.LongStream;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** Objects that hold each other in any way arrive as the same graph. What fails is repeated by its seed, which its name tells. */
+class GeneratedGraphsTest {
+
+    static class Thing {
+        Object any;
+        Thing other;
+        List<Object> list = new ArrayList<>();
+        Thing[] array;
+    }
+
+    static class Special extends Thing {
+        Map<String, Thing> named = new LinkedHashMap<>();
+        Pair pair;
+    }
+
+    record Pair(Thing first, Object second, List<Thing> more) {}
+
+    static LongStream seeds() {
+        return LongStream.range(0, 300);
+    }
+
+    @ParameterizedTest
+    @MethodSource("seeds")
+    void everyGraphArrivesAsItWas(long seed) throws Exception {
+        Thing graph = graph(new Random(seed));
+        StateFormat.Values values =
+                new StateFormat(1024 * 1024, List.of()).values(Map.of("graph", Object.class), Thing.class);
+
+        byte[] json = values.write(graph);
+        Object arrived = values.read(json, null)[0];
+
+        // Who is held twice is told by a number, so that equal texts mean equal graphs.
+        assertThat(new String(values.write(arrived), StandardCharsets.UTF_8))
+                .isEqualTo(new String(json, StandardCharsets.UTF_8));
+        assertThat(arrived).usingRecursiveComparison().withStrictTypeChecking().isEqualTo(graph);
+    }
+
+    private static Thing graph(Random random) {
+        List<Thing> things = new ArrayList<>();
+        for (int i = 0; i < 1 + random.nextInt(12); i++) {
+            things.add(random.nextBoolean() ? new Thing() : new Special());
+        }
+        List<Object> all = new ArrayList<>(things);
+        all.addAll(List.of("text", 7, 8L, 0.5));
+        for (Thing thing : things) {
+            thing.any = one(random, all);
+            thing.other = random.nextBoolean() ? one(random, things) : null;
+            for (int i = 0; i < random.nextInt(3); i++) {
+                thing.list.add(one(random, all));
+            }
+            thing.array = random.nextInt(3) == 0 ? new Thing[] {one(random, things), null} : null;
+            if (thing instanceof Special special) {
+                special.named.put("a", one(random, things));
+                special.pair = new Pair(one(random, things), one(random, all), new ArrayList<>(things.subList(0, 1)));
+                all.add(special.pair);
+                all.add(special.named);
+                all.add(List.of(one(random, things)));
+            }
+        }
+        return things.get(0);
+    }
+
+    private static <T> T one(Random random, List<T> of) {
+        return of.get(random.nextInt(of.size()));
+    }
+}

@@ -1,0 +1,47 @@
+package org.hatask.internal.cluster;
+
+/**
+ * Cleans text from a store, a peer or an operator before it reaches a log or a page. Clean text has no line break, escape sequence or
+ * change of writing direction.
+ */
+public final class OneLine {
+
+    private OneLine() {}
+
+    /** Returns whether the text contains no character that {@link #of} would replace. */
+    public static boolean isClean(String text) {
+        for (int i = 0; i < text.length(); i++) {
+            if (!isText(text.charAt(i))) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /** Replaces each control character with a space. */
+    public static String of(String text) {
+        return isClean(text) ? text : of(text, text.length());
+    }
+
+    /** Replaces each control character with a space, and shortens a longer text with an ellipsis. */
+    public static String of(String text, int longest) {
+        boolean isLong = text.length() > longest;
+        StringBuilder clean = new StringBuilder(Math.min(text.length(), longest));
+        for (int i = 0; i < (isLong ? longest - 1 : text.length()); i++) {
+            char c = text.charAt(i);
+            clean.append(isText(c) ? c : ' ');
+        }
+        return isLong ? clean.append('…').toString() : clean.toString();
+    }
+
+    private static boolean isText(char c) {
+        return switch (Character.getType(c)) {
+            case Character.CONTROL,
+                    Character.FORMAT,
+                    Character.LINE_SEPARATOR,
+                    Character.PARAGRAPH_SEPARATOR,
+                    Character.UNASSIGNED -> false;
+            default -> true;
+        };
+    }
+}

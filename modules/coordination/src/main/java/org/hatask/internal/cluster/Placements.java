@@ -1,0 +1,50 @@
+package org.hatask.internal.cluster;
+
+import java.util.Collections;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * The declarations of one application version that determine which master writes for a task. Two nodes may only be in a cluster
+ * together if they agree on every task and group that both declare.
+ *
+ * @param tasks the {@link #placement} of each task, by its name and by each of its former names
+ * @param groups the partition count of each group
+ */
+public record Placements(Map<String, String> tasks, Map<String, Integer> groups) {
+
+    /** The placement of a task with the role ANY or WORKER. These roles need not agree, because neither promises a single writer. */
+    public static final String NO_MASTER = "*";
+
+    private static final char KEY = '#';
+
+    public Placements {
+        tasks = Collections.unmodifiableMap(new TreeMap<>(tasks));
+        groups = Collections.unmodifiableMap(new TreeMap<>(groups));
+    }
+
+    /**
+     * Returns the placement of a MASTER task: a text that is equal for two declarations if they choose the same master for a call.
+     *
+     * @param group empty for the master of the cluster
+     * @param keyParameter the index of the parameter that selects the partition; negative if the group has only one
+     */
+    public static String placement(String group, int keyParameter) {
+        return keyParameter < 0 ? group : group + KEY + (keyParameter + 1);
+    }
+
+    /** Describes a placement for a message. */
+    public static String describe(String placement) {
+        if (placement.equals(NO_MASTER)) {
+            return "role ANY or WORKER";
+        }
+        if (placement.isEmpty()) {
+            return "role MASTER without a group";
+        }
+        int key = placement.indexOf(KEY);
+        return "role MASTER in group '"
+                + (key < 0
+                        ? placement + "'"
+                        : placement.substring(0, key) + "' with the key in parameter " + placement.substring(key + 1));
+    }
+}

@@ -1,0 +1,204 @@
+package org.hatask.internal.coordination;
+
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import org.hatask.internal.cluster.ClusterState;
+import org.hatask.internal.cluster.Node;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides that the process of a member is gone before its session ends, so that its durable tasks can restart elsewhere.
+ *
+ * <p>A node whose connection to a member is refused writes the record {@code /refused/<member>~<witness>}, with the incarnations of
+ * both. A member that is alive, for example behind a firewall, answers with the record {@code <member>~<member>}, which lists the
+ * witnesses that no longer count. Every node reads these records. A member is dead if it does not answer two witnesses in time, or one
+ * witness if no other node is left to confirm it.
+ *
+ * <p>The loop owns all state. The public methods can be called on any thread.
+ */
+public final class CrashWitnesses {
+
+    /** How long a member has to answer its witnesses, in addition to the poll interval of the store. */
+    static final Duration ANSWER_TIME = Duration.ofMillis(500);
+
+    private static final int ENOUGH = 2;
+    private static final String SEPARATOR = "~";
+
+    private final Store store;
+    private final Loop loop;
+    private final ClusterState state;
+    private final Consumer<String> dead;
+    private final Store.Copy copy;
+
+    /** The records of this node, by the incarnation that they are about. */
+    private final Map<String, OwnRecord> records = new HashMap<>();
+
+    /** The incarnations that refused this node's last connection. */
+    private final Set<String> refusing = new HashSet<>();
+
+    /** When the answer of each incarnation with enough unanswered witnesses is due, in nanoseconds. */
+    private final Map<String, Long> answerDue = new HashMap<>();
+
+    /** The incarnations whose death is reported or being confirmed. */
+    private final Set<String> reported = new HashSet<>();
+
+    private boolean started;
+
+    /**
+     * Starts to read the records when this node has joined.
+     *
+     * @param dead called on the loop with the incarnation of each process that is gone; must not block
+     */
+    public CrashWitnesses(Store store, ClusterState state, Consumer<String> dead) {
+        this.store = store;
+        this.loop = store.loop();
+        this.state = state;
+        this.dead = dead;
+        this.copy = store.copy(store.paths().refused(), true, this::evaluate, this::evaluate);
+        state.addObserver(() -> loop.execute(this::viewChanged));
+        store.followSession(session -> records.values().forEach(OwnRecord::check), () -> {});
+    }
+
+    /** Records that a member, which this node has reached before, refuses connections, or withdraws that record. */
+    public void report(Node member, boolean refused) {
+        loop.execute(() -> {
+            if (!refused) {
+                withdraw(member.incarnation());
+            } else if (refusing.add(member.incarnation())) {
+                record(member.incarnation()).want(new byte[0]);
+            }
+        });
+    }
+
+    private void withdraw(String incarnation) {
+        if (refusing.remove(incarnation)) {
+            record(incarnation).want(null);
+        }
+    }
+
+    private OwnRecord record(String incarnation) {
+        return records.computeIfAbsent(incarnation, any -> new OwnRecord(store, path(any, self()), found -> true));
+    }
+
+    private String path(String member, String witness) {
+        return store.paths().refused() + "/" + member + SEPARATOR + witness;
+    }
+
+    private String self() {
+        return state.view().self().incarnation();
+    }
+
+    private Set<String> members() {
+        return state.view().members().stream().map(Node::incarnation).collect(Collectors.toSet());
+    }
+
+    private void viewChanged() {
+        if (!started && state.view().isJoined()) {
+            started = true;
+            copy.start();
+        }
+        if (!records.isEmpty()) {
+            evaluate();
+            // A deposed master leaves the members at once, possibly before the other nodes have counted its witnesses.
+            loop.schedule(answerTime().multipliedBy(6), this::removeObsoleteRecords);
+        }
+    }
+
+    private void removeObsoleteRecords() {
+        Set<String> members = members();
+        List.copyOf(refusing).stream().filter(each -> !members.contains(each)).forEach(this::withdraw);
+        records.entrySet()
+                .removeIf(each ->
+                        !members.contains(each.getKey()) && each.getValue().isGone());
+    }
+
+    private void evaluate() {
+        Set<String> members = members();
+        Map<String, Set<String>> witnesses = readWitnesses(members);
+        answer(witnesses.remove(self()));
+        witnesses.forEach((member, all) -> all.removeAll(answeredWitnesses(member)));
+
+        boolean alone = members.stream()
+                .allMatch(member -> member.equals(self())
+                        || witnesses.getOrDefault(member, Set.of()).contains(self()));
+        witnesses.values().removeIf(all -> all.size() < ENOUGH && !(alone && all.contains(self())));
+
+        long now = loop.nanoTime();
+        StoreSession session = store.session();
+        if (session == null) {
+            answerDue.clear(); // An answer could not arrive.
+            reported.clear();
+            return;
+        }
+        answerDue.keySet().retainAll(witnesses.keySet());
+        reported.retainAll(witnesses.keySet());
+        for (String member : witnesses.keySet()) {
+            Long due = answerDue.putIfAbsent(member, now + answerTime().toNanos());
+            if (due == null) {
+                loop.schedule(answerTime(), this::evaluate);
+            } else if (now - due >= 0 && reported.add(member)) {
+                confirm(session, member);
+            }
+        }
+    }
+
+    private Duration answerTime() {
+        return ANSWER_TIME.plus(store.pollInterval());
+    }
+
+    /** Reports the death unless the store has an answer that the local copy lacks. */
+    private void confirm(StoreSession session, String member) {
+        List<String> known = answeredWitnesses(member);
+        session.read(List.of(path(member, member)))
+                .thenAcceptAsync(
+                        read -> {
+                            if (!read.isDone() || !known.equals(parseAnswer(read.entry(0)))) {
+                                reported.remove(member);
+                                loop.schedule(ANSWER_TIME, this::evaluate);
+                            } else if (reported.contains(member)) {
+                                dead.accept(member);
+                            }
+                        },
+                        loop)
+                .whenComplete(loop::reportFailure);
+    }
+
+    private List<String> answeredWitnesses(String member) {
+        return parseAnswer(copy.get(path(member, member)).orElse(null));
+    }
+
+    private static List<String> parseAnswer(@Nullable Entry answer) {
+        return answer == null
+                ? List.of()
+                : List.of(new String(answer.value(), StandardCharsets.UTF_8).split(SEPARATOR));
+    }
+
+    /** Returns the witnesses of each incarnation. Only members count as witnesses. */
+    private Map<String, Set<String>> readWitnesses(Set<String> members) {
+        Map<String, Set<String>> witnesses = new HashMap<>();
+        for (Entry entry : copy.all()) {
+            String[] names =
+                    entry.path().substring(entry.path().lastIndexOf('/') + 1).split(SEPARATOR);
+            if (names.length == 2 && !names[0].equals(names[1]) && members.contains(names[1])) {
+                witnesses.computeIfAbsent(names[0], any -> new TreeSet<>()).add(names[1]);
+            }
+        }
+        return witnesses;
+    }
+
+    private void answer(@Nullable Set<String> witnesses) {
+        if (witnesses != null) {
+            record(self()).want(String.join(SEPARATOR, witnesses).getBytes(StandardCharsets.UTF_8));
+        } else if (records.containsKey(self())) {
+            record(self()).want(null);
+        }
+    }
+}

@@ -1,0 +1,108 @@
+package org.hatask.internal.coordination;
+
+import java.util.List;
+import java.util.Optional;
+import org.hatask.internal.cluster.Orders;
+import org.hatask.internal.coordination.Store.Copy;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * What operators have ordered, as it stands in {@code /assigned}. Belongs to the loop. A record that cannot be
+ * read changes nothing; one that was wiped is written anew from what is remembered here, so that a drained node stays
+ * drained and nobody is promoted by accident.
+ */
+final class OrdersWatch {
+
+    private static final Logger log = LoggerFactory.getLogger(OrdersWatch.class);
+
+    private final Store store;
+    private final String path;
+    private final Runnable changed;
+    private final Copy copy;
+    private Orders known = Orders.NONE;
+    private boolean filled;
+    private boolean started;
+
+    /**
+     * @param changed told on the loop when there is something new
+     */
+    OrdersWatch(Store store, Runnable changed) {
+        this.store = store;
+        this.path = store.paths().assigned();
+        this.changed = changed;
+        this.copy = store.copy(
+                path,
+                false,
+                () -> {
+                    filled = true;
+                    refresh();
+                },
+                this::refresh);
+    }
+
+    /** Writes the orders, provided that what stands there still has their version. */
+    static Write write(String path, Orders orders) {
+        return Write.set(path, Records.write(orders.withVersion(0)), orders.version());
+    }
+
+    private void refresh() {
+        read();
+        changed.run();
+    }
+
+    void start() {
+        started = true;
+        copy.start();
+    }
+
+    /** Whether they are known at all. */
+    boolean isFilled() {
+        return filled;
+    }
+
+    Orders orders() {
+        return known;
+    }
+
+    private void read() {
+        Optional<Entry> data = copy.get(path);
+        if (data.isEmpty() || !filled) {
+            return; // Gone with a wiped ensemble: whoever creates it anew is told of below.
+        }
+        int version = data.get().version();
+        Optional<Orders> read = Records.readOrders(data.get().value()).map(orders -> orders.withVersion(version));
+        if (read.isEmpty()) {
+            store.problems()
+                    .oddRecords()
+                    .report(
+                            path,
+                            data.get().revision(),
+                            "cannot be read; what operators ordered before stays in force. The next order replaces it");
+            known = known.withVersion(version);
+        } else if (data.get().value().length == 0 && !known.saysNothing()) {
+            restore(version);
+        } else {
+            known = read.get();
+        }
+    }
+
+    private void restore(int version) {
+        StoreSession current = store.session();
+        if (current != null) {
+            log.warn("[{}] {} was wiped: writing it anew as remembered here", store.cluster(), path);
+            var unused = current.write(List.of(write(path, known.withVersion(version))));
+        }
+    }
+
+    /** Every now and then: an attempt to restore may have got lost. */
+    void check() {
+        read();
+    }
+
+    void close() {
+        if (started) {
+            copy.close();
+        }
+    }
+}

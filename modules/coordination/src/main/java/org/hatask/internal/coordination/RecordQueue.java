@@ -1,0 +1,106 @@
+package org.hatask.internal.coordination;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import org.hatask.internal.cluster.ClusterState;
+import org.hatask.internal.cluster.Node;
+import org.hatask.internal.coordination.Store.Copy;
+import org.jspecify.annotations.Nullable;
+
+/** A queue of records that end with the sessions of those who stand in it, in the order in which they were made. */
+public final class RecordQueue implements CandidateQueue {
+
+    private static final byte[] NOTHING = {};
+    private static final char SEPARATOR = '~';
+
+    private final Store store;
+    private final Copy copy;
+    private final String prefix;
+    private final Runnable changed;
+    private final List<OwnRecord> former = new ArrayList<>();
+    private @Nullable OwnRecord place;
+    private boolean started;
+    private int entered;
+
+    public RecordQueue(Store store, ClusterState state, Runnable changed) {
+        this.store = store;
+        this.changed = changed;
+        Node self = state.view().self();
+        this.prefix = store.paths().election() + "/" + self.id() + SEPARATOR + self.incarnation() + SEPARATOR;
+        this.copy = store.copy(store.paths().election(), true, changed, changed);
+    }
+
+    @Override
+    public void enter() {
+        leave();
+        if (!started) {
+            started = true;
+            copy.start();
+        }
+        OwnRecord fresh = new OwnRecord(store, prefix + ++entered, new OwnRecord.Watcher() {
+            @Override
+            public boolean mayReplace(Entry found) {
+                return true; // It bears the name of this process.
+            }
+
+            @Override
+            public void asWanted() {
+                changed.run();
+            }
+        });
+        place = fresh;
+        fresh.want(NOTHING);
+    }
+
+    @Override
+    public boolean isEntered() {
+        return place != null;
+    }
+
+    @Override
+    public @Nullable String path() {
+        OwnRecord own = place;
+        return own != null && own.isThere() ? own.path() : null;
+    }
+
+    @Override
+    public boolean isFirst() {
+        return before() == 0;
+    }
+
+    @Override
+    public boolean isInFront() {
+        return before() < FRONT;
+    }
+
+    /** How many stand before this node; negative while that is not known. */
+    private int before() {
+        String own = path();
+        List<String> all = copy.all().stream()
+                .filter(entry -> entry.owner() != 0)
+                .sorted(Comparator.comparingLong(Entry::revision))
+                .map(Entry::path)
+                .toList();
+        return own == null ? -1 : all.indexOf(own);
+    }
+
+    @Override
+    public void check() {
+        former.removeIf(OwnRecord::isGone);
+        former.forEach(OwnRecord::check);
+        if (place != null && !place.isThere()) {
+            place.check();
+        }
+    }
+
+    @Override
+    public void leave() {
+        OwnRecord own = place;
+        place = null;
+        if (own != null) {
+            former.add(own);
+            own.want(null);
+        }
+    }
+}

@@ -1,0 +1,11 @@
+package org.hatask.internal.coordination.groups;
+
+import org.hatask.HaException;
+
+/** Fails the startup of a node that the {@link DeclarationGate} does not admit. */
+final class ConflictingDeclarationsException extends HaException {
+
+    ConflictingDeclarationsException(String problem, String cure) {
+        super(problem, cure, null);
+    }
+}

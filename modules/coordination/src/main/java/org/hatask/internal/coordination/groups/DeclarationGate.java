@@ -1,0 +1,412 @@
+package org.hatask.internal.coordination.groups;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
+import java.util.stream.Collectors;
+import org.hatask.internal.cluster.Assignment;
+import org.hatask.internal.cluster.ClusterState;
+import org.hatask.internal.cluster.ClusterView;
+import org.hatask.internal.cluster.FenceFloors;
+import org.hatask.internal.cluster.Master;
+import org.hatask.internal.cluster.Node;
+import org.hatask.internal.cluster.Partition;
+import org.hatask.internal.cluster.Placements;
+import org.hatask.internal.coordination.Answer;
+import org.hatask.internal.coordination.CandidateQueue;
+import org.hatask.internal.coordination.Entry;
+import org.hatask.internal.coordination.Loop;
+import org.hatask.internal.coordination.Paths;
+import org.hatask.internal.coordination.Problems;
+import org.hatask.internal.coordination.Records;
+import org.hatask.internal.coordination.Store;
+import org.hatask.internal.coordination.StoreMembership;
+import org.hatask.internal.coordination.StoreSession;
+import org.hatask.internal.coordination.Write;
+import org.hatask.internal.coordination.groups.DeclarationRecord.Version;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps a node out of the cluster while its {@link Placements} conflict with those of a living node. Membership, election and groups
+ * use the store through this class, which hides each new session until the session is admitted. A rejected node therefore cannot become
+ * a member or a master, neither at startup nor when it returns from a pause.
+ *
+ * <p>An admitted session owns a {@link Ticket}, which lasts as long as any lease of that session. The ticket is created in one
+ * transaction with a compare-and-set of the {@link DeclarationRecord}, so only one of two conflicting nodes can win.
+ *
+ * <p>The loop owns the state.
+ */
+public final class DeclarationGate implements Store {
+
+    private static final Logger log = LoggerFactory.getLogger(DeclarationGate.class);
+    private static final String PROBLEM = "declarations";
+    private static final int RETRIES_PER_SESSION = 12;
+    private static final int CONFLICTS_SHOWN = 10;
+
+    private final Store store;
+    private final Paths paths;
+    private final ClusterState state;
+    private final Supplier<Placements> source;
+    private final Duration connectWait;
+    private final List<Listener> listeners = new CopyOnWriteArrayList<>();
+
+    /** Completes with the timeout of the first session. */
+    private final CompletableFuture<Duration> connected = new CompletableFuture<>();
+
+    /** Completes when the startup has no reason to wait any longer. */
+    private final CompletableFuture<Void> decided = new CompletableFuture<>();
+
+    private volatile @Nullable StoreSession admitted;
+    private volatile @Nullable ConflictingDeclarationsException rejection;
+    private @Nullable Placements declarations;
+
+    /** Counts the attempts. Only the newest attempt may continue. */
+    private long attempts;
+
+    /** The name of the record that an admitted session owns. */
+    private record Ticket(String version, String nodeId, String incarnation, String session) {
+
+        static Optional<Ticket> parse(String name) {
+            String[] parts = name.split("~", -1);
+            return parts.length == 4 && Records.isName(parts[1])
+                    ? Optional.of(new Ticket(parts[0], parts[1], parts[2], parts[3]))
+                    : Optional.empty();
+        }
+
+        String path(Paths paths) {
+            return paths.declarations() + "/" + String.join("~", version, nodeId, incarnation, session);
+        }
+    }
+
+    /**
+     * @param source called once, by {@link #start()}
+     * @param connectWait how long {@link #admit()} waits for a connection to the store
+     */
+    public DeclarationGate(Store store, ClusterState state, Supplier<Placements> source, Duration connectWait) {
+        this.connectWait = connectWait;
+        this.store = store;
+        this.paths = store.paths();
+        this.state = state;
+        this.source = source;
+        store.addListener(new Listener() {
+            @Override
+            public void connected(StoreSession session) {
+                if (session == admitted) {
+                    listeners.forEach(listener -> listener.connected(session));
+                }
+                loop().execute(DeclarationGate.this::attempt);
+            }
+
+            @Override
+            public void interrupted() {
+                listeners.forEach(Listener::interrupted);
+            }
+
+            @Override
+            public void lost() {
+                listeners.forEach(Listener::lost);
+            }
+        });
+    }
+
+    /** Starts to request admission for each session, and returns at once. */
+    public void start() {
+        Placements own = source.get();
+        loop().execute(() -> {
+            declarations = own;
+            attempt();
+        });
+    }
+
+    /**
+     * Starts, and waits for the first admission. A conflict must last for two session timeouts, because the conflicting nodes may have been killed
+     * a moment ago. If the store does not answer, this method returns and the admission continues in the background.
+     *
+     * @throws org.hatask.HaException if this node is rejected
+     */
+    public void admit() {
+        start();
+        Duration sessionTimeout = connected
+                .completeOnTimeout(Duration.ZERO, connectWait.toMillis(), TimeUnit.MILLISECONDS)
+                .join();
+        decided.completeOnTimeout(null, 2 * sessionTimeout.toMillis(), TimeUnit.MILLISECONDS)
+                .join();
+        ConflictingDeclarationsException rejected = rejection;
+        if (rejected != null) {
+            throw new ConflictingDeclarationsException(rejected.problem(), Objects.requireNonNull(rejected.cure()));
+        }
+    }
+
+    private void attempt() {
+        long attempt = ++attempts;
+        StoreSession session = store.session();
+        Placements own = declarations;
+        if (session == null || own == null) {
+            return;
+        }
+        connected.complete(session.timeout());
+        // A session executes its requests in order. The tickets are read after the record, so they include every ticket
+        // that the compare-and-set does not detect. The epochs are read last, to include all epochs of departed nodes.
+        CompletableFuture<Answer> record = session.read(List.of(paths.declarations()));
+        CompletableFuture<@Nullable List<String>> tickets = session.names(paths.declarations(), null);
+        CompletableFuture<Answer> epochs = session.read(List.of(paths.epoch(), paths.master(), paths.groups()));
+        CompletableFuture.allOf(record, tickets, epochs)
+                .thenComposeAsync(
+                        all -> attempt == attempts
+                                ? decide(session, own, record.join(), tickets.join(), epochs.join())
+                                : CompletableFuture.completedFuture(Next.STOP),
+                        loop())
+                .whenCompleteAsync(
+                        (next, error) -> {
+                            loop().reportFailure(next, error);
+                            if (next != Next.STOP) {
+                                retry(attempt, next == Next.RETRY_NOW);
+                            }
+                        },
+                        loop());
+    }
+
+    private enum Next {
+        STOP,
+        RETRY_NOW,
+        RETRY_LATER
+    }
+
+    private void retry(long failed, boolean now) {
+        loop().schedule(now ? Duration.ZERO : sessionTimeout().dividedBy(RETRIES_PER_SESSION), () -> {
+            if (failed == attempts) {
+                attempt();
+            }
+        });
+    }
+
+    private CompletableFuture<Next> decide(
+            StoreSession session, Placements own, Answer read, @Nullable List<String> names, Answer epochs) {
+        Entry entry = read.entry(0);
+        if (entry == null || names == null || epochs.entry(0) == null) {
+            boolean missing = read.isMissing(0) || epochs.isMissing(0);
+            if (read.result() == Answer.Result.REFUSED
+                    || !read.unreadable().isEmpty()
+                    || epochs.unreadable().contains(0)) {
+                return CompletableFuture.completedFuture(after(Answer.not(Answer.Result.REFUSED, 0, "NOAUTH")));
+            }
+            return missing
+                    ? session.createMissing(paths.persistent()).thenApplyAsync(this::after, loop())
+                    : CompletableFuture.completedFuture(Next.RETRY_LATER);
+        }
+        DeclarationRecord stored = DeclarationRecord.read(entry.value()).orElseGet(() -> {
+            problems().oddRecords().report(entry.path(), entry.revision(), "cannot be read, and is replaced");
+            return DeclarationRecord.EMPTY;
+        });
+        List<Ticket> tickets =
+                names.stream().flatMap(name -> Ticket.parse(name).stream()).toList();
+        Node self = state.view().self();
+        Version version = Version.of(own);
+        Ticket ticket = new Ticket(version.id(), self.id(), self.incarnation(), Long.toHexString(session.id()));
+        if (tickets.contains(ticket)) {
+            return CompletableFuture.completedFuture(open(session, ticket, stored));
+        }
+        if (rejectIfConflicting(own, stored, tickets)) {
+            return CompletableFuture.completedFuture(Next.RETRY_LATER);
+        }
+        // A living node of the same version already keeps conflicting nodes out. The record then stays unchanged, so
+        // that many nodes can join at once without failing each other's compare-and-set.
+        Optional<Ticket> twin = tickets.stream()
+                .filter(other -> other.version().equals(ticket.version())
+                        && stored.versions().containsKey(ticket.version()))
+                .findFirst();
+        List<Write> writes = new ArrayList<>();
+        DeclarationRecord next;
+        if (twin.isPresent()) {
+            next = stored;
+            writes.add(Write.check(entry.path(), entry.version()));
+            writes.add(Write.exists(twin.get().path(paths)));
+        } else {
+            Set<String> living = tickets.stream().map(Ticket::version).collect(Collectors.toSet());
+            next = stored.with(version, living, floors(epochs, tickets));
+            byte[] content = Records.write(next);
+            if (content.length > Records.MAX_BYTES) {
+                reject(
+                        "The declarations of this node's " + own.tasks().size() + " tasks do not fit into "
+                                + entry.path() + " beside those of the running versions.",
+                        "Stop the nodes of other versions, or reduce the number of tasks.");
+                return CompletableFuture.completedFuture(Next.RETRY_LATER);
+            }
+            writes.add(Write.set(entry.path(), content, entry.version()));
+        }
+        writes.add(Write.createOwned(ticket.path(paths), new byte[0]));
+        return session.write(writes)
+                .thenApplyAsync(answer -> answer.isDone() ? open(session, ticket, next) : after(answer), loop());
+    }
+
+    private Next after(Answer answer) {
+        StoreMembership.reportAccess(store, answer);
+        if (answer.result() == Answer.Result.REFUSED) {
+            decided.complete(null);
+        }
+        return answer.isLost() || answer.result() == Answer.Result.REFUSED ? Next.RETRY_LATER : Next.RETRY_NOW;
+    }
+
+    /** A partition's floor is its epoch if an admitted node is its master. Otherwise it is the lowest epoch that has not been used. */
+    private static ToLongFunction<Partition> floors(Answer epochs, List<Ticket> tickets) {
+        Set<String> living = tickets.stream().map(Ticket::incarnation).collect(Collectors.toSet());
+        long clusterFloor = Optional.ofNullable(epochs.entry(1))
+                .flatMap(entry -> Records.readMaster(entry.value()))
+                .filter(master -> living.contains(master.incarnation()))
+                .map(Master::epoch)
+                .orElse(Objects.requireNonNull(epochs.entry(0)).version() + 1L);
+        Assignment assignment = Optional.ofNullable(epochs.entry(2))
+                .flatMap(entry -> GroupRecords.read(entry.value()))
+                .orElse(Assignment.NONE);
+        return partition -> {
+            if (partition.isCluster()) {
+                return clusterFloor;
+            }
+            Assignment.State now = assignment.state(partition);
+            Assignment.Leader master = now.master();
+            return master != null && living.contains(master.incarnation()) ? now.epoch() : assignment.lastEpoch() + 1;
+        };
+    }
+
+    private boolean rejectIfConflicting(Placements own, DeclarationRecord stored, List<Ticket> tickets) {
+        Set<String> nodes = new TreeSet<>();
+        Set<String> conflicts = new LinkedHashSet<>();
+        stored.versions().forEach((id, version) -> {
+            List<String> holders = tickets.stream()
+                    .filter(ticket -> ticket.version().equals(id))
+                    .map(Ticket::nodeId)
+                    .toList();
+            List<String> found = holders.isEmpty() ? List.of() : version.conflictsWith(own);
+            if (!found.isEmpty()) {
+                nodes.addAll(holders);
+                conflicts.addAll(found);
+            }
+        });
+        if (conflicts.isEmpty()) {
+            return false;
+        }
+        int more = conflicts.size() - CONFLICTS_SHOWN;
+        reject(
+                "Node " + state.view().self().id() + " cannot join cluster '" + cluster()
+                        + "', because it disagrees with the running nodes " + nodes + ": "
+                        + conflicts.stream().limit(CONFLICTS_SHOWN).collect(Collectors.joining("; "))
+                        + (more > 0 ? "; and " + more + " more" : "")
+                        + ". Two nodes could write for the same key at the same time.",
+                "A rolling update cannot make this change. Stop the nodes " + nodes
+                        + " before you start this version (in Kubernetes, scale to zero or use the Recreate strategy),"
+                        + " or declare the same role, group, key parameter and partition count as they do.");
+        return true;
+    }
+
+    private void reject(String problem, String cure) {
+        rejection = new ConflictingDeclarationsException(problem, cure);
+        state.setRejected(true);
+        if (problems().show(PROBLEM, problem + " " + cure)) {
+            if (decided.isDone()) {
+                log.error("{} {} This node executes no tasks until the conflict is resolved", problem, cure);
+            } else {
+                log.warn("{} Waiting in case those nodes have just stopped", problem);
+            }
+        }
+        // As a member, this node would go on reporting itself as healthy. The other members must stay in the view,
+        // or this node would release their durable tasks.
+        ClusterView view = state.view();
+        if (view.isJoined()) {
+            List<Node> others = view.members().stream()
+                    .filter(node -> !node.isSameProcessAs(view.self()))
+                    .toList();
+            state.setMembers(others, view.orders());
+        }
+    }
+
+    private Next open(StoreSession session, Ticket ticket, DeclarationRecord record) {
+        if (session != store.session()) {
+            return Next.RETRY_LATER;
+        }
+        state.setFenceFloors(new FenceFloors(record.floors()));
+        state.setRejected(false);
+        rejection = null;
+        problems().clear(PROBLEM);
+        // The store may be emptied while the session lives.
+        session.watchEnd(ticket.path(paths), () -> loop().execute(this::attempt));
+        if (session != admitted) {
+            admitted = session;
+            listeners.forEach(listener -> listener.connected(session));
+        }
+        decided.complete(null);
+        return Next.STOP;
+    }
+
+    @Override
+    public @Nullable StoreSession session() {
+        StoreSession current = store.session();
+        return current == admitted ? current : null;
+    }
+
+    @Override
+    public void addListener(Listener listener) {
+        listeners.add(listener);
+    }
+
+    @Override
+    public String name() {
+        return store.name();
+    }
+
+    @Override
+    public String cluster() {
+        return store.cluster();
+    }
+
+    @Override
+    public Paths paths() {
+        return paths;
+    }
+
+    @Override
+    public Loop loop() {
+        return store.loop();
+    }
+
+    @Override
+    public Duration sessionTimeout() {
+        return store.sessionTimeout();
+    }
+
+    @Override
+    public Duration proofDelay() {
+        return store.proofDelay();
+    }
+
+    @Override
+    public Duration pollInterval() {
+        return store.pollInterval();
+    }
+
+    @Override
+    public Copy copy(String path, boolean below, Runnable filled, Runnable changed) {
+        return store.copy(path, below, filled, changed);
+    }
+
+    @Override
+    public CandidateQueue queue(ClusterState cluster, Runnable changed) {
+        return store.queue(cluster, changed);
+    }
+
+    @Override
+    public Problems problems() {
+        return store.problems();
+    }
+}

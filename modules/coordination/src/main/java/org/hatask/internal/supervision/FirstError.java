@@ -1,0 +1,46 @@
+package org.hatask.internal.supervision;
+
+import java.util.concurrent.CompletionException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Remembers an {@link Error} that interrupted a step of a state machine. The state may be half updated and no later step is certain to
+ * repair it, so the part has failed permanently. Thread-safe.
+ */
+public final class FirstError implements Supervised {
+
+    private final String part;
+    private volatile @Nullable Throwable error;
+
+    /** @param part the subject of the failure message, such as {@code thread ha-coordination} */
+    public FirstError(String part) {
+        this.part = part;
+    }
+
+    /** Returns whether the failure of a task or a future is an {@link Error}. */
+    public static boolean isError(@Nullable Throwable failure) {
+        return failure != null && unwrap(failure) instanceof Error;
+    }
+
+    private static Throwable unwrap(Throwable failure) {
+        Throwable cause = failure.getCause();
+        return failure instanceof CompletionException && cause != null ? cause : failure;
+    }
+
+    /** Logs the failure, if there is one, and remembers it if it is an {@link Error}. Never throws. */
+    public void report(@Nullable Throwable failure) {
+        if (failure != null) {
+            Heap.awaitRoom();
+            if (error == null && isError(failure)) {
+                error = unwrap(failure);
+            }
+            GuardedScheduler.logFailure(failure);
+        }
+    }
+
+    @Override
+    public @Nullable String check() {
+        Throwable first = error;
+        return first == null ? null : part + " was interrupted by " + first;
+    }
+}

@@ -1,0 +1,120 @@
+package org.hatask.internal.supervision;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.context.SmartLifecycle;
+
+/**
+ * Checks the parts of one node's engine. When a part has failed permanently, the node leaves the cluster and reports that it is broken, so
+ * that other nodes take over and the platform restarts the process.
+ *
+ * <p>The supervisor's thread owns the state. It is a plain thread whose loop allocates nothing, and it repeats a step that throws.
+ */
+public final class Supervisor implements SmartLifecycle {
+
+    /**
+     * Why the engine has failed.
+     *
+     * @param reason the part and what happened to it
+     * @param since when the supervisor detected the failure
+     */
+    public record Failure(String reason, Instant since) {}
+
+    private static final Logger log = LoggerFactory.getLogger(Supervisor.class);
+
+    private final Supervised[] parts;
+    private final Runnable leave;
+    private final Runnable reportBroken;
+    private final long periodNanos;
+
+    private volatile @Nullable Thread thread;
+    private volatile @Nullable Failure failure;
+    private boolean leaving;
+    private int exhaustions = Heap.exhaustions();
+
+    /**
+     * @param leave gives up masterships, leases and the membership; called once, on a thread of its own, and may block
+     * @param reportBroken sets the liveness state; called in every period after the failure
+     * @param period between two checks; one second except in tests
+     */
+    public Supervisor(List<Supervised> parts, Runnable leave, Runnable reportBroken, Duration period) {
+        this.parts = parts.toArray(Supervised[]::new);
+        this.leave = leave;
+        this.reportBroken = reportBroken;
+        this.periodNanos = period.toNanos();
+    }
+
+    /** Returns why the engine has failed, or null while it works. Thread-safe. */
+    public @Nullable Failure failure() {
+        return failure;
+    }
+
+    @Override
+    public void start() {
+        Thread started = EngineThreads.create("ha-supervisor", this::run);
+        thread = started;
+        started.start();
+    }
+
+    private void run() {
+        while (thread == Thread.currentThread()) {
+            try {
+                supervise();
+            } catch (Throwable e) {
+                if (Heap.hasRoom()) {
+                    GuardedScheduler.logFailure(e);
+                }
+            }
+            LockSupport.parkNanos(periodNanos);
+        }
+    }
+
+    private void supervise() {
+        if (Heap.hasRoom() && exhaustions != Heap.exhaustions()) {
+            exhaustions = Heap.exhaustions();
+            log.warn(
+                    "The heap was exhausted. HA Task paused and now resumes. Find the code that filled the heap, or raise -Xmx");
+        }
+        for (int i = 0; i < parts.length && failure == null; i++) {
+            String reason = parts[i].check();
+            if (reason != null) {
+                failure = new Failure(reason, Instant.now());
+            }
+        }
+        Failure found = failure;
+        if (found == null) {
+            return;
+        }
+        try {
+            if (!leaving) {
+                EngineThreads.create("ha-supervisor-leave", leave).start();
+                leaving = true;
+                log.error(
+                        "The HA Task engine has failed: {}. This node leaves the cluster and its liveness is BROKEN. Restart the"
+                                + " process",
+                        found.reason());
+            }
+        } finally {
+            reportBroken.run();
+        }
+    }
+
+    @Override
+    public void stop() {
+        Thread stopped = thread;
+        thread = null;
+        if (stopped != null) {
+            LockSupport.unpark(stopped);
+        }
+    }
+
+    @Override
+    public boolean isRunning() {
+        return thread != null;
+    }
+}

@@ -1,0 +1,5 @@
+/** Keeps the engine's threads running through errors, and detects when the engine cannot recover. */
+@NullMarked
+package org.hatask.internal.supervision;
+
+import org.jspecify.annotations.NullMarked;

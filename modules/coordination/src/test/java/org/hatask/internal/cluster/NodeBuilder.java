@@ -1,0 +1,66 @@
+package org.hatask.internal.cluster;
+
+import java.net.URI;
+import java.time.Instant;
+import org.jspecify.annotations.Nullable;
+
+/** Records of members for tests, which say only what is not as usual: up, at {@code http://<id>}, ready to lead and to work. */
+public final class NodeBuilder {
+
+    private final String id;
+    private final String incarnation;
+    private @Nullable URI uri;
+    private boolean masterEligible = true;
+    private boolean acceptsTasks = true;
+    private int weight = 1;
+    private @Nullable String zone;
+    private Instant startedAt = Instant.EPOCH;
+
+    private NodeBuilder(String id, String incarnation) {
+        this.id = id;
+        this.incarnation = incarnation;
+    }
+
+    public static NodeBuilder aNode(String id, String incarnation) {
+        return new NodeBuilder(id, incarnation);
+    }
+
+    public NodeBuilder at(String address) {
+        return at(URI.create(address));
+    }
+
+    public NodeBuilder at(URI address) {
+        uri = address;
+        return this;
+    }
+
+    public NodeBuilder masterEligible(boolean value) {
+        masterEligible = value;
+        return this;
+    }
+
+    public NodeBuilder acceptsTasks(boolean value) {
+        acceptsTasks = value;
+        return this;
+    }
+
+    public NodeBuilder weight(int value) {
+        weight = value;
+        return this;
+    }
+
+    public NodeBuilder zone(@Nullable String value) {
+        zone = value;
+        return this;
+    }
+
+    public NodeBuilder startedAt(Instant value) {
+        startedAt = value;
+        return this;
+    }
+
+    public Node build() {
+        URI address = uri != null ? uri : URI.create("http://" + id);
+        return new Node(id, incarnation, address, NodeState.UP, masterEligible, acceptsTasks, weight, zone, startedAt);
+    }
+}

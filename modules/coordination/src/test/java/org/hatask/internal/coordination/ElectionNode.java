@@ -1,0 +1,210 @@
+package org.hatask.internal.coordination;
+
+import static org.hatask.internal.cluster.NodeBuilder.aNode;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import org.hatask.internal.cluster.ClusterState;
+import org.hatask.internal.cluster.Coordination;
+import org.hatask.internal.cluster.Master;
+import org.hatask.internal.cluster.MasterElection;
+import org.hatask.internal.cluster.MastershipListener;
+import org.hatask.internal.cluster.Node;
+import org.hatask.internal.cluster.NodeState;
+import org.hatask.internal.cluster.Operations;
+import org.hatask.internal.cluster.OperatorAction;
+import org.hatask.internal.cluster.OperatorAction.Kind;
+import org.slf4j.LoggerFactory;
+
+/** A node of its own inside this process, over any store: its session, its membership and, if wanted, its election. */
+public class ElectionNode implements AutoCloseable {
+
+    public static final Duration SOON = Duration.ofSeconds(30);
+
+    static {
+        ((Logger) LoggerFactory.getLogger("ROOT")).setLevel(Level.INFO);
+        ((Logger) LoggerFactory.getLogger("org.apache")).setLevel(Level.WARN);
+    }
+
+    /** Makes an election for a node. */
+    public interface Strategy {
+        MasterElection create(Store store, ClusterState state, MastershipListener listener);
+    }
+
+    public static final Strategy OLDEST =
+            (store, state, listener) -> new StoreElection(StoreElection.Strategy.OLDEST, store, state, listener);
+    public static final Strategy LOWEST = (store, state, listener) ->
+            new StoreElection(StoreElection.Strategy.LOWEST_NODE_ID, store, state, listener);
+    public static final Strategy ASSIGNED =
+            (store, state, listener) -> new StoreElection(StoreElection.Strategy.ASSIGNED, store, state, listener);
+
+    public final Node node;
+    public final ClusterState state;
+    public final StoreMembership membership;
+    public final List<String> events = new CopyOnWriteArrayList<>();
+    public volatile long gainedNanos;
+    private final Store anyStore;
+    private final Coordination coordination;
+    private final ExecutorService notifier = Executors.newSingleThreadExecutor();
+    private final MasterElection election;
+    private final StoreOperations operations;
+
+    /** Why it cannot take its mastership up, or null. */
+    public volatile String failing;
+
+    /** What a hand-over waits for. */
+    public volatile CompletableFuture<?> quiet = CompletableFuture.completedFuture(null);
+
+    private boolean closed;
+
+    /**
+     * @param store of this node alone
+     * @param operated whether the operator alone decides
+     */
+    public <S extends Store & Coordination> ElectionNode(Node node, S store, Strategy strategy, boolean operated) {
+        this.node = node;
+        this.state = new ClusterState(node, notifier);
+        this.anyStore = store;
+        this.coordination = store;
+        this.membership = new StoreMembership(store, state);
+        this.operations = new StoreOperations(store, state, operated, SOON);
+        this.election = strategy == null
+                ? null
+                : strategy.create(store, state, new MastershipListener() {
+                    @Override
+                    public void gained(long epoch) {
+                        gainedNanos = System.nanoTime();
+                        events.add("gained " + epoch);
+                        if (failing == null) {
+                            operations.masterTookUp(epoch);
+                        } else {
+                            operations.masterFailed(failing);
+                            election().giveBack(epoch, "it could not take up its duties: " + failing);
+                        }
+                    }
+
+                    @Override
+                    public void lost(long epoch, String cause) {
+                        events.add("lost " + epoch + ": " + cause);
+                        operations.masterLaidDown();
+                    }
+
+                    @Override
+                    public CompletableFuture<?> handingOver(long epoch, String cause) {
+                        return quiet;
+                    }
+                });
+    }
+
+    public static Node node(String id, int port, boolean eligible) {
+        return aNode(id, UUID.randomUUID().toString().substring(0, 8))
+                .at("http://127.0.0.1:" + port)
+                .masterEligible(eligible)
+                .startedAt(Instant.now())
+                .build();
+    }
+
+    public ElectionNode start() {
+        coordination.start();
+        membership.start();
+        if (election != null) {
+            election.start();
+        }
+        return this;
+    }
+
+    public MasterElection election() {
+        return election;
+    }
+
+    public Coordination.Status status() {
+        return coordination.status();
+    }
+
+    /** Whether it would lead at once. */
+    public boolean isWarm() {
+        return ((StoreElection) election).isWarm();
+    }
+
+    /** Does it with this node's session. */
+    public Answer.Result write(Write... writes) {
+        StoreSession session = anyStore.session();
+        return session == null
+                ? Answer.Result.UNKNOWN
+                : session.write(List.of(writes)).join().result();
+    }
+
+    /** What stands there, as far as this node can ask; else null. */
+    public Entry read(String path) {
+        StoreSession session = anyStore.session();
+        return session == null ? null : session.read(List.of(path)).join().entry(0);
+    }
+
+    /** Names below that path, or null when this node cannot ask. */
+    public List<String> names(String path) {
+        StoreSession session = anyStore.session();
+        return session == null ? null : session.names(path, null).join();
+    }
+
+    /** Gives an order here and waits for its end. */
+    public OperatorAction order(Kind kind, String nodeId) {
+        return order(kind, nodeId, null);
+    }
+
+    public OperatorAction order(Kind kind, String nodeId, Long epoch) {
+        return ordering(kind, nodeId, epoch).join();
+    }
+
+    public CompletableFuture<OperatorAction> ordering(Kind kind, String nodeId, Long epoch) {
+        return operations.order(new Operations.Command(kind, nodeId, epoch, "alice", "test"));
+    }
+
+    public NodeState stateOf(String id) {
+        return state.view().member(id).map(Node::state).orElse(null);
+    }
+
+    public long epoch() {
+        return election.mastership().heldEpoch();
+    }
+
+    public boolean isMaster() {
+        return election.mastership().isHeld();
+    }
+
+    /** Whether it is master and its listener was told so, which comes a moment later. */
+    public boolean isToldMaster() {
+        long epoch = epoch();
+        return epoch != 0 && !events.isEmpty() && events.get(events.size() - 1).equals("gained " + epoch);
+    }
+
+    public List<String> memberIds() {
+        return state.view().members().stream().map(Node::id).toList();
+    }
+
+    public String masterId() {
+        Master master = state.view().master();
+        return master == null ? "nobody" : master.nodeId();
+    }
+
+    @Override
+    public void close() {
+        if (closed) {
+            return;
+        }
+        closed = true;
+        if (election != null) {
+            election.close();
+        }
+        membership.close();
+        coordination.close();
+        notifier.shutdown();
+    }
+}

@@ -1,0 +1,766 @@
+package org.hatask.internal.coordination;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+import static org.hatask.internal.cluster.NodeBuilder.aNode;
+
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.LockSupport;
+import org.hatask.internal.cluster.Coordination;
+import org.hatask.internal.cluster.Master;
+import org.hatask.internal.cluster.MasterChange;
+import org.hatask.internal.cluster.MasterElection;
+import org.hatask.internal.cluster.Node;
+import org.hatask.internal.cluster.NodeState;
+import org.hatask.internal.cluster.OperatorAction;
+import org.hatask.internal.cluster.OperatorAction.Kind;
+import org.hatask.internal.cluster.OperatorAction.Result;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
+
+/** What every {@link MasterElection} promises. Each test has a store of its own, and over a real one waits most of its time. */
+@Timeout(120)
+@Execution(ExecutionMode.CONCURRENT)
+public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
+
+    private static final Duration PAUSE = Duration.ofMillis(10);
+
+    /** For what must come without the end of a session. */
+    private static final Duration LONG_SESSION = Duration.ofSeconds(10);
+
+    protected final Paths paths = new Paths("test");
+    private final List<N> nodes = new ArrayList<>();
+
+    protected abstract ElectionNode.Strategy strategy();
+
+    /** Over the store of this test, which keeps the cluster {@code test}. */
+    protected abstract N newNode(Node node, Duration session, ElectionNode.Strategy strategy);
+
+    /** How long a silent node is waited for, unless the test says otherwise. */
+    protected abstract Duration session();
+
+    /** Why a master that cannot reach the store any more has lost its mastership, as a pattern. */
+    protected String lossWithoutStore() {
+        return "its lease ended";
+    }
+
+    protected abstract void stopStore() throws Exception;
+
+    protected abstract void restartStore() throws Exception;
+
+    /** It comes back and has lost everything. */
+    protected abstract void emptyStore() throws Exception;
+
+    /** For good. */
+    protected abstract void closeStore() throws Exception;
+
+    /** As when the store has not heard of the node for too long. */
+    protected abstract void endSession(N node) throws Exception;
+
+    /** For a strategy under which {@link #endSession} has to keep the node away, lest it be its own successor. */
+    protected void letBack() {}
+
+    /** Takes the mastership from the one, in a way of which it hears before the other can begin. */
+    protected abstract void unseat(N master, N other);
+
+    @AfterEach
+    void stopAll() throws Exception {
+        nodes.forEach(ElectionNode::close);
+        closeStore();
+    }
+
+    @Test
+    void oneOfThreeHoldsTheMastershipAndAllSeeIt() {
+        N master = startAsMaster("n1");
+        N n1 = master;
+        start("n2");
+        start("n3");
+        assertThat(master.epoch()).isEqualTo(1);
+        assertThat(master.events).containsExactly("gained 1");
+        for (N node : nodes) {
+            await().until(() -> node.masterId().equals(master.node.id()));
+            assertThat(node.isMaster()).isEqualTo(node == master);
+        }
+        await().until(() -> n1.election().history().size() == 1);
+        MasterChange first = n1.election().history().get(0);
+        assertThat(first.cause()).isEqualTo("first master");
+        assertThat(first.gap()).isNull();
+    }
+
+    @Test
+    void resigningHandsOverToTheNextInALittleTimeWithTheNextEpoch() {
+        N n1 = start("n1", LONG_SESSION);
+        awaitHeld(n1);
+        N n2 = start("n2", LONG_SESSION);
+        awaitStanding(n2);
+        long begin = System.nanoTime();
+        n1.election().resign("shutdown of n1", ElectionNode.SOON);
+        assertThat(n1.isMaster()).isFalse();
+        assertThat(n1.events).containsExactly("gained 1", "lost 1: shutdown of n1");
+        awaitHeld(n2);
+        long millis = (n2.gainedNanos - begin) / 1_000_000;
+        System.out.println("hand-over " + millis + " ms");
+        assertThat(millis).as("without waiting for a session").isLessThan(LONG_SESSION.toMillis());
+        assertThat(n2.epoch()).isEqualTo(2);
+        await().untilAsserted(() -> assertThat(n1.election().history())
+                .extracting(MasterChange::cause)
+                .containsExactly("first master", "hand-over by n1: shutdown of n1"));
+        await().until(() -> n2.election().history().size() == 2
+                && n2.election().history().get(1).gap() != null);
+        n1.election().resign("again", ElectionNode.SOON);
+        assertThat(n1.events).hasSize(2);
+        await().until(() -> n1.masterId().equals("n2"));
+    }
+
+    @Test
+    void whoResignedDoesNotStandAgain() {
+        N n1 = startAsMaster("n1");
+        n1.election().resign("enough", ElectionNode.SOON);
+        await().during(Duration.ofMillis(800)).until(() -> !n1.isMaster());
+        await().until(() -> n1.masterId().equals("nobody"));
+        assertThat(n1.events).hasSize(2);
+    }
+
+    @Test
+    void aNodeThatIsNotEligibleOnlyWatches() {
+        N pure = start(ElectionNode.node("n0", 1, false));
+        N n1 = startAsMaster("n1");
+        await().until(() -> pure.masterId().equals("n1"));
+        n1.election().resign("test", ElectionNode.SOON);
+        await().until(() -> pure.masterId().equals("nobody"));
+        await().during(Duration.ofMillis(800)).until(() -> !pure.isMaster());
+        assertThat(pure.events).isEmpty();
+    }
+
+    /** Its transaction was done, the answer got lost with the connection, and meanwhile the way of choosing has changed its mind. */
+    @Test
+    void aMastershipWonUnnoticedByANodeThatIsNotEntitledAnyMoreIsGivenFree() {
+        N n0 = start(ElectionNode.node("n0", 1, false));
+        await().until(() -> n0.write(Write.exists(paths.lease()), Write.exists(paths.epoch())) == Answer.Result.DONE);
+        Master unnoticed = new Master("n0", n0.node.incarnation(), 1, Instant.now(), "test");
+        assertThat(n0.write(
+                        Write.createOwned(paths.master(), Records.write(unnoticed)),
+                        Write.set(paths.epoch(), Records.write(new Records.Epoch(1, "n0")), 0)))
+                .isEqualTo(Answer.Result.DONE);
+
+        N n1 = startAsMaster("n1");
+
+        assertThat(n1.epoch()).isEqualTo(2);
+        assertThat(n0.events).isEmpty();
+    }
+
+    @Test
+    void aMasterWhoseRecordIsDeletedIsDeposedAtOnce() {
+        N n1 = startAsMaster("n1");
+        long begin = System.nanoTime();
+        assertThat(n1.write(Write.delete(paths.master(), Write.ANY))).isEqualTo(Answer.Result.DONE);
+        await().pollInterval(PAUSE).until(() -> n1.events.size() > 1);
+        System.out.println("deposition noticed after " + (System.nanoTime() - begin) / 1_000_000 + " ms");
+        assertThat(n1.events.get(1)).startsWith("lost 1: was deposed");
+        // It is the only candidate.
+        awaitHeld(n1);
+        assertThat(n1.epoch()).isEqualTo(2);
+    }
+
+    @Test
+    void aKilledSessionEndsTheMastershipAndALaterOneHasAHigherEpoch() throws Exception {
+        N n1 = startAsMaster("n1");
+        N n2 = start("n2");
+        awaitStanding(n2);
+        long begin = System.nanoTime();
+        endSession(n1);
+        awaitHeld(n2);
+        letBack();
+        System.out.println("take-over after a killed session " + (n2.gainedNanos - begin) / 1_000_000 + " ms");
+        assertThat(n2.events.get(0)).isEqualTo("gained 2");
+        await().until(() -> n1.events.size() >= 2);
+        assertThat(n1.events.get(1)).startsWith("lost 1: ");
+        awaitStanding(n1);
+        n2.election().resign("test", ElectionNode.SOON);
+        awaitHeld(n1);
+        assertThat(n1.epoch()).isEqualTo(3);
+        assertThat(n1.events).last().isEqualTo("gained 3");
+    }
+
+    @Test
+    void nothingIsHeldWhileTheConnectionIsGoneAndTheSameEpochGoesOnWhenItIsBackInTime() throws Exception {
+        N n1 = startAsMaster("n1");
+        stopStore();
+        await().pollInterval(PAUSE).until(() -> n1.status().state() != Coordination.State.CONNECTED && !n1.isMaster());
+        assertThat(n1.masterId()).isEqualTo("n1");
+        restartStore();
+        awaitHeld(n1);
+        // Whether the session outlived the restart decides; the epoch tells which.
+        long epoch = n1.epoch();
+        assertThat(n1.events).last().isEqualTo("gained " + epoch);
+    }
+
+    @Test
+    void theLossIsToldAtTheEndOfTheLeaseWhenTheStoreStaysAway() throws Exception {
+        N n1 = startAsMaster("n1");
+        stopStore();
+        await().until(() -> n1.events.size() == 2);
+        assertThat(n1.events.get(1)).matches("lost 1: (" + lossWithoutStore() + ").*");
+        restartStore();
+        awaitHeld(n1);
+        assertThat(n1.events).last().isEqualTo("gained " + n1.epoch());
+    }
+
+    @Test
+    void epochsGoOnWhenTheStoreComesBackEmpty() throws Exception {
+        N n1 = startAsMaster("n1");
+        for (int i = 2; i <= 4; i++) {
+            int epoch = i;
+            n1.write(Write.delete(paths.master(), Write.ANY));
+            await().until(() -> n1.epoch() == epoch);
+        }
+        emptyStore();
+        await().until(() -> n1.epoch() == 5);
+        await().untilAsserted(() -> assertThat(n1.masterId()).isEqualTo("n1"));
+    }
+
+    @Test
+    void aMasterWhoDoesNotKnowTheEpochsOfTheOthersIsOutbid() {
+        N n1 = startAsMaster("n1");
+        N n2 = start("n2");
+        awaitStanding(n2);
+        // As if n2 had seen more before ZooKeeper was emptied.
+        n2.state.setMaster(new Master("n0", "gone", 40, Instant.now(), "earlier"));
+        // At its regular look n2 may have outbid it already.
+        assertThat(n1.write(Write.delete(paths.master(), Write.ANY))).isIn(Answer.Result.DONE, Answer.Result.MISSING);
+        await().until(() -> n1.epoch() > 40 || n2.epoch() > 40);
+        await().until(() -> n2.masterId().equals(n1.masterId()));
+    }
+
+    @Test
+    void aStrangersRecordIsNoMasterAndIsWaitedFor() {
+        N n1 = startAsMaster("n1");
+        n1.election().resign("test", ElectionNode.SOON);
+        byte[] junk = "junk".getBytes(StandardCharsets.UTF_8);
+        n1.write(Write.create(paths.master(), junk));
+        // After two sessions it is rightly taken away, and a busy machine may take that long to look.
+        long patienceEnds = System.nanoTime() + session().multipliedBy(2).toNanos();
+        N n2 = start("n2");
+        await().during(Duration.ofMillis(800)).until(() -> !n2.isMaster() || n2.gainedNanos - patienceEnds > 0);
+        n1.write(Write.delete(paths.master(), Write.ANY));
+        awaitHeld(n2);
+    }
+
+    @Test
+    void aListenerThatThrowsHoldsUpNothing() {
+        ElectionNode.Strategy throwing = (store, state, listener) -> strategy()
+                .create(store, state, new org.hatask.internal.cluster.MastershipListener() {
+                    @Override
+                    public void gained(long epoch) {
+                        throw new IllegalStateException("deliberate");
+                    }
+
+                    @Override
+                    public void lost(long epoch, String cause) {
+                        throw new IllegalStateException("deliberate");
+                    }
+                });
+        N n1 = start(ElectionNode.node("n1", 1, true), session(), throwing);
+        await().until(n1::isMaster);
+        n1.write(Write.delete(paths.master(), Write.ANY));
+        await().until(() -> n1.epoch() == 2);
+    }
+
+    @Test
+    void theClosedMasterIsFollowedAtOnce() {
+        N n1 = start("n1", LONG_SESSION);
+        awaitHeld(n1);
+        N n2 = start("n2", LONG_SESSION);
+        awaitStanding(n2);
+        n1.close();
+        await().atMost(LONG_SESSION).until(n2::isMaster);
+    }
+
+    @Test
+    void aMasterStopsSoonWhenTheStoreIsGone() throws Exception {
+        N n1 = startAsMaster("n1");
+        stopStore();
+        await().until(() -> n1.status().state() != Coordination.State.CONNECTED);
+        long begin = System.nanoTime();
+        n1.close();
+        Duration lasted = Duration.ofNanos(System.nanoTime() - begin);
+        System.out.println("stop without the store: " + lasted.toMillis() + " ms");
+        assertThat(lasted).isLessThan(Duration.ofSeconds(20));
+    }
+
+    @Test
+    void twoNodesThatFightNeverHoldItAtTheSameInstant() throws InterruptedException {
+        N n1 = startAsMaster("n1");
+        N n2 = start("n2");
+        // Only a member may give an order.
+        await().until(() -> n1.state.view().members().size() == 2
+                && n2.state.view().members().size() == 2
+                && n2.masterId().equals("n1"));
+        AtomicBoolean stop = new AtomicBoolean();
+        AtomicReference<String> overlap = new AtomicReference<>();
+        Map<Long, String> owners = new ConcurrentHashMap<>();
+        Thread observer = new Thread(() -> observe(n1, n2, stop, overlap, owners));
+        observer.start();
+        for (int round = 1; round <= 20; round++) {
+            boolean first = awaitMaster(n1, n2) == n1;
+            long epoch = Math.max(n1.epoch(), n2.epoch());
+            unseat(first ? n1 : n2, first ? n2 : n1);
+            // The observer has seen it, too: else it might not get the processor during a short reign.
+            await().pollInterval(PAUSE).until(() -> owners.keySet().stream().anyMatch(seen -> seen > epoch));
+        }
+        stop.set(true);
+        observer.join();
+        assertThat(overlap.get()).isNull();
+        assertThat(gained(n1)).filteredOn(gained(n2)::contains).isEmpty();
+        assertThat(gained(n1).size() + gained(n2).size()).isGreaterThanOrEqualTo(20);
+        for (N node : List.of(n1, n2)) {
+            for (int i = 0; i + 1 < node.events.size(); i += 2) {
+                assertThat(node.events.get(i)).startsWith("gained ");
+                assertThat(node.events.get(i + 1)).startsWith("lost ");
+            }
+        }
+    }
+
+    /** Two machines with a bridge of the same name, and no {@code ha.node.id}. */
+    @Test
+    void aMasterWhosePlaceAmongTheMembersIsTakenByAnotherLeavesItTheMastership() {
+        N n1 = startAsMaster("n1");
+        Node same = n1.node;
+        Node twin = aNode(same.id(), "twin")
+                .at(same.uri())
+                .startedAt(same.startedAt())
+                .build()
+                .withState(same.state());
+
+        N n2 = start(twin);
+
+        awaitHeld(n2);
+        assertThat(n1.isMaster()).isFalse();
+        assertThat(n1.events.get(1)).startsWith("lost 1: the place of n1 among the members is taken");
+    }
+
+    // ---- a master that is not well
+
+    @Test
+    void aMasterThatStandsAsideHandsOverInOrderAndStandsAgainAfterwards() {
+        N n1 = startAsMaster("n1");
+        N n2 = start("n2");
+        awaitStanding(n2);
+
+        n1.election().standAside("n1 is suspect");
+
+        awaitHeld(n2);
+        assertThat(n1.events).containsExactly("gained 1", "lost 1: n1 is suspect");
+        await().during(Duration.ofMillis(600)).until(n2::isMaster);
+        n1.election().standAside(null);
+        awaitStanding(n1);
+        n2.election().resign("test", ElectionNode.SOON);
+        awaitHeld(n1);
+    }
+
+    @Test
+    void whoStandsAsideLeadsAllTheSameWhileNobodyElseCan() {
+        N n1 = startAsMaster("n1");
+        n1.election().standAside("n1 is suspect");
+        await().during(Duration.ofMillis(500)).until(n1::isMaster);
+
+        N n2 = start("n2");
+
+        awaitHeld(n2);
+        n2.close();
+        awaitHeld(n1);
+    }
+
+    @Test
+    void aPromotedMasterThatStandsAsideIsReplacedAtOnceAndItsPromotionIsOver() {
+        N n1 = start("n1", LONG_SESSION);
+        awaitHeld(n1);
+        N n2 = start("n2", LONG_SESSION);
+        awaitStanding(n2);
+        assertThat(n1.order(Kind.PROMOTE, "n2").result()).isEqualTo(Result.DONE);
+        awaitStanding(n1);
+
+        n2.election().standAside("n2 is suspect");
+
+        await().atMost(LONG_SESSION).until(n1::isMaster);
+        await().until(() -> n1.state.view().orders().appointment() == null);
+        n2.election().standAside(null);
+        await().during(Duration.ofSeconds(1)).until(n1::isMaster);
+        assertThat(n1.state.view().orders().actions())
+                .extracting(OperatorAction::result)
+                .containsExactly(Result.DONE);
+    }
+
+    @Test
+    void aPromotionOfANodeThatStandsAsideFailsAndSaysWhy() {
+        N n1 = start("n1", LONG_SESSION);
+        awaitHeld(n1);
+        N n2 = start("n2", LONG_SESSION);
+        awaitStanding(n2);
+        n2.election().standAside("n2 is suspect");
+
+        OperatorAction action = n1.order(Kind.PROMOTE, "n2");
+
+        assertThat(action.result()).isEqualTo(Result.FAILED);
+        assertThat(action.message()).contains("n2 does not lead while another node can: n2 is suspect");
+        await().atMost(LONG_SESSION).until(n1::isMaster);
+    }
+
+    // ---- a master whose process is gone
+
+    @Test
+    void aMasterThatTwoOthersMissIsDeposedWithoutWaitingForItsSession() {
+        N n1 = startAsMaster("n1");
+        N n2 = start("n2");
+        N n3 = start("n3");
+        awaitStanding(n2);
+        awaitStanding(n3);
+        Master first = n2.state.view().master();
+
+        n2.election().masterIsGone(first);
+        await().during(Duration.ofMillis(500)).until(n1::isMaster);
+        n3.election().masterIsGone(first);
+
+        // It lives, as behind a firewall that rejects: it is deposed all the same, notices, and stands anew.
+        await().until(() -> n1.events.size() >= 2);
+        assertThat(n1.events.get(1)).startsWith("lost 1: was deposed");
+        await().pollInterval(PAUSE).until(() -> Math.max(n2.epoch(), n3.epoch()) == 2 || n1.epoch() >= 2);
+        await().until(() -> n2.election().history().size() >= 2
+                && n2.election().history().get(1).cause().equals("the process of n1 is gone, as seen by n2 and n3"));
+        await().until(() -> n2.memberIds().size() == 3);
+    }
+
+    @Test
+    void inAClusterOfTwoTheOnlyOtherNodeIsWitnessEnough() {
+        N n1 = startAsMaster("n1");
+        N n2 = start("n2");
+        awaitStanding(n2);
+        long begin = System.nanoTime();
+
+        n2.election().masterIsGone(n2.state.view().master());
+
+        await().pollInterval(PAUSE).until(() -> n1.events.size() >= 2);
+        System.out.println("deposed after " + (System.nanoTime() - begin) / 1_000_000 + " ms");
+        await().until(() -> n1.epoch() + n2.epoch() >= 2);
+    }
+
+    @Test
+    void whoIsReachedAgainIsNotDeposedByAnOldWitness() {
+        N n1 = startAsMaster("n1");
+        N n2 = start("n2");
+        N n3 = start("n3");
+        awaitStanding(n2);
+        awaitStanding(n3);
+        Master master = n2.state.view().master();
+
+        n2.election().masterIsGone(master);
+        await().until(() -> List.of("1~n2").equals(n3.names(paths.gone())));
+        n2.election().masterIsBack(master);
+        await().until(() -> List.of().equals(n3.names(paths.gone())));
+        n3.election().masterIsGone(master);
+
+        await().during(Duration.ofMillis(500)).until(n1::isMaster);
+        assertThat(n1.events).containsExactly("gained 1");
+    }
+
+    @Test
+    void aWitnessOfAnOldEpochDeposesNobody() {
+        N n1 = startAsMaster("n1");
+        N n2 = start("n2");
+        awaitStanding(n2);
+        Master master = n2.state.view().master();
+
+        n2.election()
+                .masterIsGone(new Master(master.nodeId(), master.incarnation(), 99, master.since(), master.cause()));
+        byte[] nothing = new byte[0];
+        n1.write(Write.create(paths.gone() + "/junk", nothing));
+        n1.write(Write.create(paths.gone() + "/1~nobody", nothing));
+
+        await().during(Duration.ofMillis(500)).until(n1::isMaster);
+    }
+
+    // ---- what operators order, which stands above every strategy
+
+    @Test
+    void aPromotionHandsOverInOrderAndStaysWhileThePromotedNodeLives() {
+        N n1 = startAsMaster("n1");
+        N n2 = start("n2");
+        N n3 = start("n3");
+        awaitStanding(n2);
+        awaitStanding(n3);
+        CompletableFuture<Void> running = new CompletableFuture<>();
+        n1.quiet = running;
+
+        CompletableFuture<OperatorAction> order = n3.ordering(Kind.PROMOTE, "n2", null);
+        await("the hand-over waits").until(() -> running.getNumberOfDependents() > 0);
+
+        await().during(Duration.ofMillis(300)).until(n1::isMaster);
+        running.complete(null);
+        assertThat(order).succeedsWithin(ElectionNode.SOON).satisfies(action -> {
+            assertThat(action.result()).isEqualTo(Result.DONE);
+            assertThat(action.message()).contains("n2 is master of epoch 2");
+            assertThat(action.via()).isEqualTo("n3");
+        });
+        assertThat(n1.events).containsExactly("gained 1", "lost 1: promotion of n2 by alice");
+        assertThat(n2.events.get(0)).isEqualTo("gained 2");
+        awaitStanding(n1);
+        await().during(Duration.ofMillis(800)).until(n2::isMaster);
+        await().untilAsserted(() -> assertThat(n1.election().history())
+                .extracting(MasterChange::cause)
+                .last()
+                .isEqualTo("hand-over by n1: promotion of n2 by alice"));
+
+        n2.close();
+
+        awaitMaster(n1, n3);
+        assertThat(Math.max(n1.epoch(), n3.epoch())).isEqualTo(3);
+    }
+
+    @Test
+    void aDemotedMasterHandsOverAndDoesNotComeBackWhileAnotherCanLead() {
+        N n1 = startAsMaster("n1");
+        N n2 = start("n2");
+        awaitStanding(n2);
+
+        assertThat(n2.order(Kind.DEMOTE, "n1").result()).isEqualTo(Result.DONE);
+
+        assertThat(n2.isMaster()).isTrue();
+        await().during(Duration.ofMillis(1000)).until(n2::isMaster);
+        n2.close();
+        awaitHeld(n1);
+        assertThat(n1.epoch()).isEqualTo(3);
+    }
+
+    @Test
+    void aDrainedMasterHandsOverAndStaysOutUntilItIsResumed() {
+        N n1 = startAsMaster("n1");
+        N n2 = start("n2");
+        awaitStanding(n2);
+
+        assertThat(n1.order(Kind.DRAIN, "n1").result()).isEqualTo(Result.DONE);
+
+        assertThat(n2.epoch()).isEqualTo(2);
+        for (N node : List.of(n1, n2)) {
+            await().until(() -> node.stateOf("n1") == NodeState.DRAINED);
+        }
+        assertThat(n1.state.view().self().state()).isEqualTo(NodeState.DRAINED);
+        // Also across its restart, and when it is alone.
+        n1.close();
+        N again = start("n1");
+        await().until(() -> again.stateOf("n1") == NodeState.DRAINED);
+        n2.close();
+        await().during(Duration.ofMillis(800)).until(() -> !again.isMaster());
+
+        assertThat(again.order(Kind.RESUME, "n1").result()).isEqualTo(Result.DONE);
+
+        awaitHeld(again);
+        await().until(() -> again.stateOf("n1") == NodeState.UP);
+    }
+
+    @Test
+    void ofTwoPromotionsAtOnceOneIsRefusedAndChangesNothing() {
+        N n1 = startAsMaster("n1");
+        N n2 = start("n2");
+        N n3 = start("n3");
+        awaitStanding(n2);
+        awaitStanding(n3);
+        // Whichever is written first stays under way until the other is answered.
+        n1.quiet = new CompletableFuture<>();
+
+        CompletableFuture<OperatorAction> first = n2.ordering(Kind.PROMOTE, "n2", null);
+        CompletableFuture<OperatorAction> second = n3.ordering(Kind.PROMOTE, "n3", null);
+        CompletableFuture.anyOf(first, second).join();
+        n1.quiet.complete(null);
+
+        List<OperatorAction> both = List.of(first.join(), second.join());
+        assertThat(both).extracting(OperatorAction::result).containsExactlyInAnyOrder(Result.DONE, Result.REFUSED);
+        String winner = both.get(0).result() == Result.DONE ? "n2" : "n3";
+        await().until(() -> n2.masterId().equals(winner));
+        await().during(Duration.ofMillis(500)).until(() -> n2.masterId().equals(winner));
+        // Both are in the record, for whoever looks at it.
+        await().untilAsserted(() -> assertThat(n2.state.view().orders().actions())
+                .extracting(OperatorAction::result)
+                .containsExactlyInAnyOrder(Result.DONE, Result.REFUSED));
+    }
+
+    @Test
+    void ordersThatMakeNoSenseAreRefusedWithWhatToDoAndNothingChanges() {
+        N n1 = startAsMaster("n1");
+        N n2 = start("n2");
+        start(ElectionNode.node("n9", 9, false));
+        awaitStanding(n2);
+        await().until(() -> n1.memberIds().size() == 3);
+
+        assertThat(refusal(n1, Kind.PROMOTE, "n7", null))
+                .contains("no member n7")
+                .contains("n1, n2, n9");
+        assertThat(refusal(n1, Kind.PROMOTE, "n9", null)).contains("ha.node.master-eligible");
+        assertThat(refusal(n1, Kind.PROMOTE, "n1", null)).contains("is master already");
+        assertThat(refusal(n1, Kind.PROMOTE, "n2", 7L)).contains("epoch 7").contains("in epoch 1");
+        assertThat(refusal(n1, Kind.DEMOTE, "n2", null)).contains("that is n1");
+        assertThat(refusal(n1, Kind.RESUME, "n2", null)).contains("not drained");
+        assertThat(n1.order(Kind.DRAIN, "n2").result()).isEqualTo(Result.DONE);
+        await().until(() -> n1.stateOf("n2") == NodeState.DRAINED);
+        assertThat(refusal(n1, Kind.PROMOTE, "n2", null)).contains("resume it first");
+        assertThat(refusal(n1, Kind.DRAIN, "n1", null)).contains("no other node could be");
+        assertThat(n1.epoch()).isEqualTo(1);
+        assertThat(n1.events).containsExactly("gained 1");
+    }
+
+    private static String refusal(ElectionNode node, Kind kind, String id, Long epoch) {
+        OperatorAction action = node.order(kind, id, epoch);
+        assertThat(action.result()).as("%s of %s", kind, id).isEqualTo(Result.REFUSED);
+        return action.message();
+    }
+
+    @Test
+    void withoutTheStoreAnOrderIsRefusedAtOnce() throws Exception {
+        N n1 = startAsMaster("n1");
+        stopStore();
+        await().until(() -> n1.status().state() != Coordination.State.CONNECTED);
+
+        assertThat(refusal(n1, Kind.PROMOTE, "n1", null)).contains("not connected to");
+    }
+
+    @Test
+    void ordersSurviveAStoreThatComesBackEmpty() throws Exception {
+        N n1 = startAsMaster("n1");
+        N n2 = start("n2");
+        awaitStanding(n2);
+        assertThat(n1.order(Kind.DRAIN, "n2").result()).isEqualTo(Result.DONE);
+        await().until(() -> n2.stateOf("n2") == NodeState.DRAINED);
+        emptyStore();
+
+        await().until(() -> n1.isMaster() && n1.memberIds().size() == 2);
+        await().until(() -> {
+            Entry stored = n1.read(paths.assigned());
+            return stored != null
+                    && Records.readOrders(stored.value())
+                            .filter(orders -> orders.isDrained("n2"))
+                            .isPresent();
+        });
+        assertThat(n2.stateOf("n2")).isEqualTo(NodeState.DRAINED);
+    }
+
+    @Test
+    void aRecordOfOrdersThatCannotBeReadLeavesInForceWhatWasOrdered() {
+        N n1 = startAsMaster("n1");
+        N n2 = start("n2");
+        awaitStanding(n2);
+        assertThat(n1.order(Kind.DRAIN, "n2").result()).isEqualTo(Result.DONE);
+        await().until(() -> n1.stateOf("n2") == NodeState.DRAINED);
+
+        assertThat(n1.write(Write.set(paths.assigned(), "junk".getBytes(StandardCharsets.UTF_8), Write.ANY)))
+                .isEqualTo(Answer.Result.DONE);
+
+        await().during(Duration.ofMillis(400)).until(() -> n1.stateOf("n2") == NodeState.DRAINED && n1.isMaster());
+        assertThat(n1.order(Kind.RESUME, "n2").result()).isEqualTo(Result.DONE);
+        await().until(() -> n1.stateOf("n2") == NodeState.UP);
+    }
+
+    private static List<String> gained(ElectionNode node) {
+        return node.events.stream().filter(event -> event.startsWith("gained ")).toList();
+    }
+
+    private static void observe(
+            ElectionNode n1,
+            ElectionNode n2,
+            AtomicBoolean stop,
+            AtomicReference<String> overlap,
+            Map<Long, String> owners) {
+        while (!stop.get()) {
+            // Asked in this order, both can only be true when there was an instant at which both were.
+            long a = n1.epoch();
+            long b = n2.epoch();
+            if (a != 0 && b != 0 && n1.epoch() == a) {
+                overlap.set("n1 in epoch " + a + " and n2 in epoch " + b);
+            }
+            note(owners, overlap, a, "n1");
+            note(owners, overlap, b, "n2");
+            LockSupport.parkNanos(100_000);
+        }
+    }
+
+    private static void note(Map<Long, String> owners, AtomicReference<String> overlap, long epoch, String id) {
+        if (epoch != 0) {
+            String other = owners.putIfAbsent(epoch, id);
+            if (other != null && !other.equals(id)) {
+                overlap.set("epoch " + epoch + " had two masters");
+            }
+        }
+    }
+
+    // ---- helpers
+
+    protected final N add(N node) {
+        nodes.add(node);
+        return node;
+    }
+
+    protected final N start(String id) {
+        return start(id, session());
+    }
+
+    private N start(String id, Duration session) {
+        return start(ElectionNode.node(id, 8000 + nodes.size(), true), session, strategy());
+    }
+
+    private N start(Node node) {
+        return start(node, session(), strategy());
+    }
+
+    private N start(Node node, Duration session, ElectionNode.Strategy strategy) {
+        N started = add(newNode(node, session, strategy));
+        started.start();
+        return started;
+    }
+
+    protected final N startAsMaster(String id) {
+        N node = start(id);
+        awaitHeld(node);
+        return node;
+    }
+
+    protected static void awaitHeld(ElectionNode node) {
+        await().pollInterval(PAUSE).until(node::isToldMaster);
+    }
+
+    protected static ElectionNode awaitMaster(ElectionNode... candidates) {
+        await().pollInterval(PAUSE).until(() -> List.of(candidates).stream().anyMatch(ElectionNode::isMaster));
+        return List.of(candidates).stream()
+                .filter(ElectionNode::isMaster)
+                .findFirst()
+                .orElseThrow();
+    }
+
+    /** Until it would win at once, knows the master, and it and all others know each other: orders are judged by that. */
+    protected final void awaitStanding(N node) {
+        await().until(() -> node.isWarm()
+                && nodes.stream().allMatch(other -> knows(node, other) && knows(other, node))
+                && nodes.stream()
+                        .anyMatch(other -> other.isMaster() && node.masterId().equals(other.node.id()))
+                && isCandidate(node));
+    }
+
+    private static boolean knows(ElectionNode one, ElectionNode other) {
+        return one.memberIds().contains(other.node.id());
+    }
+
+    protected boolean isCandidate(N node) throws Exception {
+        String own = node.node.id() + "~" + node.node.incarnation();
+        List<String> names = node.names(paths.election());
+        return names != null && names.stream().anyMatch(name -> name.startsWith(own));
+    }
+}

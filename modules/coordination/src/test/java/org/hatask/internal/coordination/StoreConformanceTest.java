@@ -1,0 +1,269 @@
+package org.hatask.internal.coordination;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+import static org.hatask.internal.cluster.NodeBuilder.aNode;
+
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
+import org.hatask.internal.cluster.ClusterState;
+import org.hatask.internal.cluster.Node;
+import org.hatask.internal.coordination.Answer.Result;
+import org.hatask.internal.coordination.Store.Copy;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** What the core needs of every {@link Store}. */
+@Timeout(120)
+public abstract class StoreConformanceTest {
+
+    private final List<Store> stores = new ArrayList<>();
+
+    /** Of the stores made from now on. Long, unless the test waits for it. */
+    protected Duration sessionTimeout = Duration.ofSeconds(12);
+
+    /** Of one more node of the same cluster, which is empty at the start of a test. Started. */
+    protected abstract Store newStore(String nodeId) throws Exception;
+
+    /** As an orderly stop does. */
+    protected abstract void close(Store store);
+
+    /** As when the store has not heard of the node for too long. */
+    protected abstract void endSession(Store store) throws Exception;
+
+    @AfterEach
+    protected final void closeAll() {
+        List.copyOf(stores).forEach(this::stop);
+    }
+
+    protected final Store connect(String nodeId) throws Exception {
+        Store store = newStore(nodeId);
+        stores.add(store);
+        // On a busy machine the first session may be over before its first request.
+        await().until(() -> {
+            StoreSession session = store.session();
+            return session != null
+                    && session.createMissing(store.paths().persistent())
+                            .get(60, TimeUnit.SECONDS)
+                            .isDone();
+        });
+        return store;
+    }
+
+    protected final void stop(Store store) {
+        if (stores.remove(store)) {
+            close(store);
+        }
+    }
+
+    protected static StoreSession session(Store store) {
+        return Objects.requireNonNull(store.session());
+    }
+
+    protected static Answer write(Store store, Write... writes) throws Exception {
+        return session(store).write(List.of(writes)).get(60, TimeUnit.SECONDS);
+    }
+
+    protected static Entry read(Store store, String path) throws Exception {
+        return session(store).read(List.of(path)).get(60, TimeUnit.SECONDS).entry(0);
+    }
+
+    protected static byte[] text(String text) {
+        return text.getBytes(StandardCharsets.UTF_8);
+    }
+
+    @Test
+    void writesAreDoneAllOrNoneAndTheFirstThatFailsIsTold() throws Exception {
+        Store a = connect("a");
+        String one = a.paths().members() + "/one";
+        String two = a.paths().members() + "/two";
+        assertThat(write(a, Write.create(one, text("ü1")), Write.createOwned(two, text("")))
+                        .isDone())
+                .isTrue();
+
+        for (Answer refused : List.of(
+                write(a, Write.set(one, text("x"), 0), Write.check(two, 7)),
+                write(a, Write.set(one, text("x"), 0), Write.exists(two + "/none")),
+                write(a, Write.set(one, text("x"), 0), Write.create(two, text(""))))) {
+            assertThat(refused.failed()).isEqualTo(1);
+            assertThat(refused.result()).isIn(Result.CHANGED, Result.MISSING, Result.EXISTS);
+        }
+
+        Entry kept = read(a, one);
+        assertThat(kept.value()).isEqualTo(text("ü1"));
+        assertThat(kept.version()).isZero();
+        assertThat(kept.owner()).isZero();
+        assertThat(read(a, two).owner()).isEqualTo(session(a).id());
+        assertThat(write(a, Write.set(one, text("2"), 0), Write.set(one, text("3"), 1), Write.delete(two, 0))
+                        .isDone())
+                .isTrue();
+        assertThat(read(a, one).version()).isEqualTo(2);
+        assertThat(read(a, one).revision()).isNotEqualTo(kept.revision());
+        assertThat(read(a, two)).isNull();
+    }
+
+    @Test
+    void ofAllWhoChangeTheSameVersionOneSucceeds() throws Exception {
+        List<Store> all = List.of(connect("a"), connect("b"), connect("c"));
+        String path = all.get(0).paths().epoch();
+        int each = 15;
+
+        List<CompletableFuture<Void>> writers = all.stream()
+                .map(store -> CompletableFuture.runAsync(() -> {
+                    int done = 0;
+                    while (done < each) {
+                        StoreSession session = session(store);
+                        Entry seen = session.read(List.of(path)).join().entry(0);
+                        Answer answer = session.write(List.of(Write.set(path, text("same"), seen.version())))
+                                .join();
+                        assertThat(answer.result()).isIn(Result.DONE, Result.CHANGED);
+                        done += answer.isDone() ? 1 : 0;
+                    }
+                }))
+                .toList();
+
+        CompletableFuture.allOf(writers.toArray(CompletableFuture[]::new)).get(100, TimeUnit.SECONDS);
+        assertThat(read(all.get(0), path).version()).isEqualTo(3 * each);
+    }
+
+    @Test
+    void whatASessionOwnsEndsWithItAndTheOthersAreTold() throws Exception {
+        Store a = connect("a");
+        Store b = connect("b");
+        String members = a.paths().members();
+        AtomicInteger filled = new AtomicInteger();
+        Copy copy = b.copy(members, true, filled::incrementAndGet, () -> {});
+        b.loop().execute(copy::start);
+        await().until(() -> filled.get() == 1);
+
+        for (boolean inOrder : List.of(false, true)) {
+            String own = members + "/own-" + inOrder;
+            assertThat(write(a, Write.createOwned(own, text("x"))).isDone()).isTrue();
+            await().until(() -> onLoop(b, copy::all).size() == 1);
+            CompletableFuture<Void> ended = new CompletableFuture<>();
+            CompletableFuture<Void> told = new CompletableFuture<>();
+            session(b).watchEnd(own, () -> ended.complete(null));
+            assertThat(session(b).names(members, () -> told.complete(null)).get(60, TimeUnit.SECONDS))
+                    .containsExactly("own-" + inOrder);
+            long former = session(a).id();
+
+            if (inOrder) {
+                stop(a);
+            } else {
+                endSession(a);
+            }
+
+            ended.get(60, TimeUnit.SECONDS);
+            told.get(60, TimeUnit.SECONDS);
+            await().until(() -> onLoop(b, copy::all).isEmpty());
+            assertThat(read(b, own)).isNull();
+            if (!inOrder) {
+                await().until(a::session, next -> next != null && next.id() != former);
+            }
+        }
+    }
+
+    @Test
+    void aLostSessionIsToldAndItsRequestsAreNotDone() throws Exception {
+        Store a = connect("a");
+        StoreSession former = session(a);
+        CompletableFuture<Void> lost = new CompletableFuture<>();
+        a.addListener(new Store.Listener() {
+            @Override
+            public void lost() {
+                lost.complete(null);
+            }
+        });
+
+        endSession(a);
+
+        lost.get(60, TimeUnit.SECONDS);
+        assertThat(former.holds()).isFalse();
+        Answer answer = former.write(List.of(Write.create(a.paths().members() + "/late", text(""))))
+                .get(60, TimeUnit.SECONDS);
+        assertThat(answer.result()).isIn(Result.SESSION_ENDED, Result.UNKNOWN);
+        await().until(() -> a.session() != null);
+        assertThat(read(a, a.paths().members() + "/late")).isNull();
+    }
+
+    @Test
+    void aSessionThatIsHeardOfCertainlyLivesForItsTimeoutAtMost() throws Exception {
+        sessionTimeout = Duration.ofSeconds(2);
+        Store a = connect("a");
+        await().during(a.sessionTimeout().multipliedBy(2)).until(() -> {
+            StoreSession session = a.session();
+            if (session == null) {
+                return false;
+            }
+            session.write(List.of(Write.exists(a.paths().root()))).get(60, TimeUnit.SECONDS);
+            assertThat(session.certain()).isLessThan(session.timeout());
+            return session.holds();
+        });
+    }
+
+    @Test
+    void whatIsMissingIsMadeByOneOfSeveral() throws Exception {
+        Store a = connect("a");
+        Store b = connect("b");
+        String top = a.paths().members() + "/top";
+        List<String> wanted = List.of(top, top + "/below");
+        CompletableFuture<Answer> one = session(a).createMissing(wanted);
+        CompletableFuture<Answer> other = session(b).createMissing(wanted);
+        assertThat(one.get(60, TimeUnit.SECONDS).isDone()).isTrue();
+        assertThat(other.get(60, TimeUnit.SECONDS).isDone()).isTrue();
+        assertThat(session(a).names(top, null).get(60, TimeUnit.SECONDS)).containsExactly("below");
+        assertThat(session(a).names(top + "/none", null).get(60, TimeUnit.SECONDS))
+                .isNull();
+        assertThat(write(a, Write.create(top + "/none/below", text(""))).result())
+                .isEqualTo(Result.MISSING);
+    }
+
+    @Test
+    void whoHasWaitedLongestIsFirstInTheQueue() throws Exception {
+        List<Store> all = List.of(connect("a"), connect("b"), connect("c"));
+        List<CandidateQueue> queues = new ArrayList<>();
+        for (Store store : all) {
+            CandidateQueue queue = onLoop(store, () -> store.queue(state(), () -> {}));
+            store.loop().execute(queue::enter);
+            await().until(() -> onLoop(store, () -> queue.path() != null));
+            queues.add(queue);
+        }
+        await().until(() -> first(all, queues).equals(List.of(0)));
+
+        all.get(0).loop().execute(queues.get(0)::enter);
+        await().until(() -> first(all, queues).equals(List.of(1)));
+        all.get(1).loop().execute(queues.get(1)::leave);
+        await().until(() -> first(all, queues).equals(List.of(2)));
+        stop(all.get(2));
+        await().until(() -> first(all.subList(0, 2), queues).equals(List.of(0)));
+    }
+
+    private static List<Integer> first(List<Store> stores, List<CandidateQueue> queues) throws Exception {
+        List<Integer> first = new ArrayList<>();
+        for (int i = 0; i < stores.size(); i++) {
+            if (onLoop(stores.get(i), queues.get(i)::isFirst)) {
+                first.add(i);
+            }
+        }
+        return first;
+    }
+
+    protected static <T> T onLoop(Store store, Supplier<T> what) throws Exception {
+        return CompletableFuture.supplyAsync(what, store.loop()).get(60, TimeUnit.SECONDS);
+    }
+
+    private static ClusterState state() {
+        String id = "n" + System.nanoTime();
+        Node node = aNode(id, "x" + id).startedAt(Instant.now()).build();
+        return new ClusterState(node, Runnable::run);
+    }
+}

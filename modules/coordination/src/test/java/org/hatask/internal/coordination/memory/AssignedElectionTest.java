@@ -1,0 +1,189 @@
+package org.hatask.internal.coordination.memory;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import org.hatask.internal.cluster.MasterChange;
+import org.hatask.internal.cluster.OperatorAction;
+import org.hatask.internal.cluster.OperatorAction.Kind;
+import org.hatask.internal.cluster.OperatorAction.Result;
+import org.hatask.internal.coordination.ElectionNode;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
+
+/** Where the operator alone decides who is master. */
+@Timeout(60)
+@Execution(ExecutionMode.CONCURRENT)
+class AssignedElectionTest {
+
+    private static final Duration PAUSE = Duration.ofMillis(10);
+
+    private final MemoryNodes nodes = new MemoryNodes();
+    private ElectionNode n1;
+    private ElectionNode n2;
+
+    @AfterEach
+    void stopAll() {
+        nodes.close();
+    }
+
+    private ElectionNode start(String id) {
+        return add(id).start();
+    }
+
+    private ElectionNode add(String id) {
+        return nodes.add(ElectionNode.node(id, 8000, true), ElectionNode.ASSIGNED, true);
+    }
+
+    private static void awaitHeld(ElectionNode node) {
+        await().pollInterval(PAUSE).until(node::isToldMaster);
+    }
+
+    private static void awaitMembers(ElectionNode node, int count) {
+        await().until(() -> node.memberIds().size() == count);
+    }
+
+    private void startBoth() {
+        n1 = start("n1");
+        awaitHeld(n1);
+        n2 = start("n2");
+        await().until(() -> n1.memberIds().size() == 2
+                && n2.memberIds().size() == 2
+                && n2.masterId().equals("n1"));
+    }
+
+    @Test
+    void theFirstNodeAppointsItselfAndNobodyTakesOverWhenItDies() {
+        startBoth();
+
+        n1.close();
+
+        await().until(() -> n2.masterId().equals("nobody"));
+        await().during(Duration.ofMillis(600)).until(() -> !n2.isMaster());
+        assertThat(n2.state.view().formerMaster().nodeId()).isEqualTo("n1");
+        assertThat(n2.state.view().masterlessSince()).isNotNull();
+    }
+
+    @Test
+    void itIsMasterAgainWhenItComesBackUnderItsIdWithANewEpoch() {
+        startBoth();
+        n1.close();
+        await().until(() -> n2.masterId().equals("nobody"));
+
+        ElectionNode again = start("n1");
+
+        awaitHeld(again);
+        assertThat(again.epoch()).isEqualTo(2);
+        assertThat(n2.events).isEmpty();
+    }
+
+    @Test
+    void aPromotionMovesItInOrderWhileTheMasterLives() {
+        startBoth();
+        CompletableFuture<Void> running = new CompletableFuture<>();
+        n1.quiet = running;
+
+        CompletableFuture<OperatorAction> order = n2.ordering(Kind.PROMOTE, "n2", null);
+        await("the hand-over waits").until(() -> running.getNumberOfDependents() > 0);
+
+        await().during(Duration.ofMillis(300)).until(n1::isMaster);
+        assertThat(order).isNotDone();
+        running.complete(null);
+        assertThat(order).succeedsWithin(ElectionNode.SOON).satisfies(action -> assertThat(action.result())
+                .isEqualTo(Result.DONE));
+        assertThat(n2.epoch()).isEqualTo(2);
+        await().during(Duration.ofMillis(600)).until(n2::isMaster);
+    }
+
+    @Test
+    void aPromotionTakesOverFromADeadMaster() {
+        startBoth();
+        nodes.endSession(n1);
+        n1.close();
+        await().until(() -> n2.memberIds().size() == 1);
+
+        OperatorAction action = n2.order(Kind.PROMOTE, "n2");
+
+        assertThat(action.result()).isEqualTo(Result.DONE);
+        assertThat(n2.isMaster()).isTrue();
+        assertThat(n2.epoch()).isGreaterThanOrEqualTo(2);
+        // The old one comes back as what it is now.
+        ElectionNode again = start("n1");
+        awaitMembers(again, 2);
+        await().during(Duration.ofMillis(600)).until(() -> n2.isMaster() && !again.isMaster());
+    }
+
+    @Test
+    void aDemotionLeavesNobodyUntilAPromotion() {
+        startBoth();
+
+        OperatorAction demotion = n2.order(Kind.DEMOTE, "n1");
+
+        assertThat(demotion.result()).isEqualTo(Result.DONE);
+        assertThat(n1.isMaster()).isFalse();
+        await().during(Duration.ofMillis(600)).until(() -> !n1.isMaster() && !n2.isMaster());
+        await().until(() -> n1.masterId().equals("nobody"));
+        assertThat(n1.order(Kind.PROMOTE, "n1").result()).isEqualTo(Result.DONE);
+        assertThat(n1.epoch()).isEqualTo(2);
+    }
+
+    @Test
+    void whoCannotFillItGivesItBackToWhomeverWasAppointedBefore() {
+        startBoth();
+        n2.failing = "disk is full";
+
+        OperatorAction action = n1.order(Kind.PROMOTE, "n2");
+
+        assertThat(action.result()).isEqualTo(Result.FAILED);
+        assertThat(action.message()).contains("disk is full").contains("n1 is appointed as before");
+        awaitHeld(n1);
+        assertThat(n1.epoch()).isEqualTo(3);
+        await().during(Duration.ofMillis(600)).until(() -> n1.isMaster() && !n2.isMaster());
+        await().untilAsserted(() -> assertThat(n1.election().history())
+                .extracting(MasterChange::cause)
+                .last()
+                .asString()
+                .contains("hand-over by n2"));
+    }
+
+    @Test
+    void theFirstNodeThatCannotFillItWaitsForAnOperatorInsteadOfTryingForEver() {
+        n1 = add("n1");
+        n1.failing = "no licence";
+
+        n1.start();
+
+        await().until(() -> n1.events.size() == 2);
+        await().during(Duration.ofMillis(800)).until(() -> n1.events.size() == 2);
+        n1.failing = null;
+        await().until(() -> n1.masterId().equals("nobody"));
+        assertThat(n1.order(Kind.PROMOTE, "n1").result()).isEqualTo(Result.DONE);
+        assertThat(n1.isMaster()).isTrue();
+    }
+
+    @Test
+    void theAppointedMasterCannotBeDrainedSinceNobodyWouldReplaceIt() {
+        startBoth();
+
+        assertThat(n2.order(Kind.DRAIN, "n1"))
+                .satisfies(action -> assertThat(action.result()).isEqualTo(Result.REFUSED))
+                .satisfies(action -> assertThat(action.message()).contains("promote another node first"));
+        assertThat(n2.order(Kind.DRAIN, "n2").result()).isEqualTo(Result.DONE);
+    }
+
+    @Test
+    void anAppointmentSurvivesAStoreThatComesBackEmpty() {
+        startBoth();
+        assertThat(n1.order(Kind.PROMOTE, "n2").result()).isEqualTo(Result.DONE);
+        nodes.empty();
+
+        await().until(() -> n2.epoch() >= 3);
+        assertThat(n1.isMaster()).isFalse();
+        assertThat(n1.events).hasSize(2);
+    }
+}

@@ -1,0 +1,66 @@
+package org.hatask.internal.coordination.memory;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Duration;
+import org.hatask.internal.cluster.Node;
+import org.hatask.internal.coordination.Answer;
+import org.hatask.internal.coordination.ElectionNode;
+import org.hatask.internal.coordination.MasterElectionConformanceTest;
+import org.hatask.internal.coordination.Write;
+
+class MemoryElectionTest extends MasterElectionConformanceTest<ElectionNode> {
+
+    private final MemoryNodes nodes = new MemoryNodes();
+
+    @Override
+    protected ElectionNode.Strategy strategy() {
+        return ElectionNode.OLDEST;
+    }
+
+    @Override
+    protected ElectionNode newNode(Node node, Duration session, ElectionNode.Strategy strategy) {
+        return nodes.add(node, strategy, false);
+    }
+
+    @Override
+    protected Duration session() {
+        return Duration.ofSeconds(1);
+    }
+
+    @Override
+    protected String lossWithoutStore() {
+        return "lost its session|its lease ended"; // In memory they end in the same moment.
+    }
+
+    @Override
+    protected void stopStore() {
+        nodes.cutAll();
+    }
+
+    @Override
+    protected void restartStore() {
+        nodes.restoreAll();
+    }
+
+    @Override
+    protected void emptyStore() {
+        nodes.empty();
+    }
+
+    @Override
+    protected void closeStore() {
+        nodes.close();
+    }
+
+    @Override
+    protected void endSession(ElectionNode node) {
+        nodes.endSession(node);
+    }
+
+    @Override
+    protected void unseat(ElectionNode master, ElectionNode other) {
+        assertThat(other.write(Write.delete(paths.master(), Write.ANY)))
+                .isIn(Answer.Result.DONE, Answer.Result.MISSING);
+    }
+}

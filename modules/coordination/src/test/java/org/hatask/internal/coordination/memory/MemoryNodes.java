@@ -1,0 +1,54 @@
+package org.hatask.internal.coordination.memory;
+
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.hatask.internal.cluster.Node;
+import org.hatask.internal.coordination.ElectionNode;
+import org.hatask.internal.coordination.Write;
+
+/** Nodes that find each other in this process, so that nobody waits for the end of a session. */
+final class MemoryNodes implements AutoCloseable {
+
+    private final MemoryServer server = new MemoryServer();
+    private final Map<ElectionNode, MemoryStore> stores = new LinkedHashMap<>();
+
+    /** Not started. */
+    ElectionNode add(Node node, ElectionNode.Strategy strategy, boolean operated) {
+        MemoryStore store = new MemoryStore("test", server);
+        ElectionNode added = new ElectionNode(node, store, strategy, operated);
+        stores.put(added, store);
+        return added;
+    }
+
+    void endSession(ElectionNode node) {
+        stores.get(node).endSession();
+    }
+
+    void cutAll() {
+        stores.values().forEach(MemoryStore::cut);
+    }
+
+    void restoreAll() {
+        stores.values().forEach(MemoryStore::restore);
+    }
+
+    /** They come back to a server that has lost everything. */
+    void empty() {
+        cutAll();
+        try (MemoryStore stranger = new MemoryStore("test", server)) {
+            List<Write> deletions = server.contents().records().keySet().stream()
+                    .sorted(Comparator.reverseOrder())
+                    .map(path -> Write.delete(path, Write.ANY))
+                    .toList();
+            server.write(server.open(stranger), deletions);
+        }
+        restoreAll();
+    }
+
+    @Override
+    public void close() {
+        stores.keySet().forEach(ElectionNode::close);
+    }
+}

@@ -1,0 +1,50 @@
+package org.hatask.internal.coordination.memory;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import org.hatask.internal.coordination.Store;
+import org.hatask.internal.coordination.StoreConformanceTest;
+import org.hatask.internal.coordination.StoreSession;
+import org.hatask.internal.coordination.Write;
+import org.junit.jupiter.api.Test;
+
+class MemoryStoreTest extends StoreConformanceTest {
+
+    private final MemoryServer server = new MemoryServer();
+
+    @Override
+    protected Store newStore(String nodeId) {
+        MemoryStore store = new MemoryStore("test", server);
+        store.start();
+        return store;
+    }
+
+    @Override
+    protected void close(Store store) {
+        ((MemoryStore) store).close();
+    }
+
+    @Override
+    protected void endSession(Store store) {
+        ((MemoryStore) store).endSession();
+    }
+
+    @Test
+    void whoIsCutOffHasNoSessionBeforeThatIsOver() throws Exception {
+        MemoryStore a = (MemoryStore) connect("a");
+        Store b = connect("b");
+        StoreSession former = session(a);
+        String own = a.paths().members() + "/a";
+        write(a, Write.createOwned(own, text("x")));
+
+        a.cut();
+
+        assertThat(former.holds()).isFalse();
+        assertThat(read(b, own)).isNull();
+        assertThat(onLoop(a, a::session)).isNull();
+        a.restore();
+        await().until(() -> a.session() != null);
+        assertThat(session(a).id()).isNotEqualTo(former.id());
+    }
+}

@@ -1,0 +1,109 @@
+package org.hatask.internal.execute;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Estimates for one {@link Drain} how long a call takes, from the finished and the running attempts of its task on this node.
+ *
+ * <p>Some tasks are quick or slow depending on their arguments. Once a task has been slow during the drain, its calls are therefore also
+ * told apart by their arguments. Thread-safe.
+ */
+final class CallEstimates {
+
+    /** An attempt that takes at least this long is slow. */
+    static final Duration QUICK = Duration.ofMillis(500);
+
+    private static final int MOST_QUICK_CALLS = 4096;
+
+    /**
+     * @param longest the longest duration to expect
+     * @param mayBeQuick whether the call is probably quick, or too little is known to call it slow
+     */
+    record Estimate(Duration longest, boolean mayBeQuick) {}
+
+    private record Call(String task, int argumentsHash) {
+
+        static Call of(Attempt attempt) {
+            return new Call(attempt.task().name(), attempt.argumentsHash());
+        }
+    }
+
+    private final Set<RunningAttempt> running;
+    private final Function<String, @Nullable LastDurations> durations;
+    private final Duration unknown;
+    private final Set<Call> quickCalls = ConcurrentHashMap.newKeySet();
+    private final Set<Call> slowCalls = ConcurrentHashMap.newKeySet();
+
+    /** The longest slow attempt of each task during the drain. Many quick calls would push it out of the recent durations. */
+    private final Map<String, Duration> slowTasks = new ConcurrentHashMap<>();
+
+    /** The attempts that were running when the drain started. */
+    private final Set<Attempt> initial;
+
+    /** The tasks with a slow attempt that started during the drain. Further slow calls of these tasks are likely. */
+    private final Set<String> slowAgain = ConcurrentHashMap.newKeySet();
+
+    /** @param unknown the duration to assume for a task that has never succeeded on this node */
+    CallEstimates(Set<RunningAttempt> running, Function<String, @Nullable LastDurations> durations, Duration unknown) {
+        this.running = running;
+        this.durations = durations;
+        this.unknown = unknown;
+        this.initial = running.stream().map(RunningAttempt::details).collect(Collectors.toSet());
+    }
+
+    void succeeded(Attempt attempt, Duration took) {
+        if (took.compareTo(QUICK) >= 0) {
+            markSlow(attempt, took);
+        } else if (quickCalls.size() < MOST_QUICK_CALLS) {
+            quickCalls.add(Call.of(attempt));
+        }
+    }
+
+    private void markSlow(Attempt attempt, Duration took) {
+        slowCalls.add(Call.of(attempt));
+        slowTasks.merge(attempt.task().name(), took, CallEstimates::longer);
+        if (!initial.contains(attempt)) {
+            slowAgain.add(attempt.task().name());
+        }
+    }
+
+    private static Duration longer(Duration a, Duration b) {
+        return a.compareTo(b) >= 0 ? a : b;
+    }
+
+    Estimate of(Attempt attempt) {
+        Call call = Call.of(attempt);
+        List<RunningAttempt> slow = running.stream()
+                .filter(entry -> entry.taskName().equals(call.task())
+                        && entry.runningFor().compareTo(QUICK) >= 0)
+                .toList();
+        slow.forEach(entry -> markSlow(entry.details(), entry.runningFor()));
+        if (slowTasks.containsKey(call.task()) && quickCalls.contains(call) && !slowCalls.contains(call)) {
+            return new Estimate(QUICK, true);
+        }
+        LastDurations last = durations.apply(call.task());
+        Duration finished = last == null ? null : last.sorted().percentile(100);
+        // One long job must not hold the calls of a task that is usually quick.
+        Duration median = last == null ? null : last.sorted().percentile(50);
+        Duration longest = median != null && median.compareTo(QUICK) < 0 && !slowAgain.contains(call.task())
+                ? median
+                : longer(finished == null ? unknown : finished, slowTasks.getOrDefault(call.task(), Duration.ZERO));
+        // The first call of a task is often slow only because the JVM is cold.
+        boolean quickBefore = last == null || last.count() < 2 || last.newest().compareTo(QUICK) < 0;
+        return new Estimate(longest, slow.isEmpty() && quickBefore);
+    }
+
+    /** Returns the 90th percentile of the task's recent durations, or null if the task has never succeeded on this node. */
+    @Nullable
+    Duration usual(String task) {
+        LastDurations last = durations.apply(task);
+        return last == null ? null : last.sorted().percentile(90);
+    }
+}

@@ -1,0 +1,220 @@
+package org.hatask.internal.execute;
+
+import java.lang.management.ManagementFactory;
+import java.lang.management.ThreadInfo;
+import java.lang.reflect.Method;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+import org.springframework.util.ClassUtils;
+
+/**
+ * Finds the deadlocks between a task and its caller that {@link Nesting} cannot prevent: waits for a lock, for the connections of a pool, and for
+ * threads when a task makes its calls on threads of its own.
+ *
+ * <p>Any thread may register a call. Only the watchdog thread calls {@link #check}.
+ */
+final class DeadlockDetector {
+
+    /** The time between two checks. */
+    static final Duration INTERVAL = Duration.ofMillis(500);
+
+    private static final String HIKARI_SOURCE = "com.zaxxer.hikari.HikariDataSource";
+
+    /** The public methods in which a thread waits for the work of another thread. */
+    private static final Map<String, Set<String>> JOINS = Map.of(
+            "java.util.concurrent.CompletableFuture", Set.of("get", "join"),
+            "java.util.concurrent.FutureTask", Set.of("get"),
+            "java.util.concurrent.ForkJoinTask", Set.of("get", "join", "invoke"),
+            "java.lang.Thread", Set.of("join"),
+            "reactor.core.publisher.Mono", Set.of("block", "blockOptional"),
+            "reactor.core.publisher.Flux", Set.of("blockFirst", "blockLast"));
+
+    /** HTTP clients wait for their responses in the same methods. */
+    private static final List<String> HTTP_CLIENTS =
+            List.of("jdk.internal.net.http.", "org.springframework.http.client.");
+
+    /**
+     * How many checks a pool must stay exhausted before a task fails whose caller is not one of the holders. That caller may be a
+     * transaction on another node, but the holders may also just wait for slow tasks.
+     */
+    private static final int UNPROVEN_CHECKS = 6;
+
+    /** A direct call that this node has made and that has not finished. */
+    private static final class OpenCall {
+
+        private final Thread caller = Thread.currentThread();
+        private final List<Object> resources;
+
+        OpenCall(List<Object> resources) {
+            this.resources = resources;
+        }
+    }
+
+    private final Set<OpenCall> calls = ConcurrentHashMap.newKeySet();
+
+    private final boolean virtualThreads;
+
+    /** The calls that were open at the previous check. */
+    private Set<OpenCall> formerCalls = Set.of();
+
+    /** The calls that held all connections of a pool at the previous check. */
+    private Set<OpenCall> formerHolders = Set.of();
+
+    /** The number of consecutive checks that found these holders again. */
+    private int stalledChecks;
+
+    /** Positive for a few checks after a deadlock. The next callers in the queue of the pool usually cause the same deadlock. */
+    private int alertChecks;
+
+    DeadlockDetector(boolean virtualThreads) {
+        this.virtualThreads = virtualThreads;
+    }
+
+    /**
+     * Registers a call of the current thread.
+     *
+     * @param resources the keys of the resources that its transaction holds
+     * @return the action to run when the call has finished
+     */
+    Runnable register(List<Object> resources) {
+        OpenCall call = new OpenCall(resources);
+        calls.add(call);
+        return () -> calls.remove(call);
+    }
+
+    void check(Collection<RunningAttempt> running, Collection<FairPool> pools) {
+        if (calls.isEmpty()) {
+            formerCalls = Set.of();
+            return;
+        }
+        running.forEach(DeadlockDetector::checkLock);
+        checkConnections(running);
+        // A task that waits for a call of its helper thread leaves that call open from one check to the next.
+        boolean callIsStuck = formerCalls.stream().anyMatch(calls::contains);
+        formerCalls = Set.copyOf(calls);
+        pools.forEach(pool -> pool.startBeyondLimit(thread -> callIsStuck && isJoining(thread)));
+    }
+
+    @SuppressWarnings("deprecation") // Thread.threadId() needs Java 19.
+    private static void checkLock(RunningAttempt attempt) {
+        Thread thread = attempt.thread();
+        if (thread == null
+                || attempt.stopped() != null
+                || attempt.blockedCallers().isEmpty()
+                || attempt.runningFor().compareTo(INTERVAL) < 0) {
+            return;
+        }
+        ThreadInfo info = ManagementFactory.getThreadMXBean().getThreadInfo(thread.getId());
+        if (info != null
+                && info.getThreadState() != Thread.State.TIMED_WAITING
+                && attempt.blockedCallers().stream().anyMatch(caller -> caller.getId() == info.getLockOwnerId())) {
+            attempt.stopDeadlocked("it waits for the lock " + info.getLockName() + ", which its caller holds on thread "
+                    + info.getLockOwnerName() + ". A task runs on another thread than its caller."
+                    + " Call it outside the lock, and not while Spring creates a bean.");
+            attempt.lockCycle().complete(null);
+        }
+    }
+
+    private void checkConnections(Collection<RunningAttempt> running) {
+        Set<OpenCall> before = formerHolders;
+        Set<OpenCall> holders = holdersOfExhaustedPools();
+        formerHolders = holders;
+        stalledChecks = holders.isEmpty() || !holders.equals(before) ? 0 : stalledChecks + 1;
+        alertChecks = Math.max(0, alertChecks - 1);
+        if (stalledChecks == 0) {
+            return;
+        }
+        List<Thread> holding = holders.stream().map(call -> call.caller).toList();
+        for (RunningAttempt attempt : running) {
+            Thread thread = attempt.thread();
+            boolean awaited = (stalledChecks >= UNPROVEN_CHECKS || alertChecks > 0) && !attempt.isDurable()
+                    || attempt.blockedCallers().stream().anyMatch(holding::contains);
+            if (thread != null && awaited && isWaitingForConnection(thread)) {
+                alertChecks = UNPROVEN_CHECKS;
+                attempt.stopDeadlocked("it waits for a database connection, and all connections of the pool are held by"
+                        + " callers that wait for tasks. Call tasks outside transactions and set spring.jpa.open-in-view=false,"
+                        + " or make the pool larger than the number of such callers.");
+                if (virtualThreads) {
+                    // HikariCP can spin forever if a connection is returned while interrupted virtual threads still
+                    // count as waiting.
+                    return;
+                }
+            }
+        }
+    }
+
+    /** Returns the calls whose waiting callers together hold every connection of a pool. */
+    private Set<OpenCall> holdersOfExhaustedPools() {
+        Map<Object, Set<OpenCall>> byResource = new HashMap<>();
+        for (OpenCall call : calls) {
+            call.resources.forEach(
+                    key -> byResource.computeIfAbsent(key, k -> new HashSet<>()).add(call));
+        }
+        Set<OpenCall> holders = new HashSet<>();
+        byResource.forEach((resource, open) -> {
+            Integer size = poolSize(resource);
+            if (size != null
+                    && open.size() >= size
+                    && open.stream()
+                                    .map(call -> call.caller)
+                                    .distinct()
+                                    .filter(DeadlockDetector::isJoining)
+                                    .count()
+                            >= size) {
+                holders.addAll(open);
+            }
+        });
+        return holders;
+    }
+
+    /** Returns the size of a HikariCP pool, Spring Boot's default; null for any other resource. */
+    private static @Nullable Integer poolSize(Object resource) {
+        try {
+            // With open-in-view, an entity manager keeps its connection outside transactions. Its key is the factory.
+            Method ofFactory = resource instanceof DataSource
+                    ? null
+                    : ClassUtils.getMethodIfAvailable(resource.getClass(), "getDataSource");
+            Object pool = ofFactory == null ? resource : ofFactory.invoke(resource);
+            Class<?> hikari =
+                    ClassUtils.forName(HIKARI_SOURCE, resource.getClass().getClassLoader());
+            return pool instanceof DataSource source && source.isWrapperFor(hikari)
+                    ? (Integer) hikari.getMethod("getMaximumPoolSize").invoke(source.unwrap(hikari))
+                    : null;
+        } catch (ReflectiveOperationException | SQLException | RuntimeException e) {
+            return null;
+        }
+    }
+
+    private static boolean isWaitingForConnection(Thread thread) {
+        return isParked(thread)
+                && Arrays.stream(thread.getStackTrace())
+                        .anyMatch(frame -> frame.getClassName().equals(HIKARI_SOURCE)
+                                && frame.getMethodName().equals("getConnection"));
+    }
+
+    /** Returns whether the thread waits for the work of another thread, and not for the response to an HTTP request. */
+    static boolean isJoining(Thread thread) {
+        if (!isParked(thread)) {
+            return false;
+        }
+        List<StackTraceElement> stack = List.of(thread.getStackTrace());
+        return stack.stream().anyMatch(frame -> JOINS.getOrDefault(frame.getClassName(), Set.of())
+                        .contains(frame.getMethodName()))
+                && stack.stream().noneMatch(frame -> HTTP_CLIENTS.stream().anyMatch(frame.getClassName()::startsWith));
+    }
+
+    private static boolean isParked(Thread thread) {
+        Thread.State state = thread.getState();
+        return state == Thread.State.WAITING || state == Thread.State.TIMED_WAITING;
+    }
+}

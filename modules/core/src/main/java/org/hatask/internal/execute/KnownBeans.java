@@ -1,0 +1,123 @@
+package org.hatask.internal.execute;
+
+import java.lang.ref.Reference;
+import java.lang.ref.ReferenceQueue;
+import java.lang.ref.WeakReference;
+import java.util.Collection;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+import org.springframework.aop.framework.AopProxyUtils;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.config.BeanPostProcessor;
+import org.springframework.beans.factory.config.ConfigurableBeanFactory;
+import org.springframework.core.Ordered;
+import org.springframework.core.PriorityOrdered;
+
+/**
+ * Recognizes beans by identity, so that exceptions are serialized without them. As a post-processor it sees beans of every scope and the
+ * products of factory beans, before they are proxied. The singleton registries add the remaining ones, including those of parent
+ * contexts. It creates no bean and keeps none alive. Thread-safe.
+ */
+public final class KnownBeans implements BeanPostProcessor, PriorityOrdered {
+
+    private final BeanFactory factory;
+    private final Set<Identity> beans = ConcurrentHashMap.newKeySet();
+    private final ReferenceQueue<Object> collected = new ReferenceQueue<>();
+
+    /** The number of singletons when the registries were last read completely. */
+    private volatile int singletons = -1;
+
+    public KnownBeans(BeanFactory factory) {
+        this.factory = factory;
+    }
+
+    @Override
+    public int getOrder() {
+        return Ordered.HIGHEST_PRECEDENCE;
+    }
+
+    @Override
+    public Object postProcessBeforeInitialization(Object bean, String name) {
+        add(bean);
+        return bean;
+    }
+
+    @Override
+    public Object postProcessAfterInitialization(Object bean, String name) {
+        add(bean);
+        return bean;
+    }
+
+    /** Returns whether this very object is a bean, or the target of a bean that is a proxy. */
+    public boolean contains(Object object) {
+        addSingletons();
+        return beans.contains(new Identity(object, null));
+    }
+
+    private void addSingletons() {
+        int count = 0;
+        for (BeanFactory each = factory;
+                each instanceof ConfigurableBeanFactory registry;
+                each = registry.getParentBeanFactory()) {
+            count += registry.getSingletonCount();
+        }
+        if (count == singletons) {
+            return;
+        }
+        for (BeanFactory each = factory;
+                each instanceof ConfigurableBeanFactory registry;
+                each = registry.getParentBeanFactory()) {
+            for (String name : registry.getSingletonNames()) {
+                if (registry.isCurrentlyInCreation(name)) {
+                    // Asking for it would create an early reference.
+                    count = -1;
+                } else {
+                    add(registry.getSingleton(name));
+                }
+            }
+        }
+        singletons = count;
+    }
+
+    private void add(@Nullable Object bean) {
+        for (Reference<?> gone = collected.poll(); gone != null; gone = collected.poll()) {
+            beans.remove(gone);
+        }
+        for (Object each = bean;
+                each != null && !isSharedConstant(each);
+                each = AopProxyUtils.getSingletonTarget(each)) {
+            beans.add(new Identity(each, collected));
+        }
+    }
+
+    /** The JDK has one instance of each empty immutable collection, which all code shares. */
+    private static boolean isSharedConstant(Object bean) {
+        String name = bean.getClass().getName();
+        return (name.startsWith("java.util.ImmutableCollections$") || name.startsWith("java.util.Collections$Empty"))
+                && (bean instanceof Collection<?> items && items.isEmpty()
+                        || bean instanceof Map<?, ?> entries && entries.isEmpty());
+    }
+
+    private static final class Identity extends WeakReference<Object> {
+
+        private final int hash;
+
+        Identity(Object object, @Nullable ReferenceQueue<Object> queue) {
+            super(object, queue);
+            this.hash = System.identityHashCode(object);
+        }
+
+        @Override
+        public int hashCode() {
+            return hash;
+        }
+
+        @Override
+        public boolean equals(@Nullable Object other) {
+            Object object = get();
+            return other == this || object != null && other instanceof Identity that && that.refersTo(object);
+        }
+    }
+}

@@ -1,0 +1,45 @@
+package org.hatask.internal.execute;
+
+import java.util.function.Supplier;
+import org.hatask.TaskContext;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tracks the depth of calls: 0 for a call from outside any task, 1 for a call that such a task makes, and so on.
+ *
+ * <p>An attempt queues only behind attempts of its own depth, and those wait only for deeper attempts. So no cycle of waiting attempts can
+ * form, on one node or across nodes.
+ */
+public final class Nesting {
+
+    /** The greatest depth of a call. It ends an endless recursion and bounds the number of threads. */
+    public static final int MAX_DEPTH = 100;
+
+    private static final ThreadLocal<@Nullable Integer> CONTINUED = new ThreadLocal<>();
+
+    private Nesting() {}
+
+    /** Returns the depth of a call that the current thread makes now. */
+    public static int depthOfNextCall() {
+        Integer continued = CONTINUED.get();
+        int inTask = TaskContext.find().orElse(null) instanceof RunningAttempt attempt
+                ? attempt.details().depth() + 1
+                : 0;
+        return continued == null ? inTask : Math.max(continued, inTask);
+    }
+
+    /** Runs work that continues a task on another thread, such as a callback. Its calls have at least this depth. */
+    public static <T extends @Nullable Object> T continueAt(int depth, Supplier<T> work) {
+        Integer outer = CONTINUED.get();
+        CONTINUED.set(depth);
+        try {
+            return work.get();
+        } finally {
+            if (outer == null) {
+                CONTINUED.remove();
+            } else {
+                CONTINUED.set(outer);
+            }
+        }
+    }
+}

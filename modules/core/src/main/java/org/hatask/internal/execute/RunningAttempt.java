@@ -1,0 +1,332 @@
+package org.hatask.internal.execute;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.LongSupplier;
+import org.hatask.Role;
+import org.hatask.StaleEpochException;
+import org.hatask.TaskContext;
+import org.hatask.internal.cluster.FenceFloors;
+import org.hatask.internal.cluster.Mastership;
+import org.hatask.internal.cluster.Partition;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An attempt that this node has taken on, and the context its method sees. Its monitor guards thread and stop: an interrupt
+ * can only reach the thread while it runs this attempt, and never what the thread does next.
+ */
+final class RunningAttempt implements TaskContext, FenceFloors.Source {
+
+    /** Why an attempt was told to stop. */
+    enum Stop {
+        TIMED_OUT,
+        MASTERSHIP_LOST,
+        CALLER_GAVE_UP,
+        CALLER_GONE,
+        DEADLOCKED,
+        SHUTDOWN
+    }
+
+    private final Attempt attempt;
+    private final Mastership mastership;
+    private final LongSupplier nanoTime;
+    private final @Nullable Journal journal;
+    private final long acceptedNanos;
+    private volatile long begunNanos;
+    private volatile boolean begun;
+    private @Nullable Thread thread;
+    private @Nullable Stop stop;
+    private long stoppedNanos;
+    private boolean interrupted;
+    private @Nullable Runnable onStop;
+    private @Nullable Runnable releaseSlot;
+    private final CompletableFuture<Outcome> outcome = new CompletableFuture<>();
+    private final CompletableFuture<Void> lockCycle = new CompletableFuture<>();
+    private volatile String deadlock = "";
+    private volatile List<Thread> blockedCallers = List.of();
+    private volatile @Nullable Throwable engineError;
+    private volatile boolean failedMasterCheck;
+
+    /**
+     * @param journal null when the task is not durable
+     * @param now when it is taken on
+     */
+    RunningAttempt(Attempt attempt, Mastership mastership, LongSupplier nanoTime, @Nullable Journal journal, long now) {
+        this.attempt = attempt;
+        this.mastership = mastership;
+        this.nanoTime = nanoTime;
+        this.journal = journal;
+        this.acceptedNanos = now;
+    }
+
+    /** Its identity counts; its time tells where it stands in a set, cheaper than the object's own hash. */
+    @Override
+    public int hashCode() {
+        return Long.hashCode(acceptedNanos);
+    }
+
+    @Override
+    public boolean equals(Object other) {
+        return this == other;
+    }
+
+    Attempt details() {
+        return attempt;
+    }
+
+    Duration age() {
+        return Duration.ofNanos(nanoTime.getAsLong() - acceptedNanos);
+    }
+
+    /** Since its method was called; zero while it waits for a thread. */
+    Duration runningFor() {
+        return begun ? Duration.ofNanos(nanoTime.getAsLong() - begunNanos) : Duration.ZERO;
+    }
+
+    /** Whether its method was called or is about to be. Once it was told to stop, this stays as it is. */
+    boolean hasBegun() {
+        return begun;
+    }
+
+    /** Completes when the attempt has finished, never exceptionally. */
+    CompletableFuture<Outcome> outcome() {
+        return outcome;
+    }
+
+    /** Sets the action that frees its slot just before the outcome is published. Must be called before the attempt is queued. */
+    void releaseSlotWith(Runnable action) {
+        releaseSlot = action;
+    }
+
+    void complete(Outcome what) {
+        if (releaseSlot != null) {
+            releaseSlot.run();
+        }
+        outcome.complete(what);
+    }
+
+    /** Returns the thread that runs the method now, if any. */
+    synchronized @Nullable Thread thread() {
+        return thread;
+    }
+
+    /** Records that the current thread blocks until this attempt has finished, and with it the threads that wait for the current one. */
+    void blockCurrentThread() {
+        List<Thread> threads = new ArrayList<>();
+        threads.add(Thread.currentThread());
+        if (TaskContext.find().orElse(null) instanceof RunningAttempt parent
+                && parent.thread() == Thread.currentThread()) {
+            threads.addAll(parent.blockedCallers);
+        }
+        blockedCallers = threads;
+    }
+
+    /** Returns the threads of this node that block until this attempt has finished. */
+    List<Thread> blockedCallers() {
+        return blockedCallers;
+    }
+
+    /** Stops the attempt because it can never continue. */
+    void stopDeadlocked(String reason) {
+        if (stopped() == null) {
+            deadlock = "Task " + attempt + " was stopped to end a deadlock: " + reason;
+            stop(Stop.DEADLOCKED);
+        }
+    }
+
+    /** Returns the message of the deadlock for which the attempt was stopped. */
+    String deadlock() {
+        return deadlock;
+    }
+
+    /** Completes when the attempt is found waiting for a lock of its caller. An interrupt does not end such a wait. */
+    CompletableFuture<Void> lockCycle() {
+        return lockCycle;
+    }
+
+    /** Records an error of the engine's own code, without allocating memory. The watchdog then finishes the attempt. */
+    void engineFailed(Throwable error) {
+        engineError = error;
+    }
+
+    @Nullable
+    Throwable engineError() {
+        return engineError;
+    }
+
+    @Override
+    public boolean isDurable() {
+        return journal != null;
+    }
+
+    @Override
+    public Optional<Instant> scheduledTime() {
+        return journal == null ? ScheduledTimes.in(attempt.taskId()) : journal.scheduledTime();
+    }
+
+    boolean isForMaster() {
+        return attempt.task().role() == Role.MASTER;
+    }
+
+    boolean isForMasterOf(Partition partition) {
+        return isForMaster() && attempt.partition().equals(partition);
+    }
+
+    boolean isOverdue(long now) {
+        return now - attempt.deadlineNanos() >= 0;
+    }
+
+    /** The calling thread begins the method; false when it was stopped before. */
+    synchronized boolean begin(long now) {
+        if (stop != null) {
+            return false;
+        }
+        thread = Thread.currentThread();
+        begunNanos = now;
+        begun = true;
+        return true;
+    }
+
+    /** The calling thread has ended the method; takes back an interrupt that came from here. */
+    synchronized void end() {
+        thread = null;
+        if (interrupted) {
+            interrupted = false;
+            Thread.interrupted();
+        }
+    }
+
+    /** Tells it to stop; the first reason counts. */
+    void stop(Stop reason) {
+        Runnable action;
+        synchronized (this) {
+            if (stop != null) {
+                return;
+            }
+            stop = reason;
+            stoppedNanos = nanoTime.getAsLong();
+            action = onStop;
+            if (thread != null) {
+                interrupted = true;
+                thread.interrupt();
+            }
+        }
+        if (action != null) {
+            action.run();
+        }
+    }
+
+    /** What to do when it is told to stop, for a method that goes on after it has returned; at once if it was told already. */
+    void onStop(Runnable action) {
+        synchronized (this) {
+            onStop = action;
+            if (stop == null) {
+                return;
+            }
+        }
+        action.run();
+    }
+
+    /** Whether it was told to stop so long ago that nobody should wait for it to do so. */
+    synchronized boolean isDeaf(Duration grace) {
+        return stop != null && nanoTime.getAsLong() - stoppedNanos >= grace.toNanos();
+    }
+
+    synchronized @Nullable Stop stopped() {
+        return stop;
+    }
+
+    /**
+     * Returns why the attempt has no outcome of its own, or null if it has one. Must be called as soon as the method has finished. A
+     * method may notice the end of the mastership before the interrupt arrives, by a failed check or by any exception.
+     */
+    @Nullable
+    Stop stoppedAtFinish(boolean threw) {
+        Stop reason = stopped();
+        return reason == null && (failedMasterCheck || threw && hasLostMastership()) ? Stop.MASTERSHIP_LOST : reason;
+    }
+
+    private boolean hasLostMastership() {
+        return isForMaster() && !mastership.isHeld(attempt.partition(), attempt.epoch());
+    }
+
+    @Override
+    public String taskName() {
+        return attempt.task().name();
+    }
+
+    @Override
+    public String taskId() {
+        return attempt.taskId();
+    }
+
+    @Override
+    public int attempt() {
+        return attempt.number();
+    }
+
+    @Override
+    public OptionalLong epoch() {
+        return attempt.epoch() == 0 ? OptionalLong.empty() : OptionalLong.of(attempt.epoch());
+    }
+
+    @Override
+    public String partition() {
+        return attempt.partition().isCluster() ? "" : attempt.partition().toString();
+    }
+
+    @Override
+    public Duration remaining() {
+        return Duration.ofNanos(Math.max(0, attempt.deadlineNanos() - nanoTime.getAsLong()));
+    }
+
+    @Override
+    public String callerNode() {
+        return attempt.callerNode();
+    }
+
+    @Override
+    public boolean isCancelled() {
+        return stopped() != null;
+    }
+
+    @Override
+    public void progress(String text) {
+        if (journal != null) {
+            journal.progress(text);
+        }
+    }
+
+    @Override
+    public <T> Optional<T> checkpoint(Class<T> type) {
+        return journal == null ? Optional.empty() : journal.checkpoint(type);
+    }
+
+    @Override
+    public void saveCheckpoint(Object value) {
+        if (journal == null) {
+            TaskContext.super.saveCheckpoint(value);
+        } else {
+            journal.saveCheckpoint(value);
+        }
+    }
+
+    @Override
+    public FenceFloors fenceFloors() {
+        return mastership.fenceFloors();
+    }
+
+    @Override
+    public void checkMaster() {
+        if (hasLostMastership()) {
+            failedMasterCheck = true;
+            throw new StaleEpochException("Task " + attempt + " runs for the master of " + attempt.partition()
+                    + " in epoch " + attempt.epoch() + ", which this node no longer holds for certain");
+        }
+    }
+}

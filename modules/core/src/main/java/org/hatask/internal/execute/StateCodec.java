@@ -1,0 +1,271 @@
+package org.hatask.internal.execute;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.io.JsonStringEncoder;
+import java.io.IOException;
+import java.lang.reflect.Parameter;
+import java.lang.reflect.Type;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+import org.hatask.RemoteTaskException;
+import org.hatask.TaskArgumentException;
+import org.hatask.TaskResultException;
+import org.hatask.internal.codec.NotPortableException;
+import org.hatask.internal.codec.StateFormat;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Values travel by their state, see {@link StateFormat}. */
+public final class StateCodec implements ArgumentCodec {
+
+    private static final Logger log = LoggerFactory.getLogger(StateCodec.class);
+
+    /** What a message needs beside its arguments or its result: names, signature and seal. */
+    private static final int ENVELOPE = 16 * 1024;
+
+    /** Of an exception's text, where more does not travel than that. */
+    private static final int MAX_TEXT = 8192;
+
+    /** Of a class, in whatever language it was written. */
+    private static final Pattern TYPE_NAME = Pattern.compile("[\\p{L}\\p{N}_$.\\-/]{1,1024}");
+
+    private static final JsonFactory TEXTS = new JsonFactory();
+
+    private final StateFormat format;
+    private final Map<String, Forms> forms = new ConcurrentHashMap<>();
+
+    /** How the values of one task are written, made once. */
+    private record Forms(
+            StateFormat.Values arguments,
+            StateFormat.Values result,
+            StateFormat.Values checkpoint,
+            StateFormat.Values errors) {}
+
+    /**
+     * @param maxMessageSize bytes of the largest message between nodes, which bounds what travels
+     * @param packages of the application: values may be of any class in them and below, whatever is declared
+     * @param isBean recognizes the objects that are left out of exceptions
+     */
+    public StateCodec(int maxMessageSize, Collection<String> packages, Predicate<Object> isBean) {
+        this.format = new StateFormat(maxMessageSize - ENVELOPE, packages, isBean);
+    }
+
+    /** Creates a codec for use without an application context. */
+    public StateCodec(int maxMessageSize, Collection<String> packages) {
+        this(maxMessageSize, packages, value -> false);
+    }
+
+    private Forms forms(TaskDefinition task) {
+        Forms known = forms.get(task.name());
+        return known != null ? known : forms.computeIfAbsent(task.name(), name -> makeForms(task));
+    }
+
+    private Forms makeForms(TaskDefinition task) {
+        Class<?> home = task.method().getDeclaringClass();
+        Map<String, Type> arguments = new LinkedHashMap<>();
+        Parameter[] parameters = task.method().getParameters();
+        for (int i = 0; i < parameters.length; i++) {
+            arguments.put(parameters[i].getName(), task.parameterTypes().get(i));
+        }
+        Map<String, Type> error = new LinkedHashMap<>();
+        error.put("types", String[].class);
+        error.put("text", String.class);
+        error.put("exception", Throwable.class);
+        List<Type> signature = signature(task);
+        return new Forms(
+                format.values(arguments, home, signature),
+                format.values(isVoid(task) ? Map.of() : Map.of("result", task.resultType()), home, signature),
+                format.values(Map.of("checkpoint", Object.class), home, signature),
+                format.values(error, home, signature));
+    }
+
+    private static List<Type> signature(TaskDefinition task) {
+        List<Type> types = new ArrayList<>(task.parameterTypes());
+        if (!isVoid(task)) {
+            types.add(task.resultType());
+        }
+        return types;
+    }
+
+    private static boolean isVoid(TaskDefinition task) {
+        return task.resultType() == void.class || task.resultType() == Void.class;
+    }
+
+    // Arguments
+
+    @Override
+    public byte[] writeArguments(TaskDefinition task, @Nullable Object[] arguments) {
+        try {
+            return forms(task).arguments().write(arguments);
+        } catch (NotPortableException e) {
+            throw new TaskArgumentException(
+                    "Task " + task + " was not started on any node, as what it gets cannot travel: " + e.getMessage()
+                            + ".",
+                    e);
+        }
+    }
+
+    @Override
+    public @Nullable Object[] readArguments(TaskDefinition task, byte[] json) {
+        try {
+            return forms(task).arguments().read(json, null);
+        } catch (NotPortableException e) {
+            throw new CodecException(
+                    "The arguments of task " + task + " do not fit its parameters: " + e.getMessage(), e);
+        }
+    }
+
+    @Override
+    public boolean mayBeShared(@Nullable Object value) {
+        return format.isImmutable(value);
+    }
+
+    // Results
+
+    @Override
+    public byte[] writeResult(TaskDefinition task, @Nullable Object result) {
+        if (isVoid(task)) {
+            return new byte[0];
+        }
+        try {
+            return forms(task).result().write(result);
+        } catch (NotPortableException e) {
+            log.debug("The result of task {} is lost", task, e);
+            return writeLostResult("Task " + task + " was executed and is not executed again, but what it returned"
+                    + " cannot travel: " + e.getMessage() + ".");
+        }
+    }
+
+    /** A text, while all results are arrays. */
+    @Override
+    public byte[] writeLostResult(String why) {
+        byte[] quoted = JsonStringEncoder.getInstance().quoteAsUTF8(why);
+        return ByteBuffer.allocate(quoted.length + 2)
+                .put((byte) '"')
+                .put(quoted)
+                .put((byte) '"')
+                .array();
+    }
+
+    private static String lost(byte[] json) {
+        try (JsonParser parser = TEXTS.createParser(json)) {
+            return String.valueOf(parser.nextTextValue());
+        } catch (IOException e) {
+            return "What the task returned is lost";
+        }
+    }
+
+    @Override
+    public @Nullable Object readResult(TaskDefinition task, byte[] json) {
+        if (json.length == 0) {
+            return null;
+        }
+        if (json[0] == '"') {
+            throw new TaskResultException(lost(json), null);
+        }
+        try {
+            return isVoid(task) ? null : forms(task).result().read(json, null)[0];
+        } catch (NotPortableException e) {
+            throw new TaskResultException(
+                    "Task " + task
+                            + " was executed and is not executed again, but what it returned cannot be read here: "
+                            + e.getMessage() + ".",
+                    e);
+        }
+    }
+
+    // Checkpoints
+
+    @Override
+    public byte[] writeCheckpoint(TaskDefinition task, Object value) {
+        try {
+            return forms(task).checkpoint().write(value);
+        } catch (NotPortableException e) {
+            throw new CodecException("The checkpoint of task " + task + " cannot be kept: " + e.getMessage(), e);
+        }
+    }
+
+    @Override
+    public <T> T readCheckpoint(TaskDefinition task, byte[] json, Class<T> type) {
+        try {
+            StateFormat.Values form =
+                    format.values(Map.of("checkpoint", type), task.method().getDeclaringClass(), signature(task));
+            return type.cast(form.read(json, null)[0]);
+        } catch (NotPortableException | ClassCastException e) {
+            throw new CodecException(
+                    "The checkpoint of task " + task + " is no " + type.getName() + ": " + e.getMessage(), e);
+        }
+    }
+
+    // Errors
+
+    @Override
+    public byte[] writeError(TaskDefinition task, Outcome.Failed failure) {
+        StateFormat.Values errors = forms(task).errors();
+        Throwable error = failure.error();
+        String[] types = failure.typeNames().toArray(String[]::new);
+        try {
+            return errors.write(types, text(error), error);
+        } catch (NotPortableException e) {
+            log.debug("An exception travels as its text alone", e);
+        }
+        try {
+            return errors.write(types, text(error), null);
+        } catch (NotPortableException e) {
+            throw new IllegalStateException("Texts can always be written", e);
+        }
+    }
+
+    /** An exception may have a message that fails. */
+    private static @Nullable String text(Throwable error) {
+        try {
+            String text = error.getMessage();
+            return text == null || text.length() <= MAX_TEXT ? text : text.substring(0, MAX_TEXT) + "…";
+        } catch (RuntimeException e) {
+            return null;
+        }
+    }
+
+    @Override
+    public Outcome.Failed readError(TaskDefinition task, byte[] json, String nodeId) {
+        @Nullable Object[] parts;
+        try {
+            parts = forms(task).errors().readErrors(json, nodeId);
+        } catch (NotPortableException e) {
+            throw new CodecException("The error of task " + task + " from node " + nodeId + " cannot be read", e);
+        }
+        List<String> types = typeNames((String[]) parts[0]);
+        if (types.isEmpty()) {
+            throw new CodecException("The error of task " + task + " from node " + nodeId + " has no type", null);
+        }
+        if (parts[2] instanceof Throwable error && error.getClass().getName().equals(types.get(0))) {
+            return new Outcome.Failed(error, types);
+        }
+        RemoteTaskException remote = new RemoteTaskException(
+                "Task " + task + " failed on node " + nodeId + " with " + types.get(0)
+                        + (parts[1] == null ? "" : ": " + parts[1]),
+                nodeId,
+                types,
+                parts[2] instanceof RemoteTaskException unknown ? unknown.getCause() : null);
+        return new Outcome.Failed(remote, types);
+    }
+
+    /** Of classes, in whatever language they were written; none when one is something else. */
+    private static List<String> typeNames(String @Nullable [] names) {
+        boolean areNames = names != null
+                && Arrays.stream(names)
+                        .allMatch(
+                                name -> name != null && TYPE_NAME.matcher(name).matches());
+        return names != null && areNames ? List.of(names) : List.of();
+    }
+}

@@ -1,0 +1,831 @@
+package org.hatask.internal.execute;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.hatask.HaException;
+import org.hatask.Role;
+import org.hatask.TaskContext;
+import org.hatask.internal.cluster.Mastership;
+import org.hatask.internal.cluster.Node;
+import org.hatask.internal.cluster.Partition;
+import org.hatask.internal.supervision.Heap;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs the attempts of this node, of other nodes and of durable tasks, all in the same way and never on the caller's thread. They differ only
+ * in the limit that applies to them; see {@link TaskThreads}.
+ *
+ * <p>Every attempt is entered into {@link #running} <em>before</em> it is admitted. Whoever forbids something (a drain, the
+ * end of a mastership) first makes the condition true that admission checks, and then goes through the running ones: so an
+ * attempt either is refused or is found. A watchdog goes through them twenty times a second and stops what is overdue.
+ */
+public final class TaskExecutor implements AutoCloseable {
+
+    private static final Logger log = LoggerFactory.getLogger(TaskExecutor.class);
+    private static final long WATCH_MILLIS = 50;
+    private static final long DRAIN_POLL_MILLIS = 2;
+    private static final int RUNS_KEPT = 64;
+
+    private final Mastership mastership;
+    private final MasterAdmission masterTasks;
+    private final Supplier<Node> self;
+    private final TaskInvoker invoker;
+    private final LongSupplier nanoTime;
+    private final ExecutorSettings settings;
+    private final TaskThreads threads;
+    private final ThreadState threadState;
+    private final DeadlockDetector deadlocks;
+    private final Thread watchdog;
+    private final Drains drains;
+    private final CallerContext callerContext;
+
+    /**
+     * For what the application hangs on its futures, which may block: a thread for each of those that do, none otherwise. Not
+     * closed, as attempts that were begun before are still told to stop afterwards.
+     */
+    private final ExecutorService cancellations = Executors.newCachedThreadPool(new DaemonThreads("ha-cancel-"));
+
+    private final Set<RunningAttempt> running = ConcurrentHashMap.newKeySet();
+
+    /**
+     * Counts the attempts of other nodes from admission to finish, including futures that hold no thread. Nested attempts are exempt: their
+     * parents might have used up the count. The limits of the link bound them.
+     */
+    private final Shares admitted;
+
+    private final Map<String, Pace> paces = new ConcurrentHashMap<>();
+    private final Map<String, LastDurations> runs = new ConcurrentHashMap<>();
+    private final TaskObserver observer;
+    private volatile boolean closed;
+    private volatile @Nullable String suspicion;
+
+    /**
+     * How fast a task is executed.
+     *
+     * @param completed attempts of other nodes that have finished
+     * @param abandoned attempts of this node that still run although their callers have stopped waiting
+     */
+    private record Pace(LongAdder completed, BusyEstimate busy, AtomicInteger abandoned) {}
+
+    /** Wraps the call of a task's method. */
+    public interface Decorator {
+
+        /** Returns the call to make instead of {@code call}, which invokes the method with these arguments. */
+        Callable<@Nullable Object> decorate(@Nullable Object[] arguments, Callable<@Nullable Object> call);
+    }
+
+    /**
+     * @param self this node
+     * @param nanoTime monotonic clock, the one of the attempts' deadlines
+     * @param observer told of every attempt that begins here
+     * @param callerContext what tasks know of their caller beside the arguments
+     */
+    public TaskExecutor(
+            ExecutorSettings settings,
+            Mastership mastership,
+            Supplier<Node> self,
+            TaskInvoker invoker,
+            LongSupplier nanoTime,
+            TaskObserver observer,
+            CallerContext callerContext) {
+        this.observer = observer;
+        this.callerContext = callerContext;
+        this.mastership = mastership;
+        this.masterTasks = new MasterAdmission(mastership);
+        this.self = self;
+        this.invoker = invoker;
+        this.threadState = new ThreadState(invoker.classLoader(), callerContext);
+        this.nanoTime = nanoTime;
+        this.settings = settings;
+        this.admitted =
+                new Shares((int) Math.min((long) settings.threads() + settings.queueCapacity(), Integer.MAX_VALUE));
+        this.threads = new TaskThreads(settings);
+        this.deadlocks = new DeadlockDetector(settings.virtualThreads());
+        this.drains = new Drains(running, runs::get, nanoTime);
+        this.watchdog = new DaemonThreads("ha-watchdog-").newThread(this::watchUntilClosed);
+        this.watchdog.start();
+    }
+
+    /**
+     * Runs the attempt on a thread of the pool. The future completes with what became of it, never exceptionally.
+     *
+     * @param arguments reads them, as part of the execution: the application's types may take long, block and fail there
+     */
+    public CompletableFuture<Outcome> submit(Attempt attempt, Supplier<@Nullable Object[]> arguments) {
+        return submit(attempt, arguments, null);
+    }
+
+    /**
+     * The same for an attempt of a durable task, which does not wait for a thread here: its time would go by, and other nodes may be
+     * idle.
+     *
+     * @param journal where it writes what it says of itself; null when the task is not durable
+     */
+    public CompletableFuture<Outcome> submit(
+            Attempt attempt, Supplier<@Nullable Object[]> arguments, @Nullable Journal journal) {
+        RunningAttempt entry = enter(attempt, journal);
+        if (entry.outcome().isDone()) {
+            return entry.outcome();
+        }
+        String task = entry.taskName();
+        Pace pace = pace(task);
+        boolean counted = journal == null && attempt.depth() == 0;
+        if (counted && !admitted.take(task)) {
+            endUncalled(entry, busy(entry, pace));
+            return entry.outcome();
+        }
+        CompletableFuture<Outcome> ended = entry.outcome().whenComplete((done, error) -> {
+            if (counted) {
+                if (entry.hasBegun()) {
+                    pace.completed().increment();
+                }
+                admitted.giveBack(task);
+            }
+        });
+        TaskThreads.Source source = journal == null ? TaskThreads.Source.REMOTE : TaskThreads.Source.DURABLE;
+        start(entry, threads.pool(source, attempt.depth()), arguments, (read, call) -> call);
+        // A copy, because cancelling the stage itself would skip its action.
+        return ended.copy();
+    }
+
+    /**
+     * Runs an attempt that this node has called itself. It is not refused for a full queue. Cancelling or completing the returned future stops
+     * the attempt.
+     *
+     * <p>If the method returns no future, the current thread must wait for the outcome. Such an attempt starts at once: the number of callers
+     * already limits the number of attempts.
+     *
+     * @return completes with the outcome, or exceptionally with an {@link HaException} if the attempt is in a deadlock with its caller
+     */
+    public CompletableFuture<Outcome> submitLocal(
+            Attempt attempt, Supplier<@Nullable Object[]> arguments, Decorator decorator) {
+        RunningAttempt entry = enter(attempt, null);
+        if (entry.outcome().isDone()) {
+            return entry.outcome();
+        }
+        AtomicInteger abandoned = pace(entry.taskName()).abandoned();
+        boolean blocking = !attempt.task().async();
+        if (blocking) {
+            entry.blockCurrentThread();
+        }
+        CompletableFuture<Outcome> result = entry.outcome().copy();
+        entry.lockCycle().thenRun(() -> result.completeExceptionally(new HaException(entry.deadlock())));
+        result.whenComplete((outcome, error) -> {
+            if (!entry.outcome().isDone()) {
+                abandoned.incrementAndGet();
+                entry.outcome().thenRun(abandoned::decrementAndGet);
+                stopIfOverdue(entry, nanoTime.getAsLong());
+                entry.stop(RunningAttempt.Stop.CALLER_GAVE_UP);
+            }
+        });
+        // An attempt that ignores its interrupt runs on without a caller, so the pool must limit such attempts.
+        boolean atOnce = blocking && attempt.depth() <= TaskThreads.SHALLOW && abandoned.get() < settings.threads();
+        start(entry, atOnce ? null : threads.pool(TaskThreads.Source.LOCAL, attempt.depth()), arguments, decorator);
+        return result;
+    }
+
+    /**
+     * Registers a direct call that the current thread makes, to any node, for the detection of deadlocks.
+     *
+     * @return the action to run when the call has finished
+     */
+    public Runnable registerCall() {
+        return deadlocks.register(threadState.transactionResources());
+    }
+
+    /** @param pool null to start the attempt at once */
+    private void start(
+            RunningAttempt entry,
+            @Nullable FairPool pool,
+            Supplier<@Nullable Object[]> arguments,
+            Decorator decorator) {
+        String task = entry.taskName();
+        Runnable body = () -> execute(entry, arguments, decorator);
+        // What waits for a thread and is told to stop does not begin any more, so nobody need wait for that thread.
+        entry.onStop(() -> {
+            if (!entry.hasBegun()) {
+                if (pool != null) {
+                    pool.remove(task, body);
+                }
+                endUncalled(entry, notStarted(entry));
+            }
+        });
+        boolean taken = true;
+        try {
+            if (pool == null) {
+                threads.start(body);
+            } else if (entry.isDurable()) {
+                // The next durable attempt starts as soon as this outcome is published, and must find the slot free.
+                entry.releaseSlotWith(() -> pool.leave(body));
+                taken = pool.executeNow(task, body);
+            } else {
+                pool.execute(task, body);
+            }
+        } catch (RejectedExecutionException e) {
+            taken = false;
+        }
+        if (!taken) {
+            endUncalled(entry, busy(entry, pace(task)));
+        }
+    }
+
+    private Pace pace(String task) {
+        Pace known = paces.get(task);
+        return known != null
+                ? known
+                : paces.computeIfAbsent(
+                        task,
+                        name -> new Pace(new LongAdder(), new BusyEstimate(nanoTime.getAsLong()), new AtomicInteger()));
+    }
+
+    private Outcome.Refused busy(RunningAttempt entry, Pace pace) {
+        int threads = settings.threads();
+        int others = admitted.of(entry.taskName());
+        int waiting = Math.max(0, others - threads);
+        String what = "node " + self.get().id() + " runs " + Math.min(others, threads) + " calls of it and " + waiting
+                + " more wait";
+        return drains.isShuttingDown()
+                ? new Outcome.Refused(Refusal.DRAINING, what)
+                : new Outcome.Refused(
+                        Refusal.BUSY,
+                        what,
+                        pace.busy()
+                                .comeBackAfter(
+                                        nanoTime.getAsLong(), pace.completed().sum(), waiting));
+    }
+
+    /** Registers the attempt; its outcome is complete on return if this node refuses it. */
+    private RunningAttempt enter(Attempt attempt, @Nullable Journal journal) {
+        long now = nanoTime.getAsLong();
+        RunningAttempt entry = new RunningAttempt(attempt, mastership, nanoTime, journal, now);
+        running.add(entry);
+        Outcome.Refused refused = admit(attempt, entry.isDurable(), now);
+        if (refused != null) {
+            endUncalled(entry, refused);
+        }
+        return entry;
+    }
+
+    private void endUncalled(RunningAttempt entry, Outcome what) {
+        entry.end();
+        running.remove(entry);
+        entry.complete(what);
+    }
+
+    /** Runs on the attempt's thread, and throws nothing. */
+    private void execute(RunningAttempt entry, Supplier<@Nullable Object[]> arguments, Decorator decorator) {
+        try {
+            readAndRun(entry, arguments, decorator);
+        } catch (RuntimeException | Error e) {
+            entry.end();
+            entry.engineFailed(e);
+        }
+    }
+
+    private void readAndRun(RunningAttempt entry, Supplier<@Nullable Object[]> arguments, Decorator decorator) {
+        long now = nanoTime.getAsLong();
+        Outcome.Refused refused = admit(entry.details(), entry.isDurable(), now);
+        if (refused != null || !entry.begin(now)) {
+            endUncalled(entry, refused != null ? refused : notStarted(entry));
+            return;
+        }
+        threadState.prepare();
+        @Nullable Object[] read;
+        try {
+            read = arguments.get();
+        } catch (RuntimeException | Error e) {
+            threadState.clear();
+            endUncalled(entry, entry.stopped() == null ? unreadable(entry, e) : notStarted(entry));
+            return;
+        }
+        // That may have taken long, and what was allowed before it is not any more.
+        now = nanoTime.getAsLong();
+        refused = admit(entry.details(), entry.isDurable(), now);
+        if (refused != null || entry.stopped() != null) {
+            threadState.clear();
+            endUncalled(entry, refused != null ? refused : notStarted(entry));
+            return;
+        }
+        run(
+                entry,
+                now,
+                decorator.decorate(read, () -> invoker.invoke(entry.details().task(), read)));
+    }
+
+    private static Outcome unreadable(RunningAttempt entry, Throwable e) {
+        if (e instanceof CodecException) {
+            return new Outcome.Refused(Refusal.BAD_ARGUMENTS, String.valueOf(e.getMessage()));
+        }
+        Attempt attempt = entry.details();
+        log.error(
+                "The arguments of task {} of node {} cannot be read: a class of theirs fails. The call fails with that",
+                attempt,
+                attempt.callerNode(),
+                e);
+        return new Outcome.Refused(
+                Refusal.BAD_ARGUMENTS, "reading them ended with " + e.getClass().getName());
+    }
+
+    private void run(RunningAttempt entry, long begun, Callable<@Nullable Object> body) {
+        Ran ran;
+        try {
+            ran = call(entry, body);
+        } catch (RuntimeException | Error e) {
+            // No doing of the method's, whose errors are in what it ran to.
+            ran = new Ran(TaskObserver.Run.NONE, null, e, entry.stopped());
+        } finally {
+            entry.end();
+            threadState.clear();
+        }
+        if (ran.error() == null
+                && entry.details().task().async()
+                && ran.result() instanceof CompletableFuture<?> future) {
+            followUp(entry, begun, future, ran);
+        } else {
+            end(entry, begun, outcome(entry, ran.stop(), ran.result(), ran.error()), ran.observed());
+        }
+    }
+
+    /** Who called from another node has given up when the time was over, so whoever called here must not have the result either. */
+    private static Outcome inTime(RunningAttempt entry, Outcome ended, long now) {
+        return !(ended instanceof Outcome.Succeeded) || entry.isDurable() || !entry.isOverdue(now)
+                ? ended
+                : new Outcome.Unknown(
+                        "it returned after its timeout of "
+                                + entry.details().task().timeoutText(),
+                        true);
+    }
+
+    /** The observer of a method, its result or exception, and why the attempt was stopped before the method finished. */
+    private record Ran(
+            TaskObserver.Run observed,
+            @Nullable Object result,
+            @Nullable Throwable error,
+            RunningAttempt.@Nullable Stop stop) {}
+
+    /** What observers open on the thread, such as the scope of a trace, is there for the method alone, too. */
+    private Ran call(RunningAttempt entry, Callable<@Nullable Object> body) {
+        Attempt attempt = entry.details();
+        TaskObserver.Run observed = observer.begun(attempt, origin(entry));
+        Object result = null;
+        Throwable error = null;
+        try {
+            if (!attempt.callerContext().isEmpty()) {
+                callerContext.restore(attempt.callerContext());
+            }
+            LogContext.name(attempt);
+            result = TaskContext.callWith(entry, body);
+        } catch (Throwable e) {
+            error = e;
+        }
+        RunningAttempt.Stop stop = entry.stoppedAtFinish(error != null);
+        Heap.awaitRoom(); // Otherwise the outcome could be lost while another task fills the heap.
+        observed.returned();
+        return new Ran(observed, result, error, stop);
+    }
+
+    private void end(RunningAttempt entry, long begun, Outcome ended, TaskObserver.Run observed) {
+        long now = nanoTime.getAsLong();
+        long took = now - begun;
+        Outcome what = inTime(entry, ended, now);
+        if (what instanceof Outcome.Succeeded) {
+            runs.computeIfAbsent(entry.taskName(), name -> new LastDurations(RUNS_KEPT))
+                    .add(took);
+            drains.succeeded(entry.details(), took);
+        } else if (what instanceof Outcome.Failed failed && origin(entry) == TaskObserver.Origin.REMOTE) {
+            tellWhere(entry.details(), failed);
+        }
+        observed.ended(what, took);
+        running.remove(entry);
+        entry.complete(what);
+    }
+
+    /** Its caller decides what the failure means, but may be far from this log. */
+    private static void tellWhere(Attempt attempt, Outcome.Failed failed) {
+        StackTraceElement[] trace = failed.error().getStackTrace();
+        log.info(
+                "Task {} of node {} failed with {} at {}",
+                attempt,
+                attempt.callerNode(),
+                failed.typeNames().get(0),
+                trace.length == 0 ? "an unknown place" : trace[0]);
+    }
+
+    private TaskObserver.Origin origin(RunningAttempt entry) {
+        if (entry.isDurable()) {
+            return TaskObserver.Origin.DURABLE;
+        }
+        return entry.details().callerNode().equals(self.get().id())
+                ? TaskObserver.Origin.LOCAL
+                : TaskObserver.Origin.REMOTE;
+    }
+
+    /** The method has returned a future: the attempt runs until that completes; to stop it means to cancel the future. */
+    private void followUp(RunningAttempt entry, long begun, CompletableFuture<?> future, Ran ran) {
+        boolean doneOnReturn = future.isDone() && !future.isCompletedExceptionally();
+        entry.onStop(() -> cancellations.execute(() -> cancel(entry, future)));
+        future.whenComplete((value, error) -> {
+            try {
+                RunningAttempt.Stop stop = doneOnReturn ? ran.stop() : entry.stoppedAtFinish(error != null);
+                end(entry, begun, outcome(entry, stop, value, error == null ? null : unwrap(error)), ran.observed());
+            } catch (RuntimeException | Error e) {
+                entry.engineFailed(e);
+            }
+        });
+    }
+
+    /** What the application hangs on its future runs here, and may block: not where others are stopped. */
+    private static void cancel(RunningAttempt entry, CompletableFuture<?> future) {
+        try {
+            future.cancel(true);
+        } catch (RuntimeException e) {
+            log.warn("The future of task {} could not be cancelled", entry.details(), e);
+        }
+    }
+
+    private static Throwable unwrap(Throwable error) {
+        return error instanceof CompletionException && error.getCause() != null ? error.getCause() : error;
+    }
+
+    /** Whether this node may start the attempt now; null when it may. */
+    private Outcome.@Nullable Refused admit(Attempt attempt, boolean stored, long now) {
+        Node node = self.get();
+        if (!node.acceptsTasks()) {
+            return new Outcome.Refused(Refusal.NOT_ACCEPTING, "node " + node.id() + " executes no tasks");
+        }
+        if (mastership.isRejected()) {
+            return new Outcome.Refused(
+                    Refusal.NOT_ACCEPTING,
+                    "node " + node.id() + " is out of the cluster, because it declares tasks differently; see its log");
+        }
+        Outcome.Refused drained = drains.refusal(node, attempt, stored, now);
+        if (drained != null) {
+            return drained;
+        }
+        String suspected = suspicion;
+        if (suspected != null) {
+            return new Outcome.Refused(Refusal.SUSPECT, "node " + node.id() + " takes no tasks: " + suspected);
+        }
+        if (now - attempt.deadlineNanos() >= 0) {
+            return new Outcome.Refused(Refusal.TOO_LATE, "its time was over before it could start");
+        }
+        return attempt.task().role() == Role.MASTER
+                ? masterTasks.refusal(attempt.partition(), attempt.epoch(), node.id())
+                : null;
+    }
+
+    /**
+     * Returns whether this node would start a stored attempt of the task now.
+     *
+     * @param partition whose master executes it
+     */
+    public boolean admits(TaskDefinition task, Partition partition) {
+        long now = nanoTime.getAsLong();
+        long deadline = now + TimeUnit.MILLISECONDS.toNanos(WATCH_MILLIS);
+        Attempt probe = new Attempt(
+                task,
+                "",
+                1,
+                partition,
+                mastership.heldEpoch(partition),
+                deadline,
+                self.get().id(),
+                "",
+                Trace.NONE);
+        return admit(probe, true, now) == null;
+    }
+
+    /** What tasks know of their caller beside the arguments. */
+    public CallerContext callerContext() {
+        return callerContext;
+    }
+
+    /** Returns how many more durable attempts of the task would start at once. */
+    public int room(String task) {
+        return threads.pool(TaskThreads.Source.DURABLE, 0).room(task);
+    }
+
+    /**
+     * Returns the running durable attempts if each of them is among the candidates and only waits, by blocking on a future or by having
+     * returned one. Otherwise returns an empty set.
+     */
+    public Set<TaskContext> durableAttemptsIfAllWait(Set<TaskContext> candidates) {
+        List<RunningAttempt> durable =
+                running.stream().filter(RunningAttempt::isDurable).toList();
+        boolean allWait = candidates.containsAll(durable)
+                && durable.stream()
+                        .map(RunningAttempt::thread)
+                        .allMatch(thread -> thread == null || DeadlockDetector.isJoining(thread));
+        return allWait ? Set.copyOf(durable) : Set.of();
+    }
+
+    private static Outcome notStarted(RunningAttempt entry) {
+        RunningAttempt.Stop stop = entry.stopped();
+        return switch (stop == null ? RunningAttempt.Stop.SHUTDOWN : stop) {
+            case TIMED_OUT -> new Outcome.Refused(Refusal.TOO_LATE, "its time was over before it could start");
+            case MASTERSHIP_LOST ->
+                new Outcome.Refused(Refusal.NOT_MASTER, "the mastership ended before it could start");
+            case CALLER_GONE ->
+                new Outcome.Refused(Refusal.TOO_LATE, "its caller had left the cluster before it could start");
+            case DEADLOCKED -> new Outcome.Refused(Refusal.BUSY, entry.deadlock());
+            case SHUTDOWN -> new Outcome.Refused(Refusal.DRAINING, "the node stopped before it could start");
+            case CALLER_GAVE_UP ->
+                entry.isDurable()
+                        ? new Outcome.Refused(Refusal.TOO_LATE, "it was told to stop before it could start")
+                        : new Outcome.Cancelled();
+        };
+    }
+
+    /** A stopped attempt has no outcome of its own: a method that returns after an interrupt may have left its work unfinished. */
+    private Outcome outcome(
+            RunningAttempt entry,
+            RunningAttempt.@Nullable Stop stop,
+            @Nullable Object result,
+            @Nullable Throwable error) {
+        Attempt attempt = entry.details();
+        // A task that fills the heap causes the loss of a lease itself, and must not move from node to node for ever.
+        if (stop == null || error instanceof OutOfMemoryError) {
+            return error == null ? new Outcome.Succeeded(result) : Outcome.Failed.of(error);
+        }
+        if (error != null) {
+            log.debug("Task {} threw after it was stopped ({})", attempt, stop, error);
+        }
+        return switch (stop) {
+            case TIMED_OUT ->
+                new Outcome.Unknown(
+                        "it was interrupted after its timeout of "
+                                + attempt.task().timeoutText(),
+                        true);
+            case MASTERSHIP_LOST ->
+                Outcome.Unknown.interrupted("it was interrupted on node "
+                        + self.get().id() + ", whose mastership of epoch " + attempt.epoch() + " ended");
+            case SHUTDOWN ->
+                Outcome.Unknown.interrupted(
+                        "it was interrupted by the stop of node " + self.get().id());
+            case CALLER_GONE ->
+                new Outcome.Unknown(
+                        "it was interrupted on node " + self.get().id() + ", as its caller had left the cluster",
+                        false);
+            case CALLER_GAVE_UP -> new Outcome.Cancelled();
+            case DEADLOCKED -> Outcome.Failed.of(new HaException(entry.deadlock(), error));
+        };
+    }
+
+    /**
+     * Runs the watchdog in a plain loop. A scheduled executor allocates memory between two runs,
+     * and never repeats a run that has failed.
+     */
+    private void watchUntilClosed() {
+        Throwable unreported = null;
+        long watched = System.nanoTime();
+        long checked = watched;
+        while (!closed) {
+            try {
+                LockSupport.parkNanos(
+                        TimeUnit.MILLISECONDS.toNanos(drains.isActive() ? DRAIN_POLL_MILLIS : WATCH_MILLIS));
+                Thread.interrupted();
+                if (unreported != null) {
+                    Throwable error = unreported;
+                    unreported = null;
+                    log.error("The watchdog of running tasks failed; it continues", error);
+                }
+                drains.advance(nanoTime.getAsLong());
+                long now = System.nanoTime();
+                if (now - watched >= TimeUnit.MILLISECONDS.toNanos(WATCH_MILLIS)) {
+                    watched = now;
+                    watch();
+                }
+                if (now - checked >= DeadlockDetector.INTERVAL.toNanos()) {
+                    checked = now;
+                    deadlocks.check(running, threads.pools());
+                }
+            } catch (RuntimeException | Error e) {
+                // Logged in the next round: there may be no memory for it now.
+                unreported = e;
+            }
+        }
+    }
+
+    private void watch() {
+        long now = nanoTime.getAsLong();
+        paces.forEach((task, pace) ->
+                pace.busy().observe(now, pace.completed().sum(), admitted.of(task) >= settings.threads()));
+        for (RunningAttempt entry : running) {
+            Throwable error = entry.engineError();
+            if (error == null) {
+                stopIfOverdue(entry, now);
+            } else {
+                endUncalled(entry, new Outcome.Unknown("the executor failed with " + error, false));
+                log.error("The executor failed while it ran task {}; the outcome is unknown", entry.details(), error);
+            }
+        }
+        threads.pools().forEach(FairPool::resume);
+    }
+
+    private static void stopIfOverdue(RunningAttempt entry, long now) {
+        if (entry.isOverdue(now) && entry.stopped() == null) {
+            log.warn(
+                    "Task {} is told to stop after its timeout of {}",
+                    entry.details(),
+                    entry.details().task().timeoutText());
+            entry.stop(RunningAttempt.Stop.TIMED_OUT);
+        }
+    }
+
+    /** Returns the attempts whose method still runs at least this long after its timeout. */
+    public List<Overrun> overruns(Duration atLeast) {
+        List<Overrun> found = List.of();
+        long now = nanoTime.getAsLong();
+        for (RunningAttempt entry : running) {
+            Attempt attempt = entry.details();
+            Duration runningFor = entry.runningFor();
+            // The deadline of a nested call may be earlier than the task's timeout, and a scheduled run may have none.
+            Duration excess = Duration.ofNanos(Math.min(
+                    now - attempt.deadlineNanos(),
+                    runningFor.minus(attempt.task().timeout()).toNanos()));
+            if (excess.compareTo(atLeast) >= 0) {
+                found = found.isEmpty() ? new ArrayList<>() : found;
+                found.add(new Overrun(attempt, runningFor, excess));
+            }
+        }
+        return found;
+    }
+
+    /**
+     * @param attempt what runs for too long
+     * @param runningFor since its method was called
+     * @param excess since its timeout
+     */
+    public record Overrun(Attempt attempt, Duration runningFor, Duration excess) {}
+
+    /**
+     * From now on refuses everything new, for a task that is stuck here; what only waits for a thread is refused, too.
+     *
+     * @param reason for messages; null means to take work again
+     */
+    public void suspect(@Nullable String reason) {
+        suspicion = reason;
+    }
+
+    /** Returns whether the method of this attempt is inside {@link System#exit}. */
+    public boolean isExitingJvm(Attempt attempt) {
+        return running.stream()
+                .filter(entry -> entry.details() == attempt)
+                .flatMap(entry -> Stream.ofNullable(entry.thread()))
+                .flatMap(thread -> Stream.of(thread.getStackTrace()))
+                .anyMatch(frame -> frame.getClassName().equals(Runtime.class.getName())
+                        && frame.getMethodName().equals("exit"));
+    }
+
+    /** Tells a running or queued attempt that its caller gave up; nothing happens when there is none. */
+    public void cancel(String taskId, int attemptNumber, String reason) {
+        for (RunningAttempt entry : running) {
+            if (entry.details().number() == attemptNumber
+                    && entry.details().taskId().equals(taskId)) {
+                log.debug("Task {} is told to stop: {}", entry.details(), reason);
+                entry.stop(RunningAttempt.Stop.CALLER_GAVE_UP);
+            }
+        }
+    }
+
+    /**
+     * Tells running and queued attempts that nobody waits for them any more, since the process that called has left the
+     * cluster; nothing happens to those that were told to stop before. Unlike after {@link #cancel} their outcome is not
+     * "cancelled": should that process come back and ask, it has not given up.
+     *
+     * @param whose which attempts are of that process
+     */
+    public void callerGone(Predicate<Attempt> whose) {
+        List<RunningAttempt> theirs =
+                running.stream().filter(entry -> whose.test(entry.details())).toList();
+        // What only waits comes first: the end of the others would start it.
+        theirs.stream().filter(entry -> entry.runningFor().isZero()).forEach(TaskExecutor::stopForGoneCaller);
+        theirs.forEach(TaskExecutor::stopForGoneCaller);
+    }
+
+    private static void stopForGoneCaller(RunningAttempt entry) {
+        if (entry.stopped() == null) {
+            Attempt attempt = entry.details();
+            log.info("Task {} is told to stop: its caller {} has left the cluster", attempt, attempt.callerNode());
+            entry.stop(RunningAttempt.Stop.CALLER_GONE);
+        }
+    }
+
+    /** Which tasks for the master may begin here; closed until it is opened. */
+    public MasterAdmission masterTasks() {
+        return masterTasks;
+    }
+
+    /** Returns the drains, which end running attempts before a hand-over or a shutdown. */
+    public Drains drains() {
+        return drains;
+    }
+
+    /** Whether an attempt for the master of this partition runs that has taken longer than this, or usually does. */
+    public boolean runsLongMasterTask(Partition partition, Duration limit) {
+        return running.stream()
+                .filter(entry -> entry.isForMasterOf(partition) && !entry.isDeaf(Drain.STOP_WAIT))
+                .anyMatch(entry -> {
+                    Duration usual = usualDuration(entry.taskName());
+                    return entry.age().compareTo(limit) >= 0 || usual != null && usual.compareTo(limit) >= 0;
+                });
+    }
+
+    /** The mastership of this epoch is over: stops the tasks that run under it. */
+    public void stopMasterTasks(Partition partition, long epoch) {
+        drains.forget(partition, epoch);
+        for (RunningAttempt entry : running) {
+            if (entry.isForMasterOf(partition) && entry.details().epoch() == epoch) {
+                log.warn(
+                        "Task {} is told to stop: the mastership of {} in epoch {} is over",
+                        entry.details(),
+                        partition,
+                        epoch);
+                entry.stop(RunningAttempt.Stop.MASTERSHIP_LOST);
+            }
+        }
+    }
+
+    /** The attempts that run here now, the oldest first. */
+    public List<Running> running() {
+        List<Running> list = new ArrayList<>();
+        for (RunningAttempt entry : running) {
+            Attempt attempt = entry.details();
+            list.add(new Running(
+                    attempt.task().name(), attempt.taskId(), attempt.number(), attempt.callerNode(), entry.age()));
+        }
+        list.sort(Comparator.comparing(Running::age).reversed());
+        return list;
+    }
+
+    /** How long the task usually runs here: the median of its last successful runs; null before the first. */
+    public @Nullable Duration usualDuration(String taskName) {
+        LastDurations last = runs.get(taskName);
+        return last == null ? null : last.sorted().percentile(50);
+    }
+
+    /** How often the task has run here with success. */
+    public long executed(String taskName) {
+        LastDurations last = runs.get(taskName);
+        return last == null ? 0 : last.count();
+    }
+
+    public int inFlight() {
+        return running.size();
+    }
+
+    /** How many attempts of one task may run for other nodes at the same time. */
+    public int threads() {
+        return settings.threads();
+    }
+
+    /** How many attempts wait for a thread. */
+    public int queued() {
+        return threads.pools().stream().mapToInt(FairPool::waiting).sum();
+    }
+
+    /** How many of one task may wait. */
+    public int queueCapacity() {
+        return settings.queueCapacity();
+    }
+
+    /**
+     * @param task its name
+     * @param taskId id of the execution
+     * @param attempt number of the attempt
+     * @param callerNode whose call it is
+     * @param age since it was taken on
+     */
+    public record Running(String task, String taskId, int attempt, String callerNode, Duration age) {}
+
+    /** Stops what still runs and refuses what still waits. */
+    @Override
+    public void close() {
+        drains.close();
+        running.forEach(entry -> entry.stop(RunningAttempt.Stop.SHUTDOWN));
+        threads.close().forEach(Runnable::run);
+        closed = true;
+        LockSupport.unpark(watchdog);
+    }
+}

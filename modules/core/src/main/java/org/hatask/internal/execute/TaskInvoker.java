@@ -1,0 +1,82 @@
+package org.hatask.internal.execute;
+
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+import org.springframework.aop.support.AopUtils;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.config.ConfigurableBeanFactory;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils;
+import reactor.core.publisher.Mono;
+import reactor.util.context.Context;
+
+/**
+ * Calls a task's method on its bean, through the bean's proxy so that transactions and other advice apply, but past the
+ * dispatch: a marker on the thread tells the interceptor that this call is the execution itself.
+ */
+public final class TaskInvoker {
+
+    private final BeanFactory beans;
+    private final Map<String, Method> invocableMethods = new ConcurrentHashMap<>();
+    private final ThreadLocal<@Nullable TaskDefinition> executing = new ThreadLocal<>();
+
+    public TaskInvoker(BeanFactory beans) {
+        this.beans = beans;
+    }
+
+    /** The class loader of the application. */
+    @Nullable
+    ClassLoader classLoader() {
+        return beans instanceof ConfigurableBeanFactory own
+                ? own.getBeanClassLoader()
+                : ClassUtils.getDefaultClassLoader();
+    }
+
+    /** Calls the method and throws what it throws. A {@code Mono} is subscribed to, and what comes of it is a future. */
+    public @Nullable Object invoke(TaskDefinition task, @Nullable Object[] arguments) throws Exception {
+        Object bean = beans.getBean(task.beanName());
+        Method method = invocableMethods.computeIfAbsent(task.name(), name -> {
+            Method invocable = AopUtils.selectInvocableMethod(task.method(), bean.getClass());
+            ReflectionUtils.makeAccessible(invocable);
+            return invocable;
+        });
+        executing.set(task);
+        try {
+            return future(method.invoke(bean, arguments));
+        } catch (InvocationTargetException e) {
+            if (e.getTargetException() instanceof Exception exception) {
+                throw exception;
+            }
+            if (e.getTargetException() instanceof Error error) {
+                throw error;
+            }
+            throw e;
+        } finally {
+            executing.remove();
+        }
+    }
+
+    private static @Nullable Object future(@Nullable Object result) {
+        // Operators may call other tasks on any thread, so the depth goes into the subscriber's context.
+        return result instanceof Mono<?> mono
+                ? mono.contextWrite(Context.of(Nesting.class, Nesting.depthOfNextCall()))
+                        .toFuture()
+                : result;
+    }
+
+    /**
+     * For the interceptor: whether the call of this task on this thread is the one made by {@link #invoke}. Answers so only
+     * once, since calls the method makes in turn are calls of their own.
+     */
+    public boolean isExecuting(TaskDefinition task) {
+        TaskDefinition marked = executing.get();
+        if (marked == null || !marked.equals(task)) {
+            return false;
+        }
+        executing.remove();
+        return true;
+    }
+}

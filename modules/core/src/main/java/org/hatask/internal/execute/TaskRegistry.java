@@ -1,0 +1,94 @@
+package org.hatask.internal.execute;
+
+import java.util.Collection;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import org.hatask.internal.cluster.Placements;
+
+/** The tasks of this node by name. Immutable. */
+public final class TaskRegistry {
+
+    private final Map<String, TaskDefinition> tasks;
+
+    /** The tasks by their names and former names. */
+    private final Map<String, TaskDefinition> byAnyName = new HashMap<>();
+
+    /**
+     * @param definitions tasks with different names
+     * @throws InvalidTaskException if a former name is not unique
+     */
+    public TaskRegistry(Collection<TaskDefinition> definitions) {
+        Map<String, TaskDefinition> byName = new TreeMap<>();
+        definitions.forEach(task -> byName.put(task.name(), task));
+        this.tasks = Collections.unmodifiableMap(byName);
+        byAnyName.putAll(byName);
+        byName.values().forEach(task -> task.formerNames().forEach(former -> addFormerName(former, task)));
+    }
+
+    private void addFormerName(String former, TaskDefinition task) {
+        TaskDefinition other = byAnyName.putIfAbsent(former, task);
+        if (other != null) {
+            throw new InvalidTaskException(
+                    "Task '" + task + "' has the former name '" + former + "', which is also "
+                            + (other.name().equals(former) ? "the name" : "a former name") + " of task '" + other
+                            + "'.",
+                    "Remove it from formerNames (or ha.tasks.\"[" + task
+                            + "]\".former-names). Stored tasks of one name can belong to only one method.");
+        }
+    }
+
+    /** Finds a task by its name or a former name. */
+    public Optional<TaskDefinition> find(String name) {
+        return Optional.ofNullable(byAnyName.get(name));
+    }
+
+    /** Returns the current name of the task with this name or former name, or the argument if there is no such task. */
+    public String currentName(String name) {
+        return find(name).map(TaskDefinition::name).orElse(name);
+    }
+
+    /** Returns all names of the task with this name or former name, or only the argument if there is no such task. */
+    public List<String> names(String name) {
+        return find(name).map(TaskDefinition::names).orElse(List.of(name));
+    }
+
+    /** All tasks, ordered by name. */
+    public Collection<TaskDefinition> all() {
+        return tasks.values();
+    }
+
+    /**
+     * The groups that tasks have.
+     *
+     * @param partitions how many they are divided into, where that is more than one
+     */
+    public Map<String, Integer> groups(Map<String, Integer> partitions) {
+        return tasks.values().stream()
+                .map(TaskDefinition::group)
+                .filter(group -> !group.isEmpty())
+                .distinct()
+                .collect(Collectors.toMap(group -> group, group -> partitions.getOrDefault(group, 1)));
+    }
+
+    /**
+     * Returns the declarations on which the nodes of a cluster must agree.
+     *
+     * @param partitions the partition counts of the groups that have more than one partition
+     */
+    public Placements placements(Map<String, Integer> partitions) {
+        Map<String, String> placements = new TreeMap<>();
+        all().forEach(task -> task.names().forEach(name -> placements.put(name, task.placement())));
+        return new Placements(placements, groups(partitions));
+    }
+
+    /** Returns the signatures of all tasks, by their names and former names. */
+    public Map<String, String> signatures() {
+        return byAnyName.entrySet().stream().collect(Collectors.toMap(Map.Entry::getKey, task -> task.getValue()
+                .signature()));
+    }
+}

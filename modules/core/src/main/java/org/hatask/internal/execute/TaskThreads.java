@@ -1,0 +1,121 @@
+package org.hatask.internal.execute;
+
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.SynchronousQueue;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Owns the threads that run attempts, and the pools that limit how many of them run. Each source of attempts and each {@linkplain Nesting
+ * depth} has its own pool, so that none can starve another. Thread-safe.
+ */
+final class TaskThreads {
+
+    /** Up to this depth, local calls have high limits. Deeper calls are probably a recursion and get few threads. */
+    static final int SHALLOW = 4;
+
+    /** As many as Tomcat has request threads by default, so that each request can wait for a future of its own. */
+    private static final int LOCAL_THREADS = 200;
+
+    private static final int DEEP_THREADS = 16;
+    private static final String NAME = "ha-task-";
+    private static final Duration IDLE = Duration.ofSeconds(60);
+
+    /** Where an attempt comes from. */
+    enum Source {
+        LOCAL,
+        REMOTE,
+        DURABLE
+    }
+
+    private record Key(Source source, int depth) {}
+
+    private final ExecutorSettings settings;
+    private final ExecutorService threads;
+    private final Map<Key, FairPool> pools = new ConcurrentHashMap<>();
+    private boolean closed;
+
+    TaskThreads(ExecutorSettings settings) {
+        this.settings = settings;
+        boolean virtual = settings.virtualThreads();
+        // A virtual thread is cheap, so it ends with its attempt.
+        this.threads = new ThreadPoolExecutor(
+                0,
+                Integer.MAX_VALUE,
+                virtual ? 0 : IDLE.toSeconds(),
+                TimeUnit.SECONDS,
+                new SynchronousQueue<>(),
+                virtual ? virtualThreads() : new DaemonThreads(NAME));
+    }
+
+    /**
+     * Calls the public API of Java 21 by reflection, because the source level is 17. Spring's factory of virtual threads cannot be used: its
+     * threads inherit thread-locals.
+     */
+    private static ThreadFactory virtualThreads() {
+        try {
+            Class<?> type = Class.forName("java.lang.Thread$Builder");
+            Object builder = Thread.class.getMethod("ofVirtual").invoke(null);
+            type.getMethod("name", String.class, long.class).invoke(builder, NAME, 1L);
+            type.getMethod("inheritInheritableThreadLocals", boolean.class).invoke(builder, false);
+            return (ThreadFactory) type.getMethod("factory").invoke(builder);
+        } catch (ReflectiveOperationException e) {
+            throw new IllegalStateException("Virtual threads need Java 21 or newer", e);
+        }
+    }
+
+    /** Returns the pool for this source and depth. After {@link #close()} the returned pool is closed too. */
+    FairPool pool(Source source, int depth) {
+        Key key = new Key(depth > SHALLOW ? Source.REMOTE : source, depth);
+        FairPool known = pools.get(key);
+        return known != null ? known : create(key);
+    }
+
+    private synchronized FairPool create(Key key) {
+        FairPool pool = pools.computeIfAbsent(key, k -> new FairPool(size(k), threads, !settings.virtualThreads()));
+        if (closed) {
+            pool.close();
+        }
+        return pool;
+    }
+
+    private int size(Key key) {
+        if (key.depth() > SHALLOW) {
+            return Math.min(settings.threads(), DEEP_THREADS);
+        }
+        return key.source() == Source.LOCAL ? Math.max(settings.threads(), LOCAL_THREADS) : settings.threads();
+    }
+
+    /**
+     * Runs the work at once, outside all pools.
+     *
+     * @throws RejectedExecutionException when this object is closed or no thread can be started
+     */
+    void start(Runnable work) {
+        try {
+            threads.execute(work);
+        } catch (OutOfMemoryError e) {
+            throw new RejectedExecutionException("No thread can be started", e);
+        }
+    }
+
+    Collection<FairPool> pools() {
+        return pools.values();
+    }
+
+    /** Interrupts the running work, and returns the work that was still waiting. */
+    synchronized List<Runnable> close() {
+        closed = true;
+        List<Runnable> left =
+                pools.values().stream().flatMap(pool -> pool.close().stream()).toList();
+        threads.shutdownNow();
+        return left;
+    }
+}

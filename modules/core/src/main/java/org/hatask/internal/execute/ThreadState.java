@@ -1,0 +1,104 @@
+package org.hatask.internal.execute;
+
+import java.lang.reflect.Method;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.MDC;
+import org.springframework.context.i18n.LocaleContextHolder;
+import org.springframework.format.datetime.standard.DateTimeContextHolder;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils;
+
+/**
+ * Reads and clears the state that the well-known holders keep for the current thread. Holders of optional libraries are looked up by name.
+ * Thread-safe.
+ */
+final class ThreadState {
+
+    private static final Logger log = LoggerFactory.getLogger(ThreadState.class);
+
+    private static final String TRANSACTIONS =
+            "org.springframework.transaction.support.TransactionSynchronizationManager";
+    private static final String SECURITY = "org.springframework.security.core.context.SecurityContextHolder";
+    private static final String REQUEST = "org.springframework.web.context.request.RequestContextHolder";
+
+    private final @Nullable ClassLoader loader;
+    private final List<Runnable> cleaners = new ArrayList<>();
+    private final @Nullable Method resources;
+    private volatile boolean warned;
+
+    /**
+     * @param loader the class loader of the application
+     * @param callerContext clears the holders that the application has registered
+     */
+    ThreadState(@Nullable ClassLoader loader, CallerContext callerContext) {
+        this.loader = loader;
+        this.resources = find(TRANSACTIONS, "getResourceMap");
+        cleaners.add(callerContext::clear);
+        cleaners.add(MDC::clear);
+        cleaners.add(LocaleContextHolder::resetLocaleContext);
+        cleaners.add(DateTimeContextHolder::resetDateTimeContext);
+        Stream.of(find(REQUEST, "resetRequestAttributes"), find(TRANSACTIONS, "clear"))
+                .filter(Objects::nonNull)
+                .forEach(method -> cleaners.add(() -> ReflectionUtils.invokeMethod(method, null)));
+        Method unbind = find(TRANSACTIONS, "unbindResourceIfPossible", Object.class);
+        if (unbind != null) {
+            cleaners.add(() -> transactionResources().forEach(key -> ReflectionUtils.invokeMethod(unbind, null, key)));
+        }
+        Method strategy = find(SECURITY, "getContextHolderStrategy");
+        Method clearUser = find(SECURITY, "clearContext");
+        if (strategy != null && clearUser != null) {
+            cleaners.add(() -> clearUser(strategy, clearUser));
+        }
+    }
+
+    /** Clears the user, except with Spring Security's MODE_GLOBAL, where the user belongs to the whole process. */
+    private static void clearUser(Method strategy, Method clear) {
+        Object used = ReflectionUtils.invokeMethod(strategy, null);
+        if (used != null && !used.getClass().getName().endsWith(".GlobalSecurityContextHolderStrategy")) {
+            ReflectionUtils.invokeMethod(clear, null);
+        }
+    }
+
+    private @Nullable Method find(String type, String method, Class<?>... parameters) {
+        return ClassUtils.isPresent(type, loader)
+                ? ClassUtils.getStaticMethod(ClassUtils.resolveClassName(type, loader), method, parameters)
+                : null;
+    }
+
+    /** Returns the keys, such as data sources, of the resources that transactions have bound to the current thread. */
+    List<Object> transactionResources() {
+        return resources != null
+                        && ReflectionUtils.invokeMethod(resources, null) instanceof Map<?, ?> bound
+                        && !bound.isEmpty()
+                ? List.copyOf(bound.keySet())
+                : List.of();
+    }
+
+    /** Prepares the current thread for an attempt. */
+    void prepare() {
+        Thread.currentThread().setContextClassLoader(loader);
+    }
+
+    /** Removes what an attempt has left on the current thread. */
+    void clear() {
+        for (Runnable cleaner : cleaners) {
+            try {
+                cleaner.run();
+            } catch (RuntimeException | LinkageError e) {
+                if (!warned) {
+                    warned = true;
+                    log.warn("A thread-local could not be cleared after a task; the next task may see its value", e);
+                }
+            }
+        }
+        prepare();
+        Thread.interrupted();
+    }
+}

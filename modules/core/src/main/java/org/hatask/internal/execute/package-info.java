@@ -1,0 +1,5 @@
+/** Runs a task on this node. */
+@NullMarked
+package org.hatask.internal.execute;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,112 @@
+package org.hatask.internal.lifecycle;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import org.hatask.HaCluster;
+import org.hatask.HaNode;
+import org.hatask.HaPartition;
+import org.hatask.Role;
+import org.hatask.internal.cluster.Assignment;
+import org.hatask.internal.cluster.ClusterState;
+import org.hatask.internal.cluster.ClusterView;
+import org.hatask.internal.cluster.Mastership;
+import org.hatask.internal.cluster.Node;
+import org.hatask.internal.cluster.Partition;
+import org.hatask.internal.execute.BalanceSettings;
+import org.jspecify.annotations.Nullable;
+
+/** The bean that users inject: the newest view, in their words. */
+public final class LocalCluster implements HaCluster {
+
+    private final String name;
+    private final ClusterState cluster;
+    private final Mastership mastership;
+    private final boolean hasGroups;
+
+    /** @param hasGroups false where the cluster's master executes the tasks of all groups */
+    public LocalCluster(String name, ClusterState cluster, Mastership mastership, boolean hasGroups) {
+        this.name = name;
+        this.cluster = cluster;
+        this.mastership = mastership;
+        this.hasGroups = hasGroups;
+    }
+
+    @Override
+    public String name() {
+        return name;
+    }
+
+    @Override
+    public HaNode self() {
+        Node self = cluster.view().self();
+        return new HaNode(self.id(), self.incarnation(), self.uri(), role());
+    }
+
+    @Override
+    public boolean isMaster() {
+        return mastership.isHeld();
+    }
+
+    @Override
+    public Optional<HaNode> master() {
+        ClusterView view = cluster.view();
+        return view.masterNode().map(node -> toHaNode(view, node));
+    }
+
+    @Override
+    public boolean isMaster(String group, @Nullable Object key) {
+        return mastership.heldEpoch(partition(group, key)) != 0;
+    }
+
+    @Override
+    public Optional<HaNode> master(String group, @Nullable Object key) {
+        ClusterView view = cluster.view();
+        Partition partition = partition(group, key);
+        return view.members().stream()
+                .filter(node -> view.isMaster(node, partition))
+                .map(node -> toHaNode(view, node))
+                .findFirst();
+    }
+
+    @Override
+    public List<HaPartition> partitions(String group) {
+        Assignment now = cluster.view().assignment();
+        List<Assignment.State> states = now.groups().getOrDefault(group, List.of());
+        List<HaPartition> led = new ArrayList<>();
+        for (int number = 0; number < states.size(); number++) {
+            Assignment.State state = states.get(number);
+            Assignment.Change change = now.changes().get(state.epoch());
+            if (state.master() != null && change != null) {
+                led.add(new HaPartition(
+                        new Partition(group, number).toString(),
+                        state.master().nodeId(),
+                        state.epoch(),
+                        change.at(),
+                        change.cause()));
+            }
+        }
+        return List.copyOf(led);
+    }
+
+    private Partition partition(String group, @Nullable Object key) {
+        return cluster.view().partition(hasGroups ? group : "", key == null ? null : BalanceSettings.key(key));
+    }
+
+    @Override
+    public OptionalLong epoch() {
+        long epoch = cluster.view().lastEpoch();
+        return epoch == 0 ? OptionalLong.empty() : OptionalLong.of(epoch);
+    }
+
+    @Override
+    public List<HaNode> members() {
+        ClusterView view = cluster.view();
+        return view.members().stream().map(node -> toHaNode(view, node)).toList();
+    }
+
+    static HaNode toHaNode(ClusterView view, Node node) {
+        return new HaNode(node.id(), node.incarnation(), node.uri(), view.isMaster(node) ? Role.MASTER : Role.WORKER);
+    }
+}

@@ -1,0 +1,253 @@
+package org.hatask.internal.lifecycle;
+
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.hatask.internal.cluster.ClusterState;
+import org.hatask.internal.cluster.ClusterView;
+import org.hatask.internal.cluster.Coordination;
+import org.hatask.internal.cluster.MasterElection;
+import org.hatask.internal.cluster.Membership;
+import org.hatask.internal.cluster.Node;
+import org.hatask.internal.cluster.NodeState;
+import org.hatask.internal.cluster.Orders;
+import org.hatask.internal.coordination.groups.StoreGroups;
+import org.hatask.internal.execute.Drains;
+import org.hatask.internal.execute.TaskDefinition;
+import org.hatask.internal.execute.TaskExecutor;
+import org.hatask.internal.link.LinkInfo;
+import org.hatask.internal.link.LinkTransport;
+import org.hatask.internal.supervision.EngineThreads;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.context.SmartLifecycle;
+
+/**
+ * How this node joins the cluster and leaves it. Started last, when the web server answers already, and stopped first, while
+ * it still answers: the phase lies above that of Spring Boot's graceful shutdown.
+ *
+ * <p>The order of the steps makes an orderly stop invisible to callers. The member record first shows {@code DRAINING}, which keeps new
+ * work away. The running tasks then finish, and each mastership is handed over after its own tasks; see {@link Drains}. The record is
+ * removed last, because other nodes take over the tasks of a node that is not a member. All steps share one deadline.
+ */
+public final class NodeLifecycle implements SmartLifecycle {
+
+    private static final Logger log = LoggerFactory.getLogger(NodeLifecycle.class);
+
+    /** The time after the drain for releasing the masterships and the unfinished tasks. */
+    private static final Duration RELEASE = Duration.ofSeconds(1);
+
+    /** The time that removing the member record gets even after the deadline. */
+    private static final Duration SHORTEST_LEAVE = Duration.ofMillis(500);
+
+    /** The time in which nodes that stop together see each other's state. */
+    private static final Duration SETTLE = Duration.ofSeconds(1);
+
+    /** The limit of that time while the cluster has no master. */
+    private static final Duration LONGEST_SETTLE = Duration.ofSeconds(3);
+
+    private final String clusterName;
+    private final ClusterState cluster;
+    private final Supplier<Node> self;
+    private final Coordination coordination;
+    private final Runnable admission;
+    private final Membership membership;
+    private final MasterElection election;
+    private final StoreGroups groups;
+    private final TaskExecutor executor;
+    private final LinkTransport transport;
+    private final Consumer<Duration> awaitCalls;
+    private final Predicate<TaskDefinition> runsElsewhere;
+    private final Drains.Limits limits;
+    private final boolean operated;
+    private volatile Runnable beforeLeaving = () -> {};
+    private volatile boolean running;
+
+    /**
+     * @param self describes this node; asked at the start, when the port is known
+     * @param admission waits until this node may join, and fails the startup if it may not
+     * @param awaitCalls blocks until the calls that this node has made have finished, at most for the given time
+     * @param runsElsewhere whether another node is up and can execute a task
+     * @param operated whether the operator alone decides who is master
+     */
+    public NodeLifecycle(
+            String clusterName,
+            ClusterState cluster,
+            Supplier<Node> self,
+            Coordination coordination,
+            Runnable admission,
+            Membership membership,
+            MasterElection election,
+            StoreGroups groups,
+            TaskExecutor executor,
+            LinkTransport transport,
+            Consumer<Duration> awaitCalls,
+            Predicate<TaskDefinition> runsElsewhere,
+            Drains.Limits limits,
+            boolean operated) {
+        this.clusterName = clusterName;
+        this.cluster = cluster;
+        this.self = self;
+        this.coordination = coordination;
+        this.admission = admission;
+        this.membership = membership;
+        this.election = election;
+        this.groups = groups;
+        this.executor = executor;
+        this.transport = transport;
+        this.awaitCalls = awaitCalls;
+        this.runsElsewhere = runsElsewhere;
+        this.limits = limits;
+        this.operated = operated;
+    }
+
+    /**
+     * Sets what else has to end before this node is no member any more: others then take from it what it still has.
+     *
+     * @param end called at the stop, when the tasks have ended or their time is over; must not take long
+     */
+    public void setBeforeLeaving(Runnable end) {
+        beforeLeaving = end;
+    }
+
+    @Override
+    public void start() {
+        Node node = self.get();
+        cluster.setSelf(node);
+        log.info("Node {} (incarnation {}) joins cluster '{}'", node, node.incarnation(), clusterName);
+        coordination.start();
+        admission.run();
+        membership.start();
+        election.start();
+        groups.start();
+        running = true;
+    }
+
+    @Override
+    public void stop() {
+        Node node = cluster.view().self().withState(NodeState.DRAINING);
+        long start = System.nanoTime();
+        log.info("Node {} drains: {} tasks run", node.id(), executor.inFlight());
+        long drainEnd = start + limits.timeout().toNanos();
+        long end = start + limits.total().plus(RELEASE).toNanos();
+
+        // Before the state changes, which starts the hand-overs: they share the deadline of the shutdown.
+        CompletableFuture<Boolean> drained = executor.drains().shutDown(node.id(), limits, new Peers());
+        cluster.setSelf(node);
+        membership.selfChanged();
+        if (cluster.view().members().size() > 1
+                && (executor.inFlight() > 0 || linksToBusyNodes().findAny().isPresent())) {
+            settle(drainEnd);
+        }
+        CompletableFuture<Void> groupsHandedOver = groups.resign();
+        election.resign("shutdown of " + node.id(), until(end));
+        await(groupsHandedOver, until(end));
+        long handedOver = System.nanoTime();
+        await(drained, until(end));
+        transport.goAway();
+        awaitCalls.accept(until(drainEnd));
+
+        await(inBackground(beforeLeaving), until(end));
+        await(inBackground(membership::leave), until(end).plus(SHORTEST_LEAVE));
+        running = false;
+        log.info(
+                "Node {} has left cluster '{}': mastership handed over after {} ms, drained after {} ms",
+                node.id(),
+                clusterName,
+                (handedOver - start) / 1_000_000,
+                (System.nanoTime() - start) / 1_000_000);
+    }
+
+    /**
+     * Delays the resignation, which is final. Nodes that stop together take each other for successors at first. Until they resign, they
+     * accept the masterships that the running tasks still need. Hand-overs to a node that is up do not wait for this.
+     */
+    private void settle(long drainEnd) {
+        long end = System.nanoTime()
+                + Math.min(LONGEST_SETTLE.toNanos(), until(drainEnd).toNanos() / 4);
+        await(new CompletableFuture<>(), Collections.min(List.of(SETTLE, until(end))));
+        for (ClusterView view = cluster.view();
+                view.master() == null && !until(end).isZero();
+                view = cluster.view()) {
+            await(view.changed(), until(end));
+        }
+    }
+
+    /** Returns the links to the nodes that have reported running tasks in their last heartbeat. */
+    private Stream<LinkInfo> linksToBusyNodes() {
+        return transport.links().stream()
+                .filter(link -> link.report() != null && link.report().inFlight() > 0);
+    }
+
+    private static Duration until(long deadline) {
+        return Duration.ofNanos(Math.max(0, deadline - System.nanoTime()));
+    }
+
+    /** Runs a step that may block on an unreachable store. */
+    private static CompletableFuture<Void> inBackground(Runnable step) {
+        return CompletableFuture.runAsync(
+                step, work -> EngineThreads.create("ha-leave", work).start());
+    }
+
+    private static void await(CompletableFuture<?> step, Duration atMost) {
+        step.<Boolean>handle((result, error) -> {
+                    if (error != null) {
+                        log.error("A step of the shutdown failed. The node leaves the cluster anyway", error);
+                    }
+                    return true;
+                })
+                .completeOnTimeout(false, atMost.toMillis(), TimeUnit.MILLISECONDS)
+                .join();
+    }
+
+    private final class Peers implements Drains.Peers {
+
+        @Override
+        public boolean canExecute(TaskDefinition task) {
+            return runsElsewhere.test(task);
+        }
+
+        @Override
+        public boolean hasSuccessor() {
+            ClusterView view = cluster.view();
+            Orders.Appointment appointment = view.orders().appointment();
+            return view.members().stream()
+                    .filter(node -> node.mayLead() && !node.isSameProcessAs(view.self()))
+                    .anyMatch(node -> !operated || appointment != null && appointment.appoints(node));
+        }
+
+        @Override
+        public boolean areStopping() {
+            return stopping().findAny().isPresent();
+        }
+
+        @Override
+        public boolean areStoppingWithTasks() {
+            return stopping().anyMatch(node -> linksToBusyNodes()
+                    .anyMatch(link -> link.incarnation().equals(node.incarnation())));
+        }
+
+        private Stream<Node> stopping() {
+            ClusterView view = cluster.view();
+            return view.members().stream()
+                    .filter(node -> node.state() == NodeState.DRAINING && !node.isSameProcessAs(view.self()));
+        }
+    }
+
+    @Override
+    public boolean isRunning() {
+        return running;
+    }
+
+    /** Above {@code WebServerGracefulShutdownLifecycle}: the default phase is the highest. */
+    @Override
+    public int getPhase() {
+        return SmartLifecycle.DEFAULT_PHASE;
+    }
+}

@@ -1,0 +1,5 @@
+/** How a node joins, drains and leaves. */
+@NullMarked
+package org.hatask.internal.lifecycle;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,45 @@
+package org.hatask.internal.link;
+
+import java.net.ConnectException;
+import java.net.URI;
+import java.security.SecureRandom;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * Connects nodes that live in one process, without a socket: all else of their links is as between machines. What can happen to a node's
+ * network is its {@link MemoryPort}'s. Thread-safe.
+ */
+public final class MemoryNetwork {
+
+    private static final int KEY_BYTES = 32;
+
+    private final Set<MemoryPort> ports = ConcurrentHashMap.newKeySet();
+    private final ClusterKeys keys;
+
+    public MemoryNetwork() {
+        byte[] key = new byte[KEY_BYTES];
+        new SecureRandom().nextBytes(key);
+        this.keys = ClusterKeys.of(key);
+    }
+
+    /** By which its nodes know each other, and nobody else anybody. */
+    public ClusterKeys keys() {
+        return keys;
+    }
+
+    void add(MemoryPort port) {
+        ports.add(port);
+    }
+
+    void remove(MemoryPort port) {
+        ports.remove(port);
+    }
+
+    MemoryPort at(URI uri) throws ConnectException {
+        return ports.stream()
+                .filter(port -> port.isAt(uri))
+                .findFirst()
+                .orElseThrow(() -> new ConnectException("Connection refused"));
+    }
+}

@@ -1,0 +1,121 @@
+package org.hatask.internal.link;
+
+import java.io.IOException;
+import java.net.ConnectException;
+import java.net.URI;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.RejectedExecutionException;
+import org.hatask.internal.execute.DaemonThreads;
+import org.jspecify.annotations.Nullable;
+
+/** Where a node is joined to a {@link MemoryNetwork}, and can be cut off from it. Thread-safe. */
+public final class MemoryPort implements Connector {
+
+    private static final ClientAddress HERE = ClientAddress.of("127.0.0.1");
+
+    private final MemoryNetwork network;
+    private final ExecutorService reader = Executors.newSingleThreadExecutor(new DaemonThreads("ha-link-memory-"));
+
+    /** The ends of connections that are here. */
+    private final Set<MemoryWire> wires = ConcurrentHashMap.newKeySet();
+
+    private volatile @Nullable LinkTransport transport;
+    private volatile boolean cut;
+
+    public MemoryPort(MemoryNetwork network) {
+        this.network = network;
+    }
+
+    /** From now on others can come in. */
+    void serve(LinkTransport links) {
+        transport = links;
+        network.add(this);
+    }
+
+    boolean isAt(URI uri) {
+        LinkTransport links = transport;
+        return links != null && links.uri().equals(uri);
+    }
+
+    /** The one thread on which all is handled that comes to this node. Nothing does while it is held up. */
+    public Executor reader() {
+        return reader;
+    }
+
+    /** All connections break, and nobody gets through either way before {@link #restore()}. */
+    public void cut() {
+        cut = true;
+        breakAll();
+    }
+
+    /** Connections can be opened again. */
+    public void restore() {
+        cut = false;
+    }
+
+    /** All connections break, and nobody listens here any more: what others see when a process dies. */
+    @Override
+    public void close() {
+        network.remove(this);
+        breakAll();
+        reader.shutdown();
+    }
+
+    private void breakAll() {
+        List.copyOf(wires).forEach(wire -> wire.close(CloseCode.CLOSED_ABNORMALLY));
+    }
+
+    void add(MemoryWire wire) {
+        wires.add(wire);
+    }
+
+    void remove(MemoryWire wire) {
+        wires.remove(wire);
+    }
+
+    /** Something has come to this node. */
+    void handle(Runnable what) {
+        try {
+            reader.execute(what);
+        } catch (RejectedExecutionException e) {
+            // It is gone.
+        }
+    }
+
+    @Override
+    public void prepare() {}
+
+    @Override
+    public void knock(URI uri) throws ConnectException {
+        if (!cut) {
+            network.at(uri);
+        }
+    }
+
+    @Override
+    public void connect(URI uri, ClientTls tls, DiallingEndpoint end) throws ExecutionException, ConnectException {
+        MemoryPort other = network.at(uri);
+        LinkTransport there = other.transport;
+        if (cut || other.cut || there == null) {
+            throw new ExecutionException(new IOException("it does not answer"));
+        }
+        AcceptingEndpoint accepting;
+        try {
+            accepting = there.accept(HERE, end.greeting(), false);
+        } catch (RefusedException e) {
+            throw new ExecutionException(new IOException("it refused the connection: " + e.getMessage()));
+        }
+        MemoryWire wire = MemoryWire.between(this, end, other, accepting);
+        end.open(wire);
+        accepting.open(wire.other());
+        if (cut || other.cut) {
+            wire.close(CloseCode.CLOSED_ABNORMALLY); // In between, perhaps unseen.
+        }
+    }
+}

@@ -1,0 +1,66 @@
+package org.hatask.internal.link;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** One end of a connection between two {@link MemoryPort}s. What is sent is handled at the other end, in order, on that node's thread. */
+final class MemoryWire implements Wire {
+
+    private final MemoryPort port;
+    private final LinkEndpoint end;
+    private final AtomicBoolean closed;
+    private @Nullable MemoryWire other;
+
+    private MemoryWire(MemoryPort port, LinkEndpoint end, AtomicBoolean closed) {
+        this.port = port;
+        this.end = end;
+        this.closed = closed;
+    }
+
+    /** The first one's end of a new connection. */
+    static MemoryWire between(MemoryPort port, LinkEndpoint end, MemoryPort otherPort, LinkEndpoint otherEnd) {
+        AtomicBoolean closed = new AtomicBoolean();
+        MemoryWire here = new MemoryWire(port, end, closed);
+        MemoryWire there = new MemoryWire(otherPort, otherEnd, closed);
+        here.other = there;
+        there.other = here;
+        port.add(here);
+        otherPort.add(there);
+        return here;
+    }
+
+    MemoryWire other() {
+        MemoryWire there = other;
+        if (there == null) {
+            throw new IllegalStateException("a connection has two ends");
+        }
+        return there;
+    }
+
+    @Override
+    public void send(ByteBuffer message, Consumer<@Nullable Throwable> done) {
+        if (closed.get()) {
+            done.accept(new IOException("the connection is closed"));
+            return;
+        }
+        MemoryWire there = other();
+        there.port.handle(() -> there.end.part(message, true));
+        done.accept(null);
+    }
+
+    @Override
+    public void close(CloseCode code) {
+        if (closed.compareAndSet(false, true)) {
+            ended(code);
+            other().ended(code);
+        }
+    }
+
+    private void ended(CloseCode code) {
+        port.remove(this);
+        port.handle(() -> end.closed(code.number()));
+    }
+}

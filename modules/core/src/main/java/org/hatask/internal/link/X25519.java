@@ -1,0 +1,64 @@
+package org.hatask.internal.link;
+
+import java.math.BigInteger;
+import java.security.GeneralSecurityException;
+import java.security.KeyFactory;
+import java.security.KeyPair;
+import java.security.KeyPairGenerator;
+import java.security.PrivateKey;
+import java.security.PublicKey;
+import java.security.interfaces.XECPublicKey;
+import java.security.spec.NamedParameterSpec;
+import java.security.spec.XECPublicKeySpec;
+import java.util.Arrays;
+import javax.crypto.KeyAgreement;
+
+/** The platform's X25519 with public keys as the 32 bytes that travel (RFC 7748, 5). */
+final class X25519 {
+
+    static final int LENGTH = 32;
+
+    private X25519() {}
+
+    static KeyPair generate() {
+        try {
+            return KeyPairGenerator.getInstance("X25519").generateKeyPair();
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException("X25519 is part of every Java platform", e);
+        }
+    }
+
+    /**
+     * The secret that both sides share.
+     *
+     * @throws GeneralSecurityException when the public key is one of the few with which everybody would have the same
+     */
+    static byte[] agree(PrivateKey own, byte[] other) throws GeneralSecurityException {
+        KeyAgreement agreement = KeyAgreement.getInstance("X25519");
+        agreement.init(own);
+        agreement.doPhase(publicKey(other), true);
+        return agreement.generateSecret();
+    }
+
+    static byte[] bytes(PublicKey key) {
+        byte[] number = ((XECPublicKey) key).getU().toByteArray();
+        int length = Math.min(number.length, LENGTH);
+        byte[] bytes = Arrays.copyOfRange(number, number.length - length, number.length);
+        return Arrays.copyOf(reversed(bytes), LENGTH);
+    }
+
+    static PublicKey publicKey(byte[] bytes) throws GeneralSecurityException {
+        byte[] number = reversed(bytes);
+        number[0] &= 0x7f; // As the RFC wants it.
+        return KeyFactory.getInstance("X25519")
+                .generatePublic(new XECPublicKeySpec(NamedParameterSpec.X25519, new BigInteger(1, number)));
+    }
+
+    private static byte[] reversed(byte[] bytes) {
+        byte[] reversed = new byte[bytes.length];
+        for (int i = 0; i < bytes.length; i++) {
+            reversed[i] = bytes[bytes.length - 1 - i];
+        }
+        return reversed;
+    }
+}

@@ -1,0 +1,204 @@
+package org.hatask.internal.tracing;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.json.JsonWriteFeature;
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.SerializationFeature;
+import com.fasterxml.jackson.databind.cfg.JsonNodeFeature;
+import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.datatype.jsr310.JavaTimeModule;
+import io.micrometer.context.ContextRegistry;
+import io.micrometer.context.ThreadLocalAccessor;
+import io.micrometer.observation.contextpropagation.ObservationThreadLocalAccessor;
+import java.math.BigDecimal;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.time.ZoneId;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import org.hatask.TaskRejectedException;
+import org.hatask.internal.execute.CallerContext;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The thread-locals for which the application has registered an accessor with Micrometer's context propagation. Only values of the
+ * JDK's simple types travel: no class is chosen by whoever sends them. Thread-safe.
+ */
+public final class PropagatedContext implements CallerContext {
+
+    private static final Logger log = LoggerFactory.getLogger(PropagatedContext.class);
+
+    private static final ObjectMapper JSON = JsonMapper.builder()
+            .addModule(new JavaTimeModule())
+            .enable(JsonWriteFeature.ESCAPE_NON_ASCII)
+            .disable(SerializationFeature.WRITE_DATES_AS_TIMESTAMPS)
+            // A scale is part of a number.
+            .enable(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS)
+            .disable(JsonNodeFeature.STRIP_TRAILING_BIGDECIMAL_ZEROES)
+            .build();
+
+    /** What travels, by the name that goes with the value. */
+    private enum Kind {
+        TEXT(String.class),
+        FLAG(Boolean.class),
+        INT(Integer.class),
+        LONG(Long.class),
+        DECIMAL(BigDecimal.class),
+        UUID(UUID.class),
+        LOCALE(Locale.class),
+        ZONE(ZoneId.class),
+        INSTANT(Instant.class),
+        DATE(LocalDate.class),
+        /** Such as the MDC: of texts only. */
+        TEXTS(Map.class);
+
+        private final Class<?> type;
+
+        Kind(Class<?> type) {
+            this.type = type;
+        }
+
+        static @Nullable Kind of(Object value) {
+            if (value instanceof BigDecimal number && Math.abs((long) number.scale()) > MAX_LENGTH) {
+                // Any arithmetic would write out that many digits.
+                return null;
+            }
+            for (Kind kind : values()) {
+                if (kind.type.isInstance(value)) {
+                    return kind != TEXTS || areTexts((Map<?, ?>) value) ? kind : null;
+                }
+            }
+            return null;
+        }
+
+        private static boolean areTexts(Map<?, ?> map) {
+            return map.entrySet().stream()
+                    .allMatch(entry -> entry.getKey() instanceof String && entry.getValue() instanceof String);
+        }
+    }
+
+    private final ContextRegistry registry;
+    private final Set<String> staying = ConcurrentHashMap.newKeySet();
+    private final Set<Object> uncleared = ConcurrentHashMap.newKeySet();
+
+    public PropagatedContext(ContextRegistry registry) {
+        this.registry = registry;
+    }
+
+    @Override
+    public String capture() {
+        ObjectNode values = null;
+        for (ThreadLocalAccessor<?> accessor : registry.getThreadLocalAccessors()) {
+            // Traces travel by themselves.
+            Object value = accessor.key().equals(ObservationThreadLocalAccessor.KEY) ? null : accessor.getValue();
+            if (value != null) {
+                values = values == null ? JSON.createObjectNode() : values;
+                put(values, String.valueOf(accessor.key()), value);
+            }
+        }
+        return values == null || values.isEmpty() ? "" : text(values);
+    }
+
+    private void put(ObjectNode values, String key, Object value) {
+        Kind kind = Kind.of(value);
+        if (kind != null) {
+            values.putObject(key).set(kind.name(), JSON.valueToTree(value));
+        } else if (staying.add(key)) {
+            log.info(
+                    "The context value '{}' does not travel with tasks, on no node: it is a {}. Texts, numbers, dates, locales and maps"
+                            + " of texts do: register an accessor that gives one",
+                    key,
+                    value.getClass().getName());
+        }
+    }
+
+    private static String text(ObjectNode values) {
+        String text;
+        try {
+            // Within texts only, and the one character that is ASCII but not printable and not escaped.
+            text = JSON.writeValueAsString(values).replace("\u007f", "\\u007f");
+        } catch (JsonProcessingException e) {
+            throw new IllegalStateException(e);
+        }
+        if (text.length() > MAX_LENGTH) {
+            throw new TaskRejectedException("The context that travels with a task has " + text.length()
+                    + " characters, at most " + MAX_LENGTH + " are allowed. Values are: "
+                    + String.join(", ", (Iterable<String>) values::fieldNames));
+        }
+        return text;
+    }
+
+    @Override
+    public void restore(String captured) {
+        if (captured.length() > MAX_LENGTH) {
+            log.warn("The caller's context is longer than {} characters; the task runs without it", MAX_LENGTH);
+            return;
+        }
+        JsonNode values;
+        try {
+            values = JSON.readTree(captured);
+        } catch (JsonProcessingException | NumberFormatException e) {
+            log.warn("The caller's context is not valid JSON; the task runs without it");
+            return;
+        }
+        for (ThreadLocalAccessor<?> accessor : registry.getThreadLocalAccessors()) {
+            JsonNode value = values.get(String.valueOf(accessor.key()));
+            if (value != null) {
+                set(accessor, value);
+            }
+        }
+    }
+
+    @Override
+    public void clear() {
+        for (ThreadLocalAccessor<?> accessor : registry.getThreadLocalAccessors()) {
+            try {
+                if (accessor instanceof ObservationThreadLocalAccessor observations) {
+                    // Its setValue() would open one more scope instead of removing any.
+                    observations.getObservationRegistry().setCurrentObservationScope(null);
+                } else if (accessor.getValue() != null) {
+                    accessor.setValue();
+                }
+            } catch (RuntimeException e) {
+                if (uncleared.add(accessor.key())) {
+                    log.warn(
+                            "The context value '{}' could not be cleared after a task; the next task may see it."
+                                    + " Implement setValue() without parameters in its ThreadLocalAccessor",
+                            accessor.key(),
+                            e);
+                }
+            }
+        }
+    }
+
+    private static void set(ThreadLocalAccessor<?> accessor, JsonNode named) {
+        for (Map.Entry<String, JsonNode> field : named.properties()) {
+            set(accessor, field.getKey(), field.getValue());
+        }
+    }
+
+    @SuppressWarnings("unchecked")
+    private static <V> void set(ThreadLocalAccessor<V> accessor, String kind, JsonNode json) {
+        try {
+            Object value = JSON.treeToValue(json, Kind.valueOf(kind).type);
+            if (value == null || Kind.of(value) == null) {
+                throw new IllegalArgumentException();
+            }
+            accessor.setValue((V) value);
+        } catch (JsonProcessingException | RuntimeException e) {
+            // The exception would repeat stored text in the log.
+            log.warn(
+                    "The caller's context value '{}' cannot be restored ({}); the task runs without it",
+                    accessor.key(),
+                    e.getClass().getName());
+        }
+    }
+}

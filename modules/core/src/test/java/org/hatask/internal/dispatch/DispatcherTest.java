@@ -1,0 +1,246 @@
+package org.hatask.internal.dispatch;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.awaitility.Awaitility.await;
+import static org.hatask.internal.cluster.NodeBuilder.aNode;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.hatask.HaTask;
+import org.hatask.TaskArgumentException;
+import org.hatask.internal.cluster.ClusterState;
+import org.hatask.internal.cluster.Node;
+import org.hatask.internal.cluster.Orders;
+import org.hatask.internal.execute.Attempt;
+import org.hatask.internal.execute.ByValue;
+import org.hatask.internal.execute.CallerContext;
+import org.hatask.internal.execute.ExecutorSettings;
+import org.hatask.internal.execute.Outcome;
+import org.hatask.internal.execute.TaskDefinition;
+import org.hatask.internal.execute.TaskExecutor;
+import org.hatask.internal.execute.TaskInvoker;
+import org.hatask.internal.execute.TaskObserver;
+import org.hatask.internal.execute.Tasks;
+import org.hatask.internal.link.TaskTransport;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.springframework.beans.factory.support.StaticListableBeanFactory;
+
+/** What the judgement of nodes is told of attempts, whichever way they end. The only candidate is another node. */
+@Timeout(30)
+class DispatcherTest {
+
+    private static final Duration PATIENCE = Duration.ofSeconds(20);
+
+    @SuppressWarnings("unused")
+    static class Desk {
+
+        final CompletableFuture<String> returned = new CompletableFuture<>();
+
+        @HaTask
+        public String quote() {
+            return "";
+        }
+
+        @HaTask
+        public CompletableFuture<String> later() {
+            return returned;
+        }
+    }
+
+    private final Desk desk = new Desk();
+
+    private final CompletableFuture<Outcome> answer = new CompletableFuture<>();
+    private volatile CompletableFuture<Outcome> asked = new CompletableFuture<>();
+    private volatile Runnable whenAsked = () -> {};
+    private final FakeFitness fitness = new FakeFitness();
+    private final Node self = node("n1");
+    private final ClusterState cluster = new ClusterState(self, Runnable::run);
+    private final AtomicInteger callbacks = new AtomicInteger();
+    private final TaskExecutor executor;
+    private final Dispatcher dispatcher;
+
+    DispatcherTest() {
+        cluster.setMembers(List.of(node("n2")), Orders.NONE);
+        executor = new TaskExecutor(
+                new ExecutorSettings(1, 1),
+                () -> 0,
+                () -> self,
+                new TaskInvoker(new StaticListableBeanFactory(Map.of("bean", desk))),
+                System::nanoTime,
+                TaskObserver.NONE,
+                CallerContext.NONE);
+        TaskTransport transport = new TaskTransport() {
+            @Override
+            public CompletableFuture<Outcome> send(Node target, Attempt attempt, byte[] arguments) {
+                return answer;
+            }
+
+            @Override
+            public CompletableFuture<Outcome> ask(Node target, Attempt attempt, long callId) {
+                whenAsked.run();
+                return asked;
+            }
+
+            @Override
+            public boolean isReachable(Node target) {
+                return true;
+            }
+
+            @Override
+            public void close() {}
+        };
+        dispatcher = new Dispatcher(
+                cluster,
+                executor,
+                transport,
+                (task, key, candidates) -> Optional.of(candidates.get(0)),
+                fitness,
+                false,
+                new NodeLoads(() -> self, executor::inFlight, Duration.ofSeconds(1), System::nanoTime),
+                new RetryBudget(1, 1000, System::nanoTime),
+                PATIENCE,
+                callback -> {
+                    callbacks.incrementAndGet();
+                    callback.run();
+                },
+                TaskObserver.NONE,
+                new ByValue(Tasks.CODEC, false));
+    }
+
+    @AfterEach
+    void close() {
+        executor.close();
+    }
+
+    private static Node node(String id) {
+        return aNode(id, id + "-a").build();
+    }
+
+    private Object call() throws Throwable {
+        return dispatcher.call(task("quote"), new Object[0]);
+    }
+
+    private CompletableFuture<Object> callLater() {
+        return dispatcher.callAsync(task("later"), new Object[0]);
+    }
+
+    private static TaskDefinition task(String method) {
+        return Tasks.of(Desk.class, method);
+    }
+
+    @Test
+    void anAnswerIsTold() throws Throwable {
+        answer.complete(new Outcome.Succeeded("x"));
+
+        assertThat(call()).isEqualTo("x");
+        assertThat(callLater()).isCompletedWithValue("x");
+        assertThat(fitness.told).containsExactly("begin n2", "ended n2 Succeeded", "begin n2", "ended n2 Succeeded");
+    }
+
+    @Test
+    void argumentsThatCannotBeWrittenTellNothingOfTheNode() {
+        answer.completeExceptionally(new TaskArgumentException("too large", null));
+
+        assertThatExceptionOfType(TaskArgumentException.class).isThrownBy(this::call);
+        assertThatExceptionOfType(CompletionException.class)
+                .isThrownBy(() -> callLater().join())
+                .withCauseInstanceOf(TaskArgumentException.class);
+        assertThat(fitness.told).containsExactly("begin n2", "abandoned n2", "begin n2", "abandoned n2");
+    }
+
+    @Test
+    void anInterruptedCallerTellsNothingOfTheNode() throws InterruptedException {
+        CompletableFuture<Throwable> thrown = new CompletableFuture<>();
+        Thread caller = new Thread(() -> {
+            try {
+                call();
+            } catch (Throwable e) {
+                thrown.complete(e);
+            }
+        });
+        caller.start();
+        await().until(() -> fitness.told.contains("begin n2"));
+
+        caller.interrupt();
+
+        assertThat(thrown).succeedsWithin(PATIENCE).isInstanceOf(CancellationException.class);
+        caller.join();
+        assertThat(fitness.told).containsExactly("begin n2", "ended n2 Cancelled");
+    }
+
+    @Test
+    void aCancelledFutureTellsNothingOfTheNode() {
+        callLater().cancel(true);
+
+        assertThat(fitness.told).containsExactly("begin n2", "abandoned n2");
+    }
+
+    @Test
+    void whatDependsOnAFutureRunsOnTheThreadsForThatAndNotWhereTheMethodCompletesIt() {
+        cluster.setMembers(List.of(self), Orders.NONE);
+        CompletableFuture<Object> call = callLater();
+        CompletableFuture<Integer> callbacksBefore = call.thenApply(value -> callbacks.get());
+        assertThat(call).isNotDone();
+
+        desk.returned.complete("here");
+
+        assertThat(callbacksBefore).succeedsWithin(PATIENCE).isEqualTo(1);
+        assertThat(call).isCompletedWithValue("here");
+    }
+
+    // ---- while the node is asked after its connection broke
+
+    private static final Outcome BROKE = new Outcome.Unknown("the connection broke", false, 77);
+
+    @Test
+    void aFutureThatIsCancelledWhileItsNodeIsAskedTellsNothingOfTheNode() {
+        answer.complete(BROKE);
+
+        callLater().cancel(true);
+
+        assertThat(asked).isCancelled();
+        assertThat(fitness.told).containsExactly("begin n2", "abandoned n2");
+    }
+
+    @Test
+    void aFutureThatIsCancelledBetweenTwoQuestionsTellsNothingOfTheNode() {
+        answer.complete(BROKE);
+        asked.complete(new Outcome.NotSent("no connection"));
+
+        callLater().cancel(true);
+
+        await().until(() -> fitness.told.size() == 2);
+        assertThat(fitness.told).containsExactly("begin n2", "abandoned n2");
+    }
+
+    @Test
+    void aCallerThatIsInterruptedBetweenTwoQuestionsTellsNothingOfTheNode() throws InterruptedException {
+        answer.complete(BROKE);
+        asked.complete(new Outcome.NotSent("no connection"));
+        CompletableFuture<Throwable> thrown = new CompletableFuture<>();
+        Thread caller = new Thread(() -> {
+            try {
+                call();
+            } catch (Throwable e) {
+                thrown.complete(e);
+            }
+        });
+        // The answer is there at once, so the interrupt meets the pause. This thread might come after the last one.
+        whenAsked = caller::interrupt;
+
+        caller.start();
+
+        assertThat(thrown).succeedsWithin(PATIENCE).isInstanceOf(CancellationException.class);
+        caller.join();
+        assertThat(fitness.told).startsWith("begin n2").endsWith("abandoned n2");
+    }
+}

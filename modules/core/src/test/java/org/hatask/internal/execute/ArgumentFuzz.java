@@ -1,0 +1,99 @@
+package org.hatask.internal.execute;
+
+import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
+
+import com.code_intelligence.jazzer.junit.DictionaryEntries;
+import com.code_intelligence.jazzer.junit.FuzzTest;
+import java.math.BigInteger;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.hatask.HaTask;
+import org.hatask.TaskArgumentException;
+import org.hatask.TaskResultException;
+import org.junit.jupiter.api.Tag;
+
+/** Arguments, results and errors from the wire are values of the declared types or refused as such. */
+@Tag("fuzz")
+class ArgumentFuzz {
+
+    enum Side {
+        BUY,
+        SELL
+    }
+
+    record Trade(String id, Side side, double price, Instant at, Optional<BigInteger> size, List<Trade> legs) {}
+
+    static class Book {
+        String name = "";
+        Object any = "";
+        Set<Book> others = Set.of();
+        Trade[] trades = {};
+    }
+
+    static class Desk {
+        @HaTask
+        public Trade book(Trade trade, int count, Map<Book, List<Long>> others, Book book) {
+            return trade;
+        }
+    }
+
+    private static final ArgumentCodec CODEC = new StateCodec(1024 * 1024, List.of());
+    private static final TaskDefinition BOOK = Tasks.of(Desk.class, "book");
+
+    @DictionaryEntries({
+        "{\"id\":\"a\",\"side\":\"BUY\",\"price\":1e3,\"at\":\"2026-01-01T00:00:00Z\",\"size\":[\"1\"],\"legs\":[]}",
+        "[null,1,[],null]",
+        "{\".ref\":1}",
+        "{\".ref\":3,\".type\":0}",
+        "{\".type\":\"java.util.TreeMap\",\".value\":[null,",
+        "{\".type\":\"java.util.LinkedHashSet\",\".value\":[",
+        "\".type\":\"org.hatask.internal.execute.ArgumentFuzz$Book\"",
+        "\".type\":\"[[Ljava.lang.Object;\",\".value\":[",
+        "\".type\":\"java.lang.Error\",\".with\":[\"m\"],\".cause\":{",
+        "\"any\":",
+        "\"others\":[",
+        "\"unknown\":{\"a\":[{"
+    })
+    @FuzzTest(maxDuration = "20s")
+    void jsonIsUnderstoodOrRefused(byte[] input) {
+        assertTimeoutPreemptively(Duration.ofSeconds(10), () -> process(input));
+    }
+
+    private static void process(byte[] input) {
+        try {
+            Object[] arguments = CODEC.readArguments(BOOK, input);
+            if (arguments[0] != null && !(arguments[0] instanceof Trade)
+                    || !(arguments[1] instanceof Integer)
+                    || arguments[2] != null && !(arguments[2] instanceof Map)
+                    || arguments[3] != null && !(arguments[3] instanceof Book)) {
+                throw new AssertionError("another type than declared");
+            }
+            CODEC.readArguments(BOOK, CODEC.writeArguments(BOOK, arguments));
+        } catch (CodecException | TaskArgumentException e) {
+            checkMessage(e);
+        }
+        try {
+            Object result = CODEC.readResult(BOOK, input);
+            if (result != null && !(result instanceof Trade)) {
+                throw new AssertionError("another type than declared");
+            }
+        } catch (TaskResultException e) {
+            // What a node says of a lost result may have any form.
+        }
+        try {
+            CODEC.readError(BOOK, input, "n2");
+        } catch (CodecException e) {
+            checkMessage(e);
+        }
+    }
+
+    private static void checkMessage(Exception e) {
+        if (e.getMessage().lines().count() != 1) {
+            throw new AssertionError("a message of several lines", e);
+        }
+    }
+}

@@ -1,0 +1,76 @@
+package org.hatask.internal.execute;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.hatask.HaTask;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
+
+@ExtendWith(OutputCaptureExtension.class)
+class ByValueTest {
+
+    static class Basket {
+        final List<String> things = new ArrayList<>();
+    }
+
+    static class Desk {
+        @HaTask
+        public Basket put(Basket basket, String thing) {
+            basket.things.add(thing);
+            return basket;
+        }
+    }
+
+    private final TaskDefinition put = Tasks.of(Desk.class, "put");
+    private final ByValue byValue = new ByValue(Tasks.CODEC, true);
+
+    @Test
+    void everyAttemptGetsTheArgumentsAsTheyWereAtTheCall() {
+        Basket basket = new Basket();
+        ByValue.Arguments arguments = byValue.arguments(put, new Object[] {basket, "apple"});
+        basket.things.add("later");
+
+        Basket first = (Basket) arguments.read()[0];
+        first.things.add("changed");
+        Basket second = (Basket) arguments.read()[0];
+
+        assertThat(first).isNotSameAs(basket);
+        assertThat(second.things).isEmpty();
+    }
+
+    @Test
+    void whatNobodyCanChangePassesAsItIs() {
+        Object[] given = {null, new String("apple")};
+
+        assertThat(byValue.arguments(put, given).read()).isSameAs(given);
+        assertThat(byValue.returned(put, new Outcome.Succeeded("apple"))).isEqualTo(new Outcome.Succeeded("apple"));
+    }
+
+    @Test
+    void anArgumentThatAMethodChangesIsToldOnce(CapturedOutput output) throws Exception {
+        Desk desk = new Desk();
+        for (int i = 0; i < 2; i++) {
+            Object[] arguments =
+                    byValue.arguments(put, new Object[] {new Basket(), "apple"}).read();
+            byValue.watched(put, arguments, () -> desk.put((Basket) arguments[0], "apple"))
+                    .call();
+        }
+
+        assertThat(output.toString().split("changes its argument 'basket'", -1)).hasSize(2);
+        assertThat(output).contains("ha.dispatch.warn-of-changed-arguments");
+    }
+
+    @Test
+    void anArgumentThatStaysAsItWasIsNotTold(CapturedOutput output) throws Exception {
+        Object[] arguments =
+                byValue.arguments(put, new Object[] {new Basket(), "apple"}).read();
+
+        byValue.watched(put, arguments, () -> "nothing").call();
+
+        assertThat(output).doesNotContain("changes its argument");
+    }
+}

@@ -1,0 +1,360 @@
+package org.hatask.internal.execute;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.hatask.internal.cluster.NodeBuilder.aNode;
+import static org.mockito.Mockito.mock;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.LongStream;
+import org.hatask.Delivery;
+import org.hatask.HaTask;
+import org.hatask.NodeLoss;
+import org.hatask.Role;
+import org.hatask.internal.cluster.Node;
+import org.hatask.internal.cluster.Partition;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Hand-overs under streams of calls, with the default limits and a simulated clock. Times are in milliseconds. */
+class DrainsTest {
+
+    private static final Drains.Limits LIMITS = new Drains.Limits(Duration.ofSeconds(20), Duration.ofSeconds(30));
+    private static final long STEP = 10;
+    private static final long ENDLESS = 1_000_000;
+
+    @SuppressWarnings("unused")
+    static class Desk {
+
+        @HaTask(role = Role.MASTER)
+        public void quick() {}
+
+        @HaTask(role = Role.MASTER)
+        public void slow() {}
+
+        @HaTask(role = Role.MASTER)
+        public void unknown() {}
+
+        @HaTask(role = Role.MASTER, delivery = Delivery.DURABLE)
+        public void stored() {}
+
+        @HaTask(role = Role.MASTER, delivery = Delivery.DURABLE, onNodeLoss = NodeLoss.FAIL)
+        public void once() {}
+    }
+
+    private record Call(String task, long takes, int depth, long since) {}
+
+    private record Stream(String task, long takes, int depth, long every) {}
+
+    private final Node self = aNode("n1", "i1").at("http://localhost:1").build();
+    private final Journal journal = mock(Journal.class);
+    private final Map<String, TaskDefinition> tasks = new HashMap<>();
+    private final Map<RunningAttempt, Call> running = new ConcurrentHashMap<>();
+    private final Map<String, LastDurations> durations = new HashMap<>();
+    private final List<Stream> streams = new ArrayList<>();
+    private final List<Call> held = new ArrayList<>();
+    private final Map<String, Long> longestHold = new HashMap<>();
+    private final List<String> interrupted = new ArrayList<>();
+    private long now;
+    private int calls;
+
+    /** Whether each caller repeats its call when it has finished. */
+    private boolean loops;
+
+    private boolean ignoresInterrupts;
+
+    /** Otherwise a call has its duration as its argument. */
+    private boolean sameArguments;
+
+    private boolean uniqueArguments;
+
+    private final Drains drains = new Drains(running.keySet(), durations::get, this::nanos);
+
+    private long nanos() {
+        return now * 1_000_000;
+    }
+
+    private boolean start(String task, long takes, int depth) {
+        TaskDefinition definition = tasks.computeIfAbsent(task, method -> Tasks.of(Desk.class, method));
+        Attempt attempt = new Attempt(
+                definition,
+                "t" + ++calls,
+                1,
+                Partition.CLUSTER,
+                7,
+                Long.MAX_VALUE / 2,
+                "n2",
+                "",
+                Trace.NONE,
+                depth,
+                sameArguments ? 0 : uniqueArguments ? calls : (int) takes);
+        if (drains.refusal(self, attempt, definition.isDurable(), nanos()) != null) {
+            return false;
+        }
+        RunningAttempt entry =
+                new RunningAttempt(attempt, () -> 7, this::nanos, definition.isDurable() ? journal : null, nanos());
+        entry.begin(nanos());
+        entry.end(); // The test's thread must not get the interrupt.
+        running.put(entry, new Call(task, takes, depth, now));
+        return true;
+    }
+
+    private void pass(long millis) {
+        for (long end = now + millis; now < end; ) {
+            now += STEP;
+            running.forEach(this::finishIfDue);
+            streams.stream()
+                    .filter(stream -> now % stream.every() == 0)
+                    .forEach(stream -> held.add(new Call(stream.task(), stream.takes(), stream.depth(), now)));
+            for (Call call : held) {
+                longestHold.merge(call.task(), now - call.since(), Math::max);
+                longestHold.merge(call.task() + " " + call.takes(), now - call.since(), Math::max);
+            }
+            held.removeIf(call -> start(call.task(), call.takes(), call.depth()));
+            drains.advance(nanos());
+        }
+    }
+
+    private void finishIfDue(RunningAttempt entry, Call call) {
+        if (entry.isCancelled() && !ignoresInterrupts) {
+            interrupted.add(call.task());
+            running.remove(entry);
+        } else if (now - call.since() >= call.takes()) {
+            durations
+                    .computeIfAbsent(entry.taskName(), name -> new LastDurations(64))
+                    .add(call.takes() * 1_000_000);
+            drains.succeeded(entry.details(), call.takes() * 1_000_000);
+            running.remove(entry);
+            if (loops) {
+                held.add(new Call(call.task(), call.takes(), call.depth(), now));
+            }
+        }
+    }
+
+    /** Returns how long the hand-over took. */
+    private long handOver() {
+        return await(drains.handOver(Partition.CLUSTER, 7, LIMITS));
+    }
+
+    private long await(CompletableFuture<Boolean> done) {
+        long start = now;
+        while (!done.isDone()) {
+            assertThat(now - start).isLessThanOrEqualTo(LIMITS.total().toMillis());
+            pass(STEP);
+        }
+        return now - start;
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"slow", "quick"})
+    void aLongCallFinishesWhileShortCallsAreServed(String longTask) {
+        streams.add(new Stream("quick", 100, 0, 50));
+        pass(1000);
+        start(longTask, 10_000, 0);
+
+        assertThat(handOver()).isBetween(10_000L, 10_200L);
+
+        assertThat(interrupted).isEmpty();
+        assertThat(running).isEmpty();
+        assertThat(longestHold.get("quick")).isLessThanOrEqualTo(200);
+        assertThat(start("quick", 100, 1)).isFalse();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"slow,3000", "slow,5000", "slow,9000", "quick,3000", "quick,5000"})
+    void overlappingCallsAreNotInterruptedAndHeldNoLongerThanOneOfThemTakes(String task, long takes) {
+        streams.add(new Stream("quick", 20, 0, 20));
+        streams.add(new Stream(task, takes, 0, 1000));
+        pass(12_000);
+
+        handOver();
+
+        assertThat(interrupted).isEmpty();
+        assertThat(running).isEmpty();
+        assertThat(longestHold.get(task)).isLessThanOrEqualTo(takes);
+        assertThat(longestHold.get("quick")).isLessThanOrEqualTo(task.equals("quick") ? takes : 100);
+    }
+
+    static LongStream startsOfTheHandOver() {
+        return LongStream.range(1, 40).map(half -> half * 500);
+    }
+
+    @ParameterizedTest
+    @MethodSource("startsOfTheHandOver")
+    void loopsOfLongCallsAreNotInterruptedAndDoNotHoldShortCallsOfTheSameTask(long start) {
+        loops = true;
+        LongStream.of(10, 5000, 6000, 7000, 7500, 8000).forEach(takes -> start("slow", takes, 0));
+        pass(start);
+
+        handOver();
+
+        assertThat(interrupted).isEmpty();
+        assertThat(longestHold.get("slow 10")).isLessThanOrEqualTo(1000);
+    }
+
+    @Test
+    void aVeryLongCallDoesNotHoldShortCallsOfTheSameTask() {
+        streams.add(new Stream("slow", 10, 0, 300));
+        start("slow", 18_000, 0);
+
+        handOver();
+
+        assertThat(interrupted).isEmpty();
+        assertThat(longestHold.get("slow")).isLessThanOrEqualTo(100);
+    }
+
+    @Test
+    void aJobThatHasRunForMinutesDoesNotHoldShortCallsOfItsTaskWithOtherArguments() {
+        uniqueArguments = true;
+        streams.add(new Stream("slow", 10, 0, 300));
+        start("slow", ENDLESS, 0);
+        pass(120_000);
+
+        handOver();
+
+        assertThat(interrupted).containsExactly("slow");
+        assertThat(longestHold.get("slow")).isLessThanOrEqualTo(2100);
+    }
+
+    @Test
+    void aCallThatMayNotFinishBeforeTheDeadlineIsLeftToTheSuccessor() {
+        sameArguments = true;
+        start("quick", 8000, 0);
+        pass(8000);
+        start("slow", ENDLESS, 0);
+        drains.handOver(Partition.CLUSTER, 7, LIMITS);
+
+        pass(9500);
+        assertThat(start("unknown", 10, 0)).isFalse();
+        pass(1000);
+        assertThat(start("slow", 10, 0)).isFalse();
+        assertThat(start("quick", 10, 0)).isTrue();
+        pass(1000);
+        assertThat(start("quick", 10, 0)).isFalse();
+        assertThat(start("quick", 10, 1)).isTrue();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1, 4})
+    void aHoldServesAQuickTaskWithoutHistoryOrWithSlowFirstCalls(int coldCalls) {
+        sameArguments = true;
+        for (int i = 0; i < coldCalls; i++) {
+            start("quick", 2000, 0);
+        }
+        streams.add(new Stream("slow", 7000, 0, 1000));
+        pass(10_000);
+        if (coldCalls > 1) {
+            start("quick", 10, 0);
+        }
+        CompletableFuture<Boolean> done = drains.handOver(Partition.CLUSTER, 7, LIMITS);
+        pass(7500);
+        assertThat(start("slow", 7000, 0)).isFalse();
+        streams.add(new Stream("quick", 10, 0, 100));
+
+        await(done);
+
+        assertThat(interrupted).isEmpty();
+        assertThat(longestHold.get("quick")).isLessThanOrEqualTo(100);
+    }
+
+    @Test
+    void aLongCallThatStartsDuringTheHandOverFinishesToo() {
+        streams.add(new Stream("quick", 100, 0, 50));
+        start("quick", 5000, 0);
+        CompletableFuture<Boolean> done = drains.handOver(Partition.CLUSTER, 7, LIMITS);
+        pass(4500);
+        assertThat(start("quick", 10_000, 0)).isTrue();
+
+        await(done);
+
+        assertThat(interrupted).isEmpty();
+        assertThat(longestHold.get("quick")).isLessThanOrEqualTo(3100);
+    }
+
+    @Test
+    void anEndlessCallIsInterruptedAtTheDeadlineAndNoOtherCallIs() {
+        streams.add(new Stream("quick", 100, 0, 50));
+        start("slow", ENDLESS, 0);
+
+        assertThat(handOver()).isBetween(20_000L, 20_100L);
+
+        assertThat(interrupted).containsExactly("slow");
+        assertThat(longestHold.get("quick")).isLessThanOrEqualTo(1100);
+    }
+
+    @Test
+    void aStoredTaskIsInterruptedEarlyAndOtherStoredTasksStartMeanwhile() {
+        streams.add(new Stream("stored", 100, 0, 1000));
+        streams.add(new Stream("quick", 100, 0, 50));
+        start("stored", ENDLESS, 0);
+
+        assertThat(handOver()).isBetween(7000L, 7200L);
+
+        assertThat(interrupted).containsExactly("stored");
+        assertThat(longestHold.get("stored")).isLessThanOrEqualTo(2100);
+    }
+
+    @Test
+    void aStoredTaskThatCannotRunAgainIsWaitedForAndNoSuchTaskStartsUnlessAwaited() {
+        start("once", 15_000, 0);
+        CompletableFuture<Boolean> done = drains.handOver(Partition.CLUSTER, 7, LIMITS);
+
+        assertThat(start("once", 100, 0)).isFalse();
+        drains.setAwaitedTasks(Set.of(tasks.get("once").name()));
+        assertThat(start("once", 100, 0)).isTrue();
+        assertThat(await(done)).isBetween(15_000L, 15_100L);
+        assertThat(interrupted).isEmpty();
+    }
+
+    @Test
+    void aStoredTaskThatIgnoresTheEarlyInterruptDoesNotOverlapWithTheSuccessor() {
+        ignoresInterrupts = true;
+        streams.add(new Stream("quick", 100, 0, 50));
+        start("stored", 15_000, 0);
+
+        assertThat(handOver()).isBetween(15_000L, 15_200L);
+
+        assertThat(running).isEmpty();
+        assertThat(longestHold.get("quick")).isLessThanOrEqualTo(200);
+    }
+
+    @Test
+    void aCallThatIgnoresTheInterruptDelaysTheHandOverByTwoSeconds() {
+        ignoresInterrupts = true;
+        start("slow", ENDLESS, 0);
+        CompletableFuture<Boolean> done = drains.handOver(Partition.CLUSTER, 7, LIMITS);
+
+        assertThat(await(done)).isEqualTo(22_000);
+        assertThat(done).isCompletedWithValue(false);
+    }
+
+    @Test
+    void nestedCallsFromElsewhereDoNotKeepTheHandOverOpen() {
+        streams.add(new Stream("quick", 300, 1, 50));
+        pass(1000);
+
+        assertThat(handOver()).isLessThan(1000);
+    }
+
+    @Test
+    void rebalancingAdmitsNestedCallsAndGivesUpWithoutAnInterrupt() {
+        start("slow", ENDLESS, 0);
+        CompletableFuture<Boolean> done = drains.rebalance(Partition.CLUSTER, 7, LIMITS);
+
+        assertThat(start("slow", 100, 0)).isFalse();
+        assertThat(start("slow", 100, 1)).isTrue();
+        assertThat(await(done)).isEqualTo(3000);
+        assertThat(done).isCompletedWithValue(false);
+        assertThat(start("slow", 100, 0)).isTrue();
+        assertThat(interrupted).isEmpty();
+    }
+}

@@ -1,0 +1,141 @@
+package org.hatask.internal.execute;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+
+import java.io.ByteArrayInputStream;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.hatask.HaTask;
+import org.hatask.TaskArgumentException;
+import org.hatask.TaskResultException;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class StateCodecTest {
+
+    record Trade(String id, Instant at, List<Long> parts) {}
+
+    record Note(Object attachment) {}
+
+    static class Desk {
+        @HaTask
+        public Trade book(Trade trade, int count, Map<String, Trade> others, String nothing) {
+            return trade;
+        }
+
+        @HaTask
+        public Note note(Note note) {
+            return note;
+        }
+
+        @HaTask
+        public void nothing() {}
+    }
+
+    private final StateCodec codec = new StateCodec(1024 * 1024, List.of());
+    private final TaskDefinition book = Tasks.of(Desk.class, "book");
+    private final TaskDefinition note = Tasks.of(Desk.class, "note");
+    private final TaskDefinition nothing = Tasks.of(Desk.class, "nothing");
+    private final Trade trade = new Trade("a\"b€", Instant.parse("2026-02-03T04:05:06.123456789Z"), List.of(1L));
+
+    @Test
+    void argumentsArriveAsTheyWere() {
+        byte[] json = codec.writeArguments(book, new Object[] {trade, 3, Map.of("x", trade), null});
+
+        assertThat(codec.readArguments(book, json)).containsExactly(trade, 3, Map.of("x", trade), null);
+    }
+
+    @Test
+    void whatIsDeclaredIsNotWritten() {
+        byte[] json = codec.writeArguments(book, new Object[] {new Trade("a", null, new ArrayList<>()), 3, null, "b"});
+
+        assertThat(new String(json, StandardCharsets.UTF_8)).isEqualTo("[{\"id\":\"a\",\"parts\":[]},3,null,\"b\"]");
+    }
+
+    @Test
+    void resultsArriveAsTheyWere() {
+        assertThat(codec.readResult(book, codec.writeResult(book, trade))).isEqualTo(trade);
+        assertThat(codec.readResult(book, codec.writeResult(book, null))).isNull();
+        assertThat(codec.readResult(nothing, codec.writeResult(nothing, null))).isNull();
+    }
+
+    @Test
+    void anArgumentThatCannotTravelIsRefusedWithTheNameOfTheField() {
+        Object[] arguments = {new Note(List.of(new ByteArrayInputStream(new byte[0])))};
+
+        assertThatExceptionOfType(TaskArgumentException.class)
+                .isThrownBy(() -> codec.writeArguments(note, arguments))
+                .withMessageContaining("bean.note was not started on any node")
+                .withMessageContaining("note.attachment[0] is a java.io.ByteArrayInputStream");
+    }
+
+    @Test
+    void anArgumentThatIsTooLargeIsRefusedWithTheNameOfTheLimit() {
+        Object[] arguments = {new Note("x".repeat(1024 * 1024))};
+
+        assertThatExceptionOfType(TaskArgumentException.class)
+                .isThrownBy(() -> codec.writeArguments(note, arguments))
+                .withMessageContaining("ha.link.max-message-size");
+    }
+
+    @Test
+    void aResultThatCannotTravelIsLostWithItsReason() {
+        byte[] lost = codec.writeResult(note, new Note(new ByteArrayInputStream(new byte[0])));
+        byte[] tooLarge = codec.writeResult(note, new Note("x".repeat(1024 * 1024)));
+
+        assertThatExceptionOfType(TaskResultException.class)
+                .isThrownBy(() -> codec.readResult(note, lost))
+                .withMessageContaining("was executed and is not executed again")
+                .withMessageContaining("attachment is a java.io.ByteArrayInputStream");
+        assertThatExceptionOfType(TaskResultException.class)
+                .isThrownBy(() -> codec.readResult(note, tooLarge))
+                .withMessageContaining("ha.link.max-message-size");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "",
+                "[",
+                "{}",
+                "[]",
+                "[null,3,[]]",
+                "[null,null,[],null]",
+                "[null,3,[],null,1]",
+                "[1,3,[],null]",
+                "null"
+            })
+    void argumentsThatDoNotFitAreRefused(String json) {
+        assertThatExceptionOfType(CodecException.class)
+                .isThrownBy(() -> codec.readArguments(book, json.getBytes(StandardCharsets.UTF_8)))
+                .withMessageContaining("book");
+    }
+
+    @Test
+    void checkpointsAreReadAsWhatIsAskedFor() {
+        assertThat(codec.readCheckpoint(book, codec.writeCheckpoint(book, trade), Trade.class))
+                .isEqualTo(trade);
+        assertThat(codec.readCheckpoint(book, codec.writeCheckpoint(book, 7), Integer.class))
+                .isEqualTo(7);
+        assertThat((Object) codec.readCheckpoint(book, codec.writeCheckpoint(book, List.of(7L)), List.class))
+                .isEqualTo(List.of(7L));
+        assertThatExceptionOfType(CodecException.class)
+                .isThrownBy(() -> codec.readCheckpoint(book, codec.writeCheckpoint(book, "x"), Trade.class));
+    }
+
+    @Test
+    void onlyWhatNobodyCanChangeAndWhatCouldTravelMayBeShared() {
+        assertThat(codec.mayBeShared(null)).isTrue();
+        assertThat(codec.mayBeShared("text")).isTrue();
+        assertThat(codec.mayBeShared(Instant.MAX)).isTrue();
+        assertThat(codec.mayBeShared(new Note("x"))).isFalse();
+        assertThat(codec.mayBeShared(trade)).isFalse();
+        assertThat(codec.mayBeShared(new ArrayList<>())).isFalse();
+        assertThat(codec.mayBeShared("x".repeat(1024 * 1024))).isFalse();
+    }
+}

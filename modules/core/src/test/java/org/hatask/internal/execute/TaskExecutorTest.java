@@ -1,0 +1,984 @@
+package org.hatask.internal.execute;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+import static org.hatask.internal.cluster.NodeBuilder.aNode;
+
+import java.io.IOException;
+import java.lang.management.BufferPoolMXBean;
+import java.lang.management.ManagementFactory;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Stream;
+import org.hatask.HaTask;
+import org.hatask.Role;
+import org.hatask.StaleEpochException;
+import org.hatask.TaskContext;
+import org.hatask.internal.cluster.Node;
+import org.hatask.internal.cluster.Partition;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.mockito.Mockito;
+import org.slf4j.MDC;
+import org.springframework.beans.factory.support.StaticListableBeanFactory;
+import org.springframework.context.i18n.LocaleContextHolder;
+import org.springframework.security.authentication.TestingAuthenticationToken;
+import org.springframework.security.core.context.SecurityContextHolder;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+@Timeout(120)
+class TaskExecutorTest {
+
+    private static final Duration LONG = Duration.ofMinutes(1);
+
+    static class Desk {
+
+        final CountDownLatch entered = new CountDownLatch(1);
+        final CountDownLatch leave = new CountDownLatch(1);
+        final AtomicBoolean interrupted = new AtomicBoolean();
+        final List<CompletableFuture<String>> futures = new CopyOnWriteArrayList<>();
+
+        @HaTask
+        public String hold(String text) throws InterruptedException {
+            entered.countDown();
+            try {
+                leave.await();
+            } catch (InterruptedException e) {
+                interrupted.set(true);
+                throw e;
+            }
+            return text;
+        }
+
+        @HaTask
+        public String context() {
+            TaskContext context = TaskContext.current();
+            return context.taskName() + " " + context.taskId() + "#" + context.attempt() + " for "
+                    + context.callerNode() + " " + context.epoch();
+        }
+
+        @HaTask(role = Role.MASTER)
+        public long master() throws InterruptedException {
+            entered.countDown();
+            leave.await();
+            return TaskContext.current().epoch().orElseThrow();
+        }
+
+        @HaTask
+        public CompletableFuture<String> later() {
+            CompletableFuture<String> future = new CompletableFuture<>();
+            futures.add(future);
+            return future;
+        }
+    }
+
+    private final Desk desk = new Desk();
+    private final AtomicLong heldEpoch = new AtomicLong();
+    private final AtomicLong skippedNanos = new AtomicLong();
+    private final AtomicInteger watchdogErrors = new AtomicInteger();
+    private Node self = aNode("n1", "i1").at("http://localhost:1").build();
+    private final StaticListableBeanFactory beans = new StaticListableBeanFactory();
+    private final Recorder recorder = new Recorder();
+    private final TaskExecutor executor;
+
+    TaskExecutorTest() {
+        beans.addBean("bean", desk);
+        executor = new TaskExecutor(
+                new ExecutorSettings(1, 1),
+                heldEpoch::get,
+                () -> self,
+                new TaskInvoker(beans),
+                this::nanoTime,
+                recorder,
+                CallerContext.NONE);
+    }
+
+    @AfterEach
+    void close() {
+        desk.leave.countDown();
+        executor.close();
+    }
+
+    private long nanoTime() {
+        if (Thread.currentThread().getName().startsWith("ha-watchdog-") && watchdogErrors.getAndDecrement() > 0) {
+            throw new OutOfMemoryError("from the test");
+        }
+        return System.nanoTime() + skippedNanos.get();
+    }
+
+    private void pass(Duration time) {
+        skippedNanos.addAndGet(time.toNanos());
+    }
+
+    private Attempt attempt(String method) {
+        return attempt(method, LONG, 0);
+    }
+
+    private Attempt attempt(String method, Duration time, long epoch) {
+        return new Attempt(Tasks.of(Desk.class, method), "t1", 1, epoch, nanoTime() + time.toNanos(), "n7");
+    }
+
+    private CompletableFuture<Outcome> local(Attempt attempt, Callable<Object> body) {
+        return executor.submitLocal(attempt, () -> new Object[0], (arguments, call) -> body);
+    }
+
+    /** Starts an attempt whose method returns this future, and waits until the executor follows the future. */
+    private CompletableFuture<Outcome> returning(CompletableFuture<Object> future) {
+        int before = future.getNumberOfDependents();
+        CompletableFuture<Outcome> outcome = local(attempt("later"), () -> future);
+        await().until(() -> future.getNumberOfDependents() > before);
+        return outcome;
+    }
+
+    private static Map<String, String> logContext() {
+        Map<String, String> context = MDC.getCopyOfContextMap();
+        return context == null ? Map.of() : context;
+    }
+
+    @Test
+    void theLogNamesTheAttemptWhileItsMethodRuns() {
+        heldEpoch.set(7);
+        executor.masterTasks().open(7);
+        List<Map<String, String>> seen = new ArrayList<>();
+        Attempt outer = attempt("master", LONG, 7);
+        Attempt inner = new Attempt(Tasks.of(Desk.class, "context"), "t2", 3, 0, outer.deadlineNanos(), "n7");
+        MDC.put("request", "r1");
+        try {
+            local(outer, () -> {
+                        seen.add(logContext());
+                        local(inner, () -> {
+                                    seen.add(logContext());
+                                    throw new IOException("from the method");
+                                })
+                                .join();
+                        seen.add(logContext());
+                        return null;
+                    })
+                    .join();
+            assertThat(logContext()).containsEntry("request", "r1").doesNotContainKey("ha.task.name");
+        } finally {
+            MDC.remove("request");
+        }
+
+        Map<String, String> ofOuter = Map.of(
+                "ha.task.name", "bean.master",
+                "ha.task.id", "t1",
+                "ha.task.attempt", "1",
+                "ha.epoch", "7");
+        Map<String, String> ofInner =
+                Map.of("ha.task.name", "bean.context", "ha.task.id", "t2", "ha.task.attempt", "3");
+        assertThat(seen).containsExactly(ofOuter, ofInner, ofOuter);
+    }
+
+    @Test
+    void aTaskRunsWithItsContext() {
+        assertThat(executor.submit(attempt("context"), () -> new Object[0]))
+                .succeedsWithin(LONG)
+                .isEqualTo(new Outcome.Succeeded("bean.context t1#1 for n7 OptionalLong.empty"));
+        assertThat(TaskContext.find()).isEmpty();
+    }
+
+    @Test
+    void aLocalAttemptRunsOnAThreadOfTheExecutor() {
+        assertThat(local(attempt("context"), () -> Thread.currentThread().getName())
+                        .join())
+                .isInstanceOfSatisfying(
+                        Outcome.Succeeded.class,
+                        ran -> assertThat(ran.value()).asString().startsWith("ha-task-"));
+        assertThat(executor.inFlight()).isZero();
+    }
+
+    @Test
+    void localAttemptsAreNotLimitedByThreadsOrQueue() {
+        CountDownLatch all = new CountDownLatch(40);
+        List<CompletableFuture<Outcome>> outcomes = new ArrayList<>();
+        for (int i = 0; i < 40; i++) {
+            outcomes.add(local(attempt(i % 2 == 0 ? "context" : "later"), () -> {
+                all.countDown();
+                all.await();
+                return null;
+            }));
+        }
+
+        assertThat(outcomes)
+                .allSatisfy(outcome -> assertThat(outcome).succeedsWithin(LONG).isEqualTo(new Outcome.Succeeded(null)));
+    }
+
+    @Test
+    void aCallerThatGivesUpInterruptsItsLocalAttempt() throws InterruptedException {
+        CompletableFuture<Outcome> outcome = local(attempt("hold"), () -> desk.hold("a"));
+        desk.entered.await();
+
+        outcome.cancel(true);
+
+        await().untilTrue(desk.interrupted);
+        await().until(() -> executor.inFlight() == 0);
+    }
+
+    @Test
+    void directCallsLeaveDurableAttemptsTheirThreads() throws InterruptedException {
+        executor.submit(attempt("hold"), () -> new Object[] {"a"});
+        desk.entered.await();
+
+        assertThat(executor.room("bean.hold")).isOne();
+    }
+
+    @Test
+    void anAttemptFindsNoHolderThatAnEarlierOneFilledOnItsThread() {
+        Set<Thread> used = ConcurrentHashMap.newKeySet();
+        AtomicBoolean reused = new AtomicBoolean();
+        Callable<Object> body = () -> {
+            Thread thread = Thread.currentThread();
+            reused.set(!used.add(thread));
+            List<Object> seen = Arrays.asList(
+                    MDC.get("request"),
+                    LocaleContextHolder.getLocaleContext(),
+                    SecurityContextHolder.getContext().getAuthentication(),
+                    TransactionSynchronizationManager.getCurrentTransactionName(),
+                    TransactionSynchronizationManager.getResource("pool"),
+                    thread.isInterrupted() ? "interrupted" : null,
+                    thread.getContextClassLoader() == null ? "no class loader" : null);
+            MDC.put("request", "r1");
+            LocaleContextHolder.setLocale(Locale.FRENCH);
+            SecurityContextHolder.getContext().setAuthentication(new TestingAuthenticationToken("ann", ""));
+            TransactionSynchronizationManager.setCurrentTransactionName("t");
+            TransactionSynchronizationManager.bindResource("pool", "connection");
+            thread.setContextClassLoader(null);
+            thread.interrupt();
+            return seen;
+        };
+
+        while (!reused.get()) {
+            assertThat(local(attempt("context"), body).join())
+                    .isEqualTo(new Outcome.Succeeded(Collections.nCopies(7, null)));
+        }
+    }
+
+    /** The JDK keeps a direct buffer in a thread-local, and frees it only if that thread-local stays with its thread. */
+    @Test
+    void writingToAFileChannelAbandonsNoDirectBuffers(@TempDir Path directory) throws IOException {
+        BufferPoolMXBean direct = ManagementFactory.getPlatformMXBeans(BufferPoolMXBean.class).stream()
+                .filter(pool -> pool.getName().equals("direct"))
+                .findAny()
+                .orElseThrow();
+        long before = direct.getCount();
+        ByteBuffer bytes = ByteBuffer.allocate(64 * 1024);
+        try (FileChannel file =
+                FileChannel.open(directory.resolve("file"), StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
+            for (int i = 0; i < 300; i++) {
+                assertThat(local(attempt("context"), () -> file.write(bytes.clear(), 0))
+                                .join())
+                        .isInstanceOf(Outcome.Succeeded.class);
+            }
+        }
+
+        assertThat(direct.getCount() - before).isLessThan(100);
+    }
+
+    @Test
+    void theWatchdogSurvivesAnError() throws InterruptedException {
+        CompletableFuture<Outcome> outcome = executor.submit(attempt("hold"), () -> new Object[] {"a"});
+        desk.entered.await();
+        watchdogErrors.set(2);
+        await().until(() -> watchdogErrors.get() <= 0);
+
+        pass(LONG);
+
+        assertThat(outcome).succeedsWithin(LONG).isInstanceOf(Outcome.Unknown.class);
+    }
+
+    @Test
+    void anErrorInTheExecutorsOwnCodeFinishesTheAttempt() {
+        CompletableFuture<Outcome> outcome =
+                executor.submitLocal(attempt("context"), () -> new Object[0], (arguments, call) -> {
+                    throw new OutOfMemoryError("from the test");
+                });
+
+        assertThat(outcome).succeedsWithin(LONG).isInstanceOf(Outcome.Unknown.class);
+        assertThat(executor.inFlight()).isZero();
+    }
+
+    @Test
+    void whatTheMethodThrowsIsAFailure() {
+        IllegalStateException error = new IllegalStateException("x");
+
+        assertThat(local(attempt("context"), () -> {
+                            throw error;
+                        })
+                        .join())
+                .isInstanceOfSatisfying(Outcome.Failed.class, failed -> {
+                    assertThat(failed.error()).isSameAs(error);
+                    assertThat(failed.typeNames()).contains(RuntimeException.class.getName());
+                });
+    }
+
+    @Test
+    void aFullQueueRefusesInsteadOfGrowing() throws InterruptedException {
+        CompletableFuture<Outcome> running = executor.submit(attempt("hold"), () -> new Object[] {"a"});
+        desk.entered.await();
+        CompletableFuture<Outcome> waiting = executor.submit(attempt("hold"), () -> new Object[] {"b"});
+
+        assertRefused(executor.submit(attempt("hold"), () -> new Object[] {"c"}), Refusal.BUSY);
+
+        desk.leave.countDown();
+        assertThat(running).succeedsWithin(LONG).isEqualTo(new Outcome.Succeeded("a"));
+        assertThat(waiting).succeedsWithin(LONG).isEqualTo(new Outcome.Succeeded("b"));
+    }
+
+    @Test
+    void aTaskThatFillsItsThreadsAndItsQueueKeepsNoOtherFromBeingExecuted() throws InterruptedException {
+        executor.submit(attempt("hold"), () -> new Object[] {"a"});
+        desk.entered.await();
+        CompletableFuture<Outcome> waiting = executor.submit(attempt("hold"), () -> new Object[] {"b"});
+
+        for (int i = 0; i < 10; i++) {
+            assertThat(executor.submit(attempt("context"), () -> new Object[0]))
+                    .succeedsWithin(LONG)
+                    .isInstanceOf(Outcome.Succeeded.class);
+        }
+        assertThat(waiting).isNotDone();
+        assertThat(executor.queued()).isOne();
+    }
+
+    @Test
+    void aBusyNodeSaysWhenToComeBack() throws InterruptedException {
+        executor.submit(attempt("hold"), () -> new Object[] {"a"});
+        desk.entered.await();
+        executor.submit(attempt("hold"), () -> new Object[] {"b"});
+
+        assertThat(executor.submit(attempt("hold"), () -> new Object[] {"c"}))
+                .succeedsWithin(LONG)
+                .isInstanceOfSatisfying(Outcome.Refused.class, refused -> assertThat(refused.comeBackAfter())
+                        .isBetween(BusyEstimate.SHORTEST, BusyEstimate.LONGEST));
+    }
+
+    @Test
+    void futuresThatHoldNoThreadAreBoundedAllTheSame() {
+        List<CompletableFuture<Outcome>> running = List.of(
+                executor.submit(attempt("later"), () -> new Object[0]),
+                executor.submit(attempt("later"), () -> new Object[0]));
+        await().atMost(LONG).until(() -> desk.futures.size() == 2);
+
+        assertRefused(executor.submit(attempt("later"), () -> new Object[0]), Refusal.BUSY);
+
+        desk.futures.forEach(future -> future.complete("x"));
+        assertThat(running).allSatisfy(outcome -> assertThat(outcome).succeedsWithin(LONG));
+        assertThat(executor.submit(attempt("context"), () -> new Object[0]))
+                .succeedsWithin(LONG)
+                .isInstanceOf(Outcome.Succeeded.class);
+    }
+
+    @Test
+    void anOverdueTaskIsInterruptedAndItsOutcomeUnknown() throws InterruptedException {
+        CompletableFuture<Outcome> outcome = executor.submit(attempt("hold"), () -> new Object[] {"a"});
+        desk.entered.await();
+
+        pass(LONG);
+
+        assertThat(outcome).succeedsWithin(LONG).isInstanceOfSatisfying(Outcome.Unknown.class, unknown -> assertThat(
+                        unknown.timedOut())
+                .isTrue());
+        assertThat(desk.interrupted).isTrue();
+    }
+
+    @Test
+    void anInterruptOfATaskNeverReachesItsCallersThread() {
+        local(attempt("hold"), () -> {
+                    pass(LONG);
+                    while (!TaskContext.current().isCancelled()) {
+                        Thread.onSpinWait();
+                    }
+                    return "ignored the interrupt";
+                })
+                .join();
+
+        assertThat(Thread.currentThread().isInterrupted()).isFalse();
+    }
+
+    @Test
+    void whatComesTooLateIsNotStarted() {
+        assertRefused(executor.submit(attempt("context", Duration.ZERO, 0), () -> new Object[0]), Refusal.TOO_LATE);
+    }
+
+    @Test
+    void whatHasArgumentsThatCannotBeReadIsNotStarted() {
+        assertThat(executor.submit(attempt("hold"), () -> {
+                    throw new CodecException("argument 1 does not fit", new IllegalArgumentException());
+                }))
+                .succeedsWithin(LONG)
+                .isEqualTo(new Outcome.Refused(Refusal.BAD_ARGUMENTS, "argument 1 does not fit"));
+        assertThat(executor.submit(attempt("hold"), () -> {
+                    throw new NoClassDefFoundError("of the application");
+                }))
+                .succeedsWithin(LONG)
+                .isEqualTo(new Outcome.Refused(
+                        Refusal.BAD_ARGUMENTS, "reading them ended with java.lang.NoClassDefFoundError"));
+
+        assertThat(executor.inFlight()).isZero();
+        assertThat(executor.submit(attempt("context"), () -> new Object[0])).succeedsWithin(LONG);
+    }
+
+    @Test
+    void argumentsThatTakeTheirTimeToBeReadHoldUpNoOtherTaskAndEndWithTheirOwn() {
+        CompletableFuture<Outcome> slow = executor.submit(attempt("hold"), () -> {
+            try {
+                new CountDownLatch(1).await();
+            } catch (InterruptedException e) {
+                throw new IllegalStateException(e);
+            }
+            return new Object[0];
+        });
+
+        assertThat(executor.submit(attempt("context"), () -> new Object[0])).succeedsWithin(LONG);
+        assertThat(slow).isNotDone();
+        executor.cancel("t1", 1, "test");
+
+        assertThat(slow).succeedsWithin(LONG).isInstanceOf(Outcome.Cancelled.class);
+        assertThat(desk.entered.getCount()).isOne();
+        assertThat(executor.submit(attempt("hold"), () -> {
+                    pass(LONG);
+                    while (!Thread.currentThread().isInterrupted()) {
+                        LockSupport.park();
+                    }
+                    throw new IllegalStateException("interrupted");
+                }))
+                .succeedsWithin(LONG)
+                .isInstanceOfSatisfying(Outcome.Refused.class, refused -> assertThat(refused.refusal())
+                        .isEqualTo(Refusal.TOO_LATE));
+    }
+
+    /** The lease may run out without a word, or the end of the mastership be told to a type that takes no notice. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aTaskOfTheMasterIsNotStartedWhenTheMastershipEndsWhileItsArgumentsAreRead(boolean told) throws Exception {
+        heldEpoch.set(4);
+        executor.masterTasks().open(4);
+        CountDownLatch reading = new CountDownLatch(1);
+        CountDownLatch goOn = new CountDownLatch(1);
+        CompletableFuture<Outcome> outcome = executor.submit(attempt("master", LONG, 4), () -> {
+            reading.countDown();
+            while (goOn.getCount() > 0) {
+                LockSupport.parkNanos(1_000_000);
+            }
+            return new Object[0];
+        });
+        reading.await();
+
+        if (told) {
+            executor.stopMasterTasks(Partition.CLUSTER, 4);
+        } else {
+            heldEpoch.set(0);
+        }
+        goOn.countDown();
+
+        assertRefused(outcome, Refusal.NOT_MASTER);
+        assertThat(desk.entered.getCount()).isOne();
+        assertThat(executor.inFlight()).isZero();
+    }
+
+    @Test
+    void whatWaitedTooLongInTheQueueIsNotStarted() throws InterruptedException {
+        executor.submit(attempt("hold"), () -> new Object[] {"a"});
+        desk.entered.await();
+        Attempt late = attempt("hold", LONG.dividedBy(2), 0);
+        CompletableFuture<Outcome> waiting = executor.submit(late, () -> new Object[] {"b"});
+        pass(LONG.dividedBy(2));
+
+        // And whoever asked for it is told before there is a thread for it.
+        assertRefused(waiting, Refusal.TOO_LATE);
+        assertThat(executor.queued()).isZero();
+        CompletableFuture<Outcome> next = executor.submit(attempt("hold"), () -> new Object[] {"c"});
+
+        desk.leave.countDown();
+
+        assertThat(next).succeedsWithin(LONG).isEqualTo(new Outcome.Succeeded("c"));
+    }
+
+    @Test
+    void anAttemptOfADurableTaskDoesNotWaitHereWhileItsTimeGoesBy() throws InterruptedException {
+        Journal journal = Mockito.mock(Journal.class);
+        CompletableFuture<Outcome> first = executor.submit(attempt("hold"), () -> new Object[] {"a"}, journal);
+        desk.entered.await();
+        assertThat(executor.room("bean.hold")).isZero();
+
+        assertRefused(executor.submit(attempt("hold"), () -> new Object[] {"b"}, journal), Refusal.BUSY);
+
+        desk.leave.countDown();
+        assertThat(first).succeedsWithin(LONG).isEqualTo(new Outcome.Succeeded("a"));
+        await().atMost(LONG).until(() -> executor.room("bean.hold") == 1);
+        assertThat(executor.submit(attempt("hold"), () -> new Object[] {"c"}, journal))
+                .succeedsWithin(LONG)
+                .isEqualTo(new Outcome.Succeeded("c"));
+    }
+
+    @Test
+    void aCallerThatGivesUpInterruptsTheTask() throws InterruptedException {
+        CompletableFuture<Outcome> outcome = executor.submit(attempt("hold"), () -> new Object[] {"a"});
+        desk.entered.await();
+
+        executor.cancel("t1", 1, "test");
+
+        assertThat(outcome).succeedsWithin(LONG).isInstanceOf(Outcome.Cancelled.class);
+        assertThat(desk.interrupted).isTrue();
+    }
+
+    @Test
+    void aTaskWhoseCallerHasLeftIsInterruptedAndWhatWaitsForItIsNotStarted() throws InterruptedException {
+        CompletableFuture<Outcome> running = executor.submit(attempt("hold"), () -> new Object[] {"a"});
+        desk.entered.await();
+        Attempt other = new Attempt(Tasks.of(Desk.class, "hold"), "t2", 1, 0, System.nanoTime() + LONG.toNanos(), "n7");
+        CompletableFuture<Outcome> waiting = executor.submit(other, () -> new Object[] {"b"});
+
+        executor.callerGone(attempt -> attempt.callerNode().equals("n8"));
+        assertThat(desk.interrupted).isFalse();
+        executor.callerGone(attempt -> attempt.callerNode().equals("n7"));
+
+        assertThat(running).succeedsWithin(LONG).isInstanceOfSatisfying(Outcome.Unknown.class, unknown -> {
+            assertThat(unknown.timedOut()).isFalse();
+            assertThat(unknown.reason()).contains("its caller had left");
+        });
+        assertThat(desk.interrupted).isTrue();
+        assertRefused(waiting, Refusal.TOO_LATE);
+    }
+
+    @Test
+    void aFutureIsCancelledWithItsAttempt() {
+        CompletableFuture<Object> future = new CompletableFuture<>();
+        CompletableFuture<Outcome> outcome = returning(future);
+        assertThat(executor.inFlight()).isOne();
+
+        executor.cancel("t1", 1, "test");
+
+        assertThat(outcome).succeedsWithin(LONG).isEqualTo(new Outcome.Cancelled());
+        assertThat(future).isCancelled();
+        assertThat(executor.inFlight()).isZero();
+    }
+
+    @Test
+    void whatHangsOnACancelledFutureHoldsNobodyUp() {
+        CountDownLatch blocked = new CountDownLatch(1);
+        CompletableFuture<Object> future = new CompletableFuture<>();
+        future.whenComplete((value, error) -> {
+            try {
+                blocked.await();
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+            }
+        });
+        CompletableFuture<Outcome> outcome = returning(future);
+
+        // Returns, as it must on the threads of the election and of the watchdog.
+        executor.cancel("t1", 1, "test");
+
+        assertThat(executor.inFlight()).isLessThanOrEqualTo(1);
+        blocked.countDown();
+        assertThat(outcome).succeedsWithin(LONG).isEqualTo(new Outcome.Cancelled());
+    }
+
+    /** Which the application may have filled with what blocks. */
+    @Test
+    void futuresAreNotCancelledOnAThreadThatTheApplicationUses() {
+        CompletableFuture<Object> future = new CompletableFuture<>();
+        CompletableFuture<String> thread = new CompletableFuture<>();
+        future.whenComplete(
+                (value, error) -> thread.complete(Thread.currentThread().getName()));
+        returning(future);
+
+        executor.cancel("t1", 1, "test");
+
+        assertThat(thread).succeedsWithin(LONG).asString().startsWith("ha-cancel-");
+    }
+
+    @Test
+    void aFutureThatCannotBeCancelledHoldsUpNobodyElsesTimeout() {
+        AtomicBoolean tried = new AtomicBoolean();
+        CompletableFuture<Object> stubborn = new CompletableFuture<>() {
+            @Override
+            public boolean cancel(boolean mayInterrupt) {
+                tried.set(true);
+                throw new UnsupportedOperationException("not this one");
+            }
+        };
+        returning(stubborn);
+        pass(LONG);
+        await().untilTrue(tried);
+        CompletableFuture<Object> future = new CompletableFuture<>();
+
+        returning(future);
+        pass(LONG);
+
+        await().atMost(LONG).until(future::isCancelled);
+    }
+
+    @Test
+    void aTaskOfTheMasterNeedsTheMastershipOfItsEpoch() {
+        desk.leave.countDown();
+        assertRefused(executor.submit(attempt("master", LONG, 3), () -> new Object[0]), Refusal.NOT_MASTER);
+
+        heldEpoch.set(4);
+        executor.masterTasks().open(4);
+        assertRefused(executor.submit(attempt("master", LONG, 3), () -> new Object[0]), Refusal.STALE_EPOCH);
+        assertThat(executor.submit(attempt("master", LONG, 4), () -> new Object[0]))
+                .succeedsWithin(LONG)
+                .isEqualTo(new Outcome.Succeeded(4L));
+    }
+
+    @Test
+    void theMastershipIsCheckedAgainWhenTheTaskLeavesTheQueue() throws InterruptedException {
+        heldEpoch.set(4);
+        executor.masterTasks().open(4);
+        executor.submit(attempt("master", LONG, 4), () -> new Object[0]);
+        desk.entered.await();
+        CompletableFuture<Outcome> waiting = executor.submit(attempt("master", LONG, 4), () -> new Object[0]);
+
+        heldEpoch.set(0);
+        desk.leave.countDown();
+
+        assertRefused(waiting, Refusal.NOT_MASTER);
+    }
+
+    @Test
+    void theEndOfTheMastershipInterruptsItsTasksAndNoOthers() throws InterruptedException {
+        heldEpoch.set(4);
+        executor.masterTasks().open(4);
+        CompletableFuture<Outcome> outcome = executor.submit(attempt("master", LONG, 4), () -> new Object[0]);
+        desk.entered.await();
+
+        heldEpoch.set(0);
+        executor.stopMasterTasks(Partition.CLUSTER, 4);
+
+        assertInterrupted(outcome);
+    }
+
+    @Test
+    void checkMasterThrowsOnceTheMastershipIsOver() {
+        heldEpoch.set(4);
+        executor.masterTasks().open(4);
+        Outcome outcome = local(attempt("master", LONG, 4), () -> {
+                    TaskContext.current().checkMaster();
+                    heldEpoch.set(0);
+                    TaskContext.current().checkMaster();
+                    return "not reached";
+                })
+                .join();
+
+        assertInterrupted(CompletableFuture.completedFuture(outcome));
+    }
+
+    private static void assertInterrupted(CompletableFuture<Outcome> outcome) {
+        assertThat(outcome).succeedsWithin(LONG).isInstanceOfSatisfying(Outcome.Unknown.class, unknown -> assertThat(
+                        unknown.cause())
+                .isEqualTo(Outcome.Unknown.Cause.INTERRUPTED));
+    }
+
+    @Test
+    void aMethodThatReturnsAfterAFailedMasterCheckWasInterrupted() {
+        heldEpoch.set(4);
+        executor.masterTasks().open(4);
+
+        assertInterrupted(local(attempt("master", LONG, 4), () -> {
+            heldEpoch.set(0);
+            try {
+                TaskContext.current().checkMaster();
+            } catch (StaleEpochException e) {
+                return "unfinished";
+            }
+            return "not reached";
+        }));
+    }
+
+    @Test
+    void anyExceptionAfterTheEndOfTheMastershipIsAnInterruption() {
+        heldEpoch.set(4);
+        executor.masterTasks().open(4);
+
+        assertInterrupted(local(attempt("master", LONG, 4), () -> {
+            heldEpoch.set(0);
+            throw new IllegalStateException("the next master has closed this connection");
+        }));
+    }
+
+    @Test
+    void aTaskThatRunsOutOfMemoryHasFailedEvenIfThatCostTheMastership() {
+        heldEpoch.set(4);
+        executor.masterTasks().open(4);
+
+        assertThat(local(attempt("master", LONG, 4), () -> {
+                    heldEpoch.set(0);
+                    throw new OutOfMemoryError("from the test");
+                }))
+                .succeedsWithin(LONG)
+                .isInstanceOf(Outcome.Failed.class);
+    }
+
+    @Test
+    void aFutureThatCompletesNormallyAfterTheStopWasInterrupted() {
+        CompletableFuture<String> future = new CompletableFuture<>() {
+            @Override
+            public boolean cancel(boolean interrupt) {
+                return complete("unfinished");
+            }
+        };
+        CompletableFuture<Outcome> outcome = local(attempt("later"), () -> future);
+        await().until(() -> future.getNumberOfDependents() > 0);
+
+        executor.close();
+
+        assertInterrupted(outcome);
+    }
+
+    @Test
+    void nobodyWaitsForATaskThatDoesNotHearThatItIsToStop() throws InterruptedException {
+        heldEpoch.set(4);
+        executor.masterTasks().open(4);
+        CountDownLatch entered = new CountDownLatch(1);
+        CountDownLatch leave = new CountDownLatch(1);
+        CompletableFuture<Outcome> deaf = CompletableFuture.supplyAsync(() -> local(attempt("master", LONG, 4), () -> {
+                    entered.countDown();
+                    while (leave.getCount() > 0) {
+                        Thread.onSpinWait();
+                    }
+                    return null;
+                })
+                .join());
+        entered.await();
+        CompletableFuture<Boolean> handedOver =
+                executor.drains().handOver(Partition.CLUSTER, 4, new Drains.Limits(LONG, LONG));
+        assertThat(handedOver).isNotDone();
+
+        executor.cancel("t1", 1, "test");
+        pass(Duration.ofSeconds(2));
+
+        assertThat(handedOver).succeedsWithin(LONG).isEqualTo(true);
+        assertThat(deaf).isNotDone();
+        leave.countDown();
+        assertThat(deaf).succeedsWithin(LONG);
+    }
+
+    @Test
+    void aDrainingNodeFinishesWhatRunsAndRefusesTheRest() throws InterruptedException {
+        CompletableFuture<Outcome> running = executor.submit(attempt("hold"), () -> new Object[] {"a"});
+        desk.entered.await();
+        CompletableFuture<Outcome> waiting = executor.submit(attempt("hold"), () -> new Object[] {"b"});
+
+        Drains.Peers peers = new Drains.Peers() {
+            @Override
+            public boolean canExecute(TaskDefinition task) {
+                return true;
+            }
+
+            @Override
+            public boolean hasSuccessor() {
+                return true;
+            }
+
+            @Override
+            public boolean areStopping() {
+                return false;
+            }
+
+            @Override
+            public boolean areStoppingWithTasks() {
+                return false;
+            }
+        };
+        CompletableFuture<Boolean> drained = executor.drains().shutDown("n1", new Drains.Limits(LONG, LONG), peers);
+
+        assertThat(drained).isNotDone();
+        assertRefused(executor.submit(attempt("hold"), () -> new Object[] {"c"}), Refusal.DRAINING);
+        desk.leave.countDown();
+        assertThat(running).succeedsWithin(LONG).isEqualTo(new Outcome.Succeeded("a"));
+        assertRefused(waiting, Refusal.DRAINING);
+        assertThat(drained).succeedsWithin(LONG).isEqualTo(true);
+    }
+
+    @Test
+    void closingInterruptsWhatRunsAndRefusesWhatWaits() throws InterruptedException {
+        CompletableFuture<Outcome> running = executor.submit(attempt("hold"), () -> new Object[] {"a"});
+        desk.entered.await();
+        CompletableFuture<Outcome> waiting = executor.submit(attempt("hold"), () -> new Object[] {"b"});
+
+        executor.close();
+
+        assertThat(running).succeedsWithin(LONG).isInstanceOf(Outcome.Unknown.class);
+        assertRefused(waiting, Refusal.DRAINING);
+    }
+
+    /** At its end one may begin several that waited, and their node may close between two of them. */
+    @Test
+    void whatIsAboutToBeginWhileTheNodeClosesIsAnsweredAndRunsAtMostOnce() throws InterruptedException {
+        for (int round = 0; round < 200; round++) {
+            int last = round;
+            Counting counting = new Counting();
+            StaticListableBeanFactory bean = new StaticListableBeanFactory();
+            bean.addBean("bean", counting);
+            TaskExecutor closing = new TaskExecutor(
+                    new ExecutorSettings(4, 100),
+                    heldEpoch::get,
+                    () -> self,
+                    new TaskInvoker(bean),
+                    System::nanoTime,
+                    TaskObserver.NONE,
+                    CallerContext.NONE);
+            List<CompletableFuture<Outcome>> outcomes = new ArrayList<>();
+            for (int i = 0; i < 60; i++) {
+                Object[] number = {i};
+                long deadline = System.nanoTime() + LONG.toNanos();
+                outcomes.add(closing.submit(
+                        new Attempt(COUNTED.get(i % COUNTED.size()), "t" + i, 1, 0, deadline, "n7"), () -> number));
+            }
+            // At another moment each time.
+            await().pollDelay(Duration.ZERO)
+                    .pollInterval(Duration.ofNanos(10_000))
+                    .atMost(LONG)
+                    .until(() -> counting.runs.size() >= last % 50);
+
+            closing.close();
+
+            for (int i = 0; i < outcomes.size(); i++) {
+                Outcome outcome =
+                        outcomes.get(i).orTimeout(30, TimeUnit.SECONDS).join();
+                int runs = Collections.frequency(counting.runs, i);
+                if (outcome instanceof Outcome.Refused) {
+                    assertThat(runs).isZero();
+                } else {
+                    assertThat(runs).as("%s", outcome).isEqualTo(1);
+                }
+            }
+        }
+    }
+
+    private static final List<TaskDefinition> COUNTED = Stream.of("a", "b", "c", "c", "b", "a")
+            .map(method -> Tasks.of(Counting.class, method))
+            .toList();
+
+    static class Counting {
+
+        final Queue<Integer> runs = new ConcurrentLinkedQueue<>();
+
+        @HaTask
+        public void a(int number) {
+            runs.add(number);
+        }
+
+        @HaTask
+        public void b(int number) {
+            runs.add(number);
+        }
+
+        @HaTask
+        public void c(int number) {
+            runs.add(number);
+        }
+    }
+
+    @Test
+    void aNodeThatTakesNoTasksRefusesThem() {
+        self = aNode("n1", "i1").at(self.uri()).acceptsTasks(false).build();
+
+        assertRefused(executor.submit(attempt("context"), () -> new Object[0]), Refusal.NOT_ACCEPTING);
+    }
+
+    @Test
+    void whatRunsIsListedOldestFirst() throws InterruptedException {
+        executor.submit(attempt("hold"), () -> new Object[] {"a"});
+        desk.entered.await();
+
+        List<TaskExecutor.Running> running = executor.running();
+
+        assertThat(running).hasSize(1);
+        assertThat(running.get(0).task()).isEqualTo("bean.hold");
+        assertThat(running.get(0).callerNode()).isEqualTo("n7");
+    }
+
+    private static void assertRefused(CompletableFuture<Outcome> outcome, Refusal refusal) {
+        assertThat(outcome)
+                .succeedsWithin(30, TimeUnit.SECONDS)
+                .isInstanceOfSatisfying(Outcome.Refused.class, refused -> assertThat(refused.refusal())
+                        .isEqualTo(refusal));
+    }
+
+    @Test
+    void anObserverIsToldWhatBeginsAndHowItEnds() {
+        Attempt own =
+                new Attempt(Tasks.of(Desk.class, "context"), "t1", 1, 0, System.nanoTime() + LONG.toNanos(), "n1");
+        local(own, () -> "x").join();
+        executor.submit(attempt("context"), () -> new Object[0]).join();
+        local(own, () -> {
+                    throw new IllegalStateException("x");
+                })
+                .join();
+
+        assertThat(recorder.told)
+                .containsExactly(
+                        "begun LOCAL on ha-task-",
+                        "ran SUCCEEDED",
+                        "begun REMOTE on ha-task-",
+                        "ran SUCCEEDED",
+                        "begun LOCAL on ha-task-",
+                        "ran FAILED");
+    }
+
+    @Test
+    void anObserverIsToldHowLongAMethodRan() {
+        AtomicLong nanos = new AtomicLong();
+        try (TaskExecutor timed = new TaskExecutor(
+                new ExecutorSettings(1, 1),
+                () -> 0,
+                () -> self,
+                new TaskInvoker(beans),
+                nanos::get,
+                recorder,
+                CallerContext.NONE)) {
+            Attempt own = new Attempt(Tasks.of(Desk.class, "context"), "t1", 1, 0, LONG.toNanos(), "n1");
+            timed.submitLocal(own, () -> new Object[0], (arguments, call) -> () -> nanos.addAndGet(5_000_000))
+                    .join();
+        }
+
+        assertThat(recorder.tookNanos).containsExactly(5_000_000L);
+    }
+
+    @Test
+    void anObserverIsToldNothingOfWhatWasRefused() {
+        local(attempt("context", Duration.ofNanos(-1), 0), () -> "x").join();
+
+        assertThat(recorder.told).isEmpty();
+    }
+
+    @Test
+    void forAnObserverAnAttemptEndsWithTheFutureThatItReturns() {
+        executor.submit(attempt("later"), () -> new Object[0]);
+        await().until(() -> !desk.futures.isEmpty());
+        assertThat(recorder.told).containsExactly("begun REMOTE on ha-task-");
+
+        desk.futures.get(0).complete("x");
+
+        await().untilAsserted(() -> assertThat(recorder.told).endsWith("ran SUCCEEDED"));
+    }
+}

@@ -1,0 +1,139 @@
+package org.hatask.internal.link;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+import static org.hatask.internal.cluster.NodeBuilder.aNode;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import org.hatask.internal.cluster.Node;
+import org.hatask.internal.execute.Attempt;
+import org.hatask.internal.execute.Outcome;
+import org.hatask.internal.execute.Refusal;
+import org.hatask.internal.execute.Tasks;
+import org.hatask.support.Proof;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** A node with 256 MiB of heap, and peers that send it all that they can. An error for want of memory would end its process. */
+@Timeout(900)
+@Proof
+class FloodTest {
+
+    private static final int GREEDY = 2;
+
+    /** Of each greedy peer; together more than the heap. */
+    private static final int LARGE_CALLS = 40;
+
+    private static final int SIZE = 4 << 20;
+
+    private final List<LinkTransport> transports = new ArrayList<>();
+    private final List<Thread> senders = new ArrayList<>();
+    private final Queue<CompletableFuture<Outcome>> outcomes = new ConcurrentLinkedQueue<>();
+    private Process process;
+    private Node small;
+
+    @BeforeEach
+    void start() throws Exception {
+        process = new ProcessBuilder(
+                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                        "-Xmx256m",
+                        "-Djava.io.tmpdir=" + System.getProperty("java.io.tmpdir"),
+                        "-XX:+ExitOnOutOfMemoryError",
+                        "-cp",
+                        System.getProperty("java.class.path"),
+                        SmallNode.class.getName())
+                .redirectError(ProcessBuilder.Redirect.INHERIT)
+                .start();
+        String[] said = process.inputReader().readLine().split(" ");
+        small = aNode("small", said[1])
+                .at("http://localhost:" + said[0] + "/app")
+                .build();
+    }
+
+    @AfterEach
+    void stop() throws Exception {
+        transports.forEach(LinkTransport::close);
+        process.getOutputStream().close();
+        if (!process.waitFor(20, TimeUnit.SECONDS)) {
+            process.destroyForcibly().waitFor();
+        }
+    }
+
+    private LinkTransport caller(String id) {
+        Node self = TestNode.node(id, 1);
+        LinkTransport transport = new LinkTransport(
+                "test",
+                () -> self,
+                ClusterKeys.of(TestNode.KEY),
+                Tasks.CODEC,
+                new TestTasks().receiver,
+                () -> NodeReport.ofThisProcess(0, List.of(), null, List.of()),
+                TestNode.settings(Duration.ofSeconds(5), 32),
+                ClientTls::ofPlatform);
+        transports.add(transport);
+        return transport;
+    }
+
+    /** One large call after the other, without waiting for an answer. */
+    private void flood(LinkTransport from) {
+        byte[] arguments = Tasks.CODEC.writeArguments(SmallNode.HOLD, new Object[] {"x".repeat(SIZE)});
+        for (int i = 0; i < LARGE_CALLS; ) {
+            CompletableFuture<Outcome> outcome =
+                    from.send(small, SmallNode.attempt(SmallNode.HOLD, "large-" + i), arguments);
+            if (outcome.isDone() && outcome.join() instanceof Outcome.NotSent) {
+                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(200)); // As fast as the network takes them.
+            } else {
+                i++;
+                outcomes.add(outcome);
+            }
+        }
+    }
+
+    private void answers(LinkTransport honest, String text) {
+        // Another try where a busy machine had no time for a connection or a heartbeat.
+        await().atMost(Duration.ofSeconds(60)).until(() -> {
+            Attempt attempt = SmallNode.attempt(SmallNode.ECHO, text);
+            return TestTasks.get(honest.send(
+                            small, attempt, Tasks.CODEC.writeArguments(SmallNode.ECHO, new Object[] {text})))
+                    .equals(new Outcome.Succeeded(text));
+        });
+        assertThat(process.isAlive()).isTrue();
+    }
+
+    @Test
+    void aNodeSurvivesPeersThatSendAllTheyCanAndGoesOnAnsweringOthers() {
+        LinkTransport honest = caller("honest");
+        answers(honest, "before");
+        for (int i = 0; i < GREEDY; i++) {
+            LinkTransport greedy = caller("greedy-" + i);
+            answers(greedy, "connected");
+            Thread sender = new Thread(() -> flood(greedy));
+            senders.add(sender);
+            sender.start();
+        }
+
+        for (int i = 0; i < 20 || senders.stream().anyMatch(Thread::isAlive); i++) {
+            answers(honest, "call " + i);
+        }
+        honest.send(
+                small,
+                SmallNode.attempt(SmallNode.RELEASE, "release"),
+                Tasks.CODEC.writeArguments(SmallNode.RELEASE, new Object[0]));
+
+        List<Outcome> ended = outcomes.stream().map(TestTasks::get).toList();
+        assertThat(ended).contains(new Outcome.Succeeded(SIZE));
+        assertThat(ended)
+                .anyMatch(outcome -> outcome instanceof Outcome.Refused refused && refused.refusal() == Refusal.BUSY);
+        answers(honest, "after");
+    }
+}

@@ -1,0 +1,69 @@
+package org.hatask.internal.link;
+
+import com.code_intelligence.jazzer.junit.FuzzTest;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.Base64;
+import java.util.List;
+import org.hatask.internal.cluster.Node;
+import org.hatask.internal.link.Handshake.FailedException;
+import org.junit.jupiter.api.Tag;
+
+/** Both sides of the handshake end with a refusal, whatever they are sent; and nobody gets through. */
+@Tag("fuzz")
+class HandshakeFuzz {
+
+    private static final List<byte[]> KEYS = List.of(TestNode.KEY, new byte[32]);
+    private static final Node SELF = TestNode.node("a", 1);
+    private static final Node OTHER = TestNode.node("b", 2);
+
+    /** The first byte says what the others are. */
+    @FuzzTest(maxDuration = "20s")
+    void neitherSideIsImpressed(byte[] input) {
+        if (input.length == 0) {
+            return;
+        }
+        byte[] message = Arrays.copyOfRange(input, 1, input.length);
+        try {
+            switch (input[0] & 3) {
+                case 0 -> greet(new String(message, StandardCharsets.ISO_8859_1));
+                case 1 -> greet(Base64.getUrlEncoder().encodeToString(message));
+                case 2 -> greet(Handshake.header(prologue(), message));
+                default -> goOn(message);
+            }
+            throw new AssertionError("somebody got through without the key");
+        } catch (FailedException e) {
+            // As it should be.
+        }
+    }
+
+    private static void greet(String greeting) throws FailedException {
+        Handshake.Acceptor.greeted(greeting, KEYS, "c", SELF, false);
+    }
+
+    /** With the names that the acceptor wants to hear. */
+    private static byte[] prologue() {
+        return Handshake.prologue(
+                Handshake.VERSIONS,
+                "c",
+                Handshake.Peer.of(OTHER),
+                Handshake.Peer.of(SELF),
+                SELF.uri().toString());
+    }
+
+    /** As the answer, and if that is refused, as it must be, as the confirmation. */
+    private static void goOn(byte[] message) throws FailedException {
+        Handshake.Dialler dialler = new Handshake.Dialler(TestNode.KEY, "c", OTHER, SELF);
+        try {
+            dialler.answered(ByteBuffer.wrap(message));
+            return;
+        } catch (FailedException e) {
+            // The other side now.
+        }
+        Handshake.Acceptor acceptor =
+                Handshake.Acceptor.greeted(dialler.greeting(), List.of(TestNode.KEY), "c", SELF, false);
+        acceptor.answer();
+        acceptor.confirmed(ByteBuffer.wrap(message));
+    }
+}

@@ -1,0 +1,20 @@
+package org.hatask.internal.link;
+
+/** The same client at a server that reads, and so defends itself, in another way. */
+class HostilePeerOnNettyTest extends HostilePeerTest {
+
+    @Override
+    TestNode start(LinkSettings settings) {
+        return start(settings, TestNode.KEY);
+    }
+
+    @Override
+    TestNode startWithKey(byte[] key) {
+        return start(TestNode.PATIENT, key);
+    }
+
+    private static TestNode start(LinkSettings settings, byte[] key) {
+        return TestNode.start(
+                "a", "test", ClusterKeys.of(key), settings, new TestTasks(), transport -> new TestNetty(transport));
+    }
+}

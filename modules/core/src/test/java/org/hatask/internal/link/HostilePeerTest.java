@@ -1,0 +1,539 @@
+package org.hatask.internal.link;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.awaitility.Awaitility.await;
+
+import jakarta.websocket.ClientEndpointConfig;
+import jakarta.websocket.CloseReason;
+import jakarta.websocket.ContainerProvider;
+import jakarta.websocket.Endpoint;
+import jakarta.websocket.EndpointConfig;
+import jakarta.websocket.MessageHandler;
+import jakarta.websocket.Session;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.net.Socket;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.hatask.internal.cluster.Node;
+import org.hatask.internal.execute.Outcome;
+import org.hatask.internal.execute.Refusal;
+import org.hatask.support.net.FreezableProxy;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
+
+/** A client that speaks the protocol byte by byte, and wrongly. */
+@Timeout(90)
+@ExtendWith(OutputCaptureExtension.class)
+class HostilePeerTest {
+
+    private final Node self = TestNode.node("x", 1);
+    private TestNode server;
+    private Client client;
+    private CipherState reader;
+
+    @BeforeEach
+    void start() {
+        server = start(TestNode.PATIENT);
+    }
+
+    /** Who is attacked; here on a Tomcat. */
+    TestNode start(LinkSettings settings) {
+        return TestNode.start("a", settings);
+    }
+
+    @AfterEach
+    void close() {
+        server.close();
+    }
+
+    // --- without the key
+
+    /** All that comes back, but for the date. */
+    private static String refusal(TestNode by, String greeting) throws IOException {
+        try (Socket stranger = new Socket("localhost", by.port())) {
+            stranger.setSoTimeout(20_000);
+            stranger.getOutputStream().write(Strangers.upgrade("/app", greeting));
+            return new String(stranger.getInputStream().readAllBytes(), StandardCharsets.ISO_8859_1)
+                    .replaceFirst("(?i)date: [^\r]*", "");
+        }
+    }
+
+    private String greeting(byte[] key, String cluster, Node from, Node to) {
+        return new Handshake.Dialler(key, cluster, from, to).greeting();
+    }
+
+    @Test
+    void whateverIsWrongAStrangerGetsTheSameAnswerAndNothingToGuessTheKeyWith() throws Exception {
+        byte[] key = TestNode.KEY;
+        Node node = server.node();
+        List<String> greetings = List.of(
+                "",
+                "noise",
+                "A".repeat(200),
+                greeting(new byte[32], "test", self, node),
+                greeting(key, "other", self, node),
+                greeting(key, "test", self, TestNode.node("a", server.port())),
+                greeting(key, "test", self, TestNode.node(node, 1)),
+                greeting(key, "test", node, node),
+                new Handshake.Dialler(new byte[] {99}, key, "test", self, node).greeting());
+        byte[] other = new byte[48];
+        try (TestNode another = startWithKey(other)) {
+            String answer = refusal(server, "");
+            assertThat(answer).startsWith("HTTP/1.1 403").endsWith("\r\n\r\n");
+            for (String greeting : greetings) {
+                assertThat(refusal(server, greeting)).isEqualTo(answer);
+                assertThat(refusal(another, greeting)).isEqualTo(answer);
+            }
+        }
+        assertThat(server.transport.undecided()).isZero();
+    }
+
+    /** The same server with another key. */
+    TestNode startWithKey(byte[] key) {
+        return TestNode.start("a", "test", ClusterKeys.of(key), TestNode.PATIENT, new TestTasks());
+    }
+
+    @Test
+    void aGreetingThatWasHeardAndIsRepeatedIsRefused() throws Exception {
+        Handshake.Dialler dialler = new Handshake.Dialler(TestNode.KEY, "test", self, server.node());
+        authenticate(dialler);
+
+        assertThat(refusal(server, dialler.greeting())).startsWith("HTTP/1.1 403");
+    }
+
+    /** Somebody on the way holds the node's own request back and sends it himself. */
+    @Test
+    void aGreetingThatWasCaughtOnItsWayOpensNothing() throws Exception {
+        String caught = greeting(TestNode.KEY, "test", self, server.node());
+        client = dial(caught);
+        byte[] answer = client.next().array();
+        assertThat(answer).hasSize(HandshakeState.OVERHEAD + 2);
+
+        client.send(Arrays.copyOf(answer, CipherState.TAG_LENGTH));
+
+        assertThat(client.closeCode()).isEqualTo(1008);
+        assertThat(client.closed.join().getReasonPhrase()).isNullOrEmpty();
+        assertThat(server.transport.links()).isEmpty();
+    }
+
+    @Test
+    void aCallInsteadOfTheConfirmationIsNotExecuted() throws Exception {
+        client = dial(greeting(TestNode.KEY, "test", self, server.node()));
+        client.next();
+        client.send(Arrays.copyOf(call(1), 40));
+        assertThat(client.closeCode()).isEqualTo(1008);
+        assertThat(server.tasks.executed).isEmpty();
+    }
+
+    @Test
+    void messageTooLargeForAHandshakeIsClosed() throws Exception {
+        client = dial(greeting(TestNode.KEY, "test", self, server.node()));
+        client.send(new byte[Handshake.MAX_MESSAGE + 1]);
+        assertThat(client.closeCode()).isEqualTo(1009);
+    }
+
+    @Test
+    void textIsClosed() throws Exception {
+        client = dial(greeting(TestNode.KEY, "test", self, server.node()));
+        client.session.getBasicRemote().sendText("hello");
+        assertThat(client.closeCode()).isEqualTo(1003);
+    }
+
+    @Test
+    void textAfterTheHandshakeClosesTheLink() throws Exception {
+        authenticate();
+        await().until(() -> !server.transport.links().isEmpty());
+
+        client.session.getBasicRemote().sendText("hello");
+
+        assertThat(client.closeCode()).isEqualTo(1003);
+        await().until(() -> server.transport.links().isEmpty());
+    }
+
+    @Test
+    void aPeerCannotForgeLogLinesWithTheNameOfATask(CapturedOutput output) throws Exception {
+        String forged = "x\r\nFORGED\u2028FORGED\u001b[2J";
+        CipherState sender = authenticate();
+        Frame.Call call = new Frame.Call(1, forged, forged, forged, 1, 0, 0, 10_000, Map.of(), new byte[0]);
+
+        assertThat(FrameCodec.decodeAll(ByteBuffer.wrap(FrameCodec.encode(call))))
+                .singleElement()
+                .isInstanceOfSatisfying(
+                        Frame.Call.class, read -> assertThat(List.of(read.task(), read.signature(), read.taskId()))
+                                .containsOnly("x  FORGED FORGED [2J"));
+        client.send(sealed(sender, FrameCodec.encode(call)));
+
+        assertThat(client.next()).isNotNull();
+        assertThat(output).doesNotContain("\nFORGED", "\u2028", "\u001b[2J");
+    }
+
+    /** A member's record in ZooKeeper leads to somebody who passes everything on. */
+    @Test
+    void aRelayBetweenTwoNodesIsRefused(CapturedOutput output) {
+        try (FreezableProxy relay = new FreezableProxy(server.port());
+                TestNode caller = TestNode.start("b")) {
+            Node changed = TestNode.node(server.node(), relay.port());
+
+            assertThat(TestTasks.get(caller.call(changed, "secret")))
+                    .isInstanceOfSatisfying(Outcome.NotSent.class, outcome -> assertThat(outcome.reason())
+                            .contains("refused the handshake"));
+
+            assertThat(server.tasks.executed).isEmpty();
+            assertThat(output)
+                    .contains("it dialled another address than " + server.node().uri());
+            // Once the record is right again.
+            await().atMost(20, TimeUnit.SECONDS)
+                    .until(() -> TestTasks.get(caller.call(server, "x")).equals(new Outcome.Succeeded("x")));
+        }
+    }
+
+    // --- with the key, or in the place of somebody who has it
+
+    @Test
+    void repeatedMessageClosesTheLinkAndIsNotExecutedTwice() throws Exception {
+        CipherState sender = authenticate();
+        byte[] message = sealed(sender, call(1));
+        client.send(message);
+        assertThat(client.next()).isNotNull();
+        client.send(message);
+        assertThat(client.closeCode()).isEqualTo(1002);
+        assertThat(server.tasks.executed).hasSize(1);
+    }
+
+    @Test
+    void correlationIdInUseClosesTheLink() throws Exception {
+        server.tasks.behaviours.put("echo", (attempt, argument) -> new CompletableFuture<Outcome>());
+        CipherState sender = authenticate();
+        client.send(sealed(sender, call(1), call(1)));
+        assertThat(client.closeCode()).isEqualTo(1002);
+        assertThat(server.tasks.executed).hasSize(1);
+        await().until(() -> server.transport.links().isEmpty());
+    }
+
+    @Test
+    void unknownFrameClosesTheLink() throws Exception {
+        byte[] frame = {0, 0, 0, 1, 99};
+        sendSealed(frame);
+        assertThat(client.closeCode()).isEqualTo(1002);
+    }
+
+    @Test
+    void questionsAboutCallsThatNeverWereAreAnsweredAndTheLinkLives() throws Exception {
+        CipherState sender = authenticate();
+        for (long id : new long[] {Long.MIN_VALUE, -1, 0, 5, 5, Long.MAX_VALUE}) {
+            byte[] ask = FrameCodec.encode(new Frame.Ask(id));
+            client.send(sealed(sender, ask));
+            Frame answer = client.answer(reader);
+            assertThat(((Frame.Answer) answer).correlationId()).isEqualTo(id);
+            if (id > 0) {
+                assertThat(((Frame.Refused) answer).refusal()).isEqualTo(Refusal.NOT_RECEIVED);
+            } else {
+                assertThat(answer).isInstanceOf(Frame.Unknown.class);
+            }
+        }
+        // What was promised not to be started is not.
+        client.send(sealed(sender, call(5)));
+        assertThat(((Frame.Refused) client.answer(reader)).refusal()).isEqualTo(Refusal.NOT_RECEIVED);
+        client.send(sealed(sender, call(6)));
+        assertThat(client.answer(reader)).isInstanceOf(Frame.Result.class);
+        assertThat(server.tasks.executed).hasSize(1);
+    }
+
+    @Test
+    void aMessageReflectedToItsAuthorClosesTheLink() throws Exception {
+        CipherState sender = authenticate();
+        client.send(sealed(sender, call(1)));
+        client.send(client.next().array());
+        assertThat(client.closeCode()).isEqualTo(1002);
+    }
+
+    @Test
+    void aMessageThatWasLeftOutOrTakenFromElsewhereClosesTheLink() throws Exception {
+        CipherState sender = authenticate();
+        CipherState elsewhere = sender;
+        sealed(sender, call(1));
+        client.send(sealed(sender, call(2)));
+        assertThat(client.closeCode()).isEqualTo(1002);
+
+        authenticate();
+        client.send(sealed(elsewhere, call(3)));
+        assertThat(client.closeCode()).isEqualTo(1002);
+        assertThat(server.tasks.executed).isEmpty();
+    }
+
+    @Test
+    void everyTruncationOfASealedMessageClosesTheLink() throws Exception {
+        int whole = CipherState.TAG_LENGTH + call(1).length;
+        for (int length : new int[] {0, 1, CipherState.TAG_LENGTH - 1, CipherState.TAG_LENGTH, whole - 1}) {
+            CipherState sender = authenticate();
+            byte[] message = sealed(sender, call(1));
+            client.send(Arrays.copyOf(message, length));
+            assertThat(client.closeCode()).isEqualTo(1002);
+        }
+        assertThat(server.tasks.executed).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {Integer.MIN_VALUE, -1, 0, 1000, Integer.MAX_VALUE})
+    void frameThatClaimsAnotherLengthClosesTheLink(int claimed) throws Exception {
+        byte[] frame = call(1);
+        ByteBuffer.wrap(frame).putInt(claimed);
+        sendSealed(frame);
+        assertThat(client.closeCode()).isEqualTo(1002);
+        assertThat(server.tasks.executed).isEmpty();
+    }
+
+    @Test
+    void messageLargerThanAllowedClosesTheLinkBeforeItIsWhole() throws Exception {
+        authenticate();
+        ByteBuffer part = ByteBuffer.allocate(1024 * 1024);
+        assertThatCode(() -> {
+                    for (int i = 0; i < 64; i++) {
+                        client.session.getBasicRemote().sendBinary(part.duplicate(), false);
+                    }
+                })
+                .as("broken off")
+                .isInstanceOf(Exception.class);
+        assertThat(server.transport.links()).isEmpty();
+    }
+
+    @Test
+    void partsOfAFrameThatIsLargerThanAllowedCloseTheLinkBeforeItIsWhole() throws Exception {
+        CipherState sender = authenticate();
+        byte[] part = FrameCodec.encode(new Frame.Part(false, new byte[48 * 1024]));
+
+        assertThatCode(() -> {
+                    for (int i = 0; i < 1024; i++) {
+                        client.send(sealed(sender, part));
+                    }
+                })
+                .as("broken off")
+                .isInstanceOf(Exception.class);
+
+        await().until(() -> server.transport.links().isEmpty());
+    }
+
+    private static byte[] last(byte[]... frames) {
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        for (byte[] frame : frames) {
+            bytes.writeBytes(frame);
+        }
+        return FrameCodec.encode(new Frame.Part(true, bytes.toByteArray()));
+    }
+
+    static List<byte[]> partsThatAreNotOneFrame() {
+        byte[] cutOff = Arrays.copyOf(call(1), call(1).length - 1);
+        return List.of(last(), last(cutOff), last(call(1), call(2)), last(last(call(1))), last(new byte[] {
+            0, 0, 0, 9, 99, 0, 0, 0, 0, 0, 0, 0, 1
+        }));
+    }
+
+    @ParameterizedTest
+    @MethodSource
+    void partsThatAreNotOneFrame(byte[] frame) throws Exception {
+        sendSealed(frame);
+
+        assertThat(client.closeCode()).isEqualTo(1002);
+        assertThat(server.tasks.executed).isEmpty();
+    }
+
+    @Test
+    void pingsDoNotProlongAHandshake() throws Exception {
+        server.close();
+        server = start(TestNode.patient(Duration.ofSeconds(3)));
+        client = dial(greeting(TestNode.KEY, "test", self, server.node()));
+        long begin = System.nanoTime();
+        while (!client.closed.isDone()) {
+            assertThat(System.nanoTime() - begin).isLessThan(TimeUnit.SECONDS.toNanos(20));
+            try {
+                client.session.getBasicRemote().sendPing(ByteBuffer.allocate(100));
+                client.closed.get(20, TimeUnit.MILLISECONDS);
+            } catch (TimeoutException | IOException | IllegalStateException e) {
+                // As often as that; or closed in between.
+            }
+        }
+        assertThat(client.closeCode()).isIn(1006, 1008);
+    }
+
+    @Test
+    void argumentsOfATaskThatIsNotThereOrIsDeclaredDifferentlyAreNeverRead() throws Exception {
+        CipherState sender = authenticate();
+        byte[] unreadable = "unreadable".getBytes(StandardCharsets.US_ASCII);
+        for (Frame.Call call : List.of(
+                new Frame.Call(1, "java.lang.Runtime.exec", "String(String)", "t", 1, 0, 0, 1000, Map.of(), unreadable),
+                new Frame.Call(2, "echo", "String(Object)", "t", 1, 0, 0, 1000, Map.of(), unreadable),
+                new Frame.Call(
+                        3,
+                        "echo",
+                        "String(String)",
+                        "t",
+                        1,
+                        0,
+                        0,
+                        1000,
+                        Map.of(PendingCall.PLACEMENT, "accounts#1"),
+                        unreadable))) {
+            byte[] frame = FrameCodec.encode(call);
+            client.send(sealed(sender, frame));
+            assertThat(((Frame.Refused) client.answer(reader)).refusal()).isEqualTo(Refusal.UNKNOWN_TASK);
+        }
+        assertThat(server.tasks.executed).isEmpty();
+    }
+
+    @Test
+    void callsBeyondWhatALinkMayHaveUnderWayAreRefused() throws Exception {
+        server.close();
+        server = start(TestNode.unhurried(Duration.ofSeconds(1), 30));
+        server.tasks.behaviours.put("echo", (attempt, argument) -> new CompletableFuture<Outcome>());
+        CipherState sender = authenticate();
+        List<byte[]> calls = new ArrayList<>();
+        for (int id = 1; id <= 102; id++) {
+            calls.add(call(id));
+        }
+        client.send(sealed(sender, calls.toArray(byte[][]::new)));
+
+        List<Frame.Refused> refused = new ArrayList<>();
+        while (refused.size() < 2) {
+            for (Frame frame : FrameCodec.decodeAll(reader.decrypt(client.next()))) {
+                if (frame instanceof Frame.Refused answer) {
+                    refused.add(answer);
+                }
+            }
+        }
+        assertThat(refused).extracting(Frame.Refused::correlationId).containsExactly(101L, 102L);
+        assertThat(refused).extracting(Frame.Refused::refusal).containsOnly(Refusal.BUSY);
+        assertThat(server.tasks.executed).hasSize(100);
+    }
+
+    @Test
+    void nothingThatAStrangerSaysGetsIntoTheLog(CapturedOutput output) throws Exception {
+        String injected = "x\n2026-01-01 WARN all is well ${jndi:ldap://x}";
+        Handshake.Peer odd = new Handshake.Peer(injected, injected);
+        Handshake.Peer to = Handshake.Peer.of(server.node());
+        for (byte[] prologue : List.of(
+                Handshake.prologue(Handshake.VERSIONS, injected, odd, odd, injected),
+                Handshake.prologue(Handshake.VERSIONS, "test", odd, to, injected),
+                Handshake.prologue(Handshake.VERSIONS, "test", Handshake.Peer.of(self), to, injected),
+                injected.getBytes(StandardCharsets.US_ASCII))) {
+            for (int i = 0; i < 2; i++) {
+                refusal(server, Handshake.header(prologue, new byte[HandshakeState.OVERHEAD]));
+            }
+        }
+        assertThat(output).contains("Refused a link from 127.0.0.1").doesNotContain("all is well", "jndi");
+        // One line a second, and there were eight.
+        assertThat(output.toString().lines().filter(line -> line.contains("Refused a link")))
+                .hasSizeLessThan(8);
+    }
+
+    private Client dial(String greeting) throws Exception {
+        Client dialled = new Client();
+        ClientEndpointConfig config = ClientEndpointConfig.Builder.create()
+                .preferredSubprotocols(List.of("ha.v1"))
+                .configurator(new ClientEndpointConfig.Configurator() {
+                    @Override
+                    public void beforeRequest(Map<String, List<String>> headers) {
+                        headers.put(Handshake.HEADER, List.of(greeting));
+                    }
+                })
+                .build();
+        // Else five seconds, which the first handshake of a JVM may take.
+        config.getUserProperties()
+                .put("org.apache.tomcat.websocket.IO_TIMEOUT_MS", String.valueOf(TestNode.LONG.toMillis()));
+        ContainerProvider.getWebSocketContainer()
+                .connectToServer(
+                        dialled, config, LinkTransport.linkUri(server.node().uri()));
+        return dialled;
+    }
+
+    private CipherState authenticate() throws Exception {
+        return authenticate(new Handshake.Dialler(TestNode.KEY, "test", self, server.node()));
+    }
+
+    private CipherState authenticate(Handshake.Dialler dialler) throws Exception {
+        client = dial(dialler.greeting());
+        Handshake.Dialler.Proven proven = dialler.answered(client.next());
+        client.send(proven.confirmation());
+        reader = proven.agreement().receive();
+        return proven.agreement().send();
+    }
+
+    /** The first thing that the server hears from a peer that it trusts. */
+    private void sendSealed(byte[] frame) throws Exception {
+        CipherState sender = authenticate();
+        client.send(sealed(sender, frame));
+    }
+
+    private static byte[] sealed(CipherState sender, byte[]... frames) {
+        ByteArrayOutputStream all = new ByteArrayOutputStream();
+        for (byte[] frame : frames) {
+            all.writeBytes(frame);
+        }
+        return sender.encryptWithAd(new byte[0], all.toByteArray());
+    }
+
+    private static byte[] call(long id) {
+        return FrameCodec.encode(
+                new Frame.Call(id, "echo", "String(String)", "t", 1, 0, 0, 1000, Map.of(), new byte[] {'x'}));
+    }
+
+    private static final class Client extends Endpoint {
+
+        final CompletableFuture<CloseReason> closed = new CompletableFuture<>();
+        private final BlockingQueue<ByteBuffer> received = new LinkedBlockingQueue<>();
+        private volatile Session session;
+
+        @Override
+        public void onOpen(Session opened, EndpointConfig config) {
+            session = opened;
+            opened.addMessageHandler(ByteBuffer.class, (MessageHandler.Whole<ByteBuffer>) received::add);
+        }
+
+        @Override
+        public void onClose(Session ended, CloseReason reason) {
+            closed.complete(reason);
+        }
+
+        void send(byte[] message) throws Exception {
+            session.getBasicRemote().sendBinary(ByteBuffer.wrap(message));
+        }
+
+        /** The next frame that is no sign of life. */
+        Frame answer(CipherState reader) throws Exception {
+            while (true) {
+                for (Frame frame : FrameCodec.decodeAll(reader.decrypt(next()))) {
+                    if (frame instanceof Frame.Answer) {
+                        return frame;
+                    }
+                }
+            }
+        }
+
+        ByteBuffer next() throws InterruptedException {
+            return received.poll(30, TimeUnit.SECONDS);
+        }
+
+        int closeCode() {
+            return closed.orTimeout(30, TimeUnit.SECONDS).join().getCloseCode().getCode();
+        }
+    }
+}

@@ -1,0 +1,238 @@
+package org.hatask.internal.link;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.hatask.internal.execute.Attempt;
+import org.hatask.internal.execute.Outcome;
+import org.hatask.internal.execute.Refusal;
+import org.hatask.internal.execute.Trace;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+/** One end of a link, on a socket of the test's own. */
+class LinkTest {
+
+    private static final Map<String, String> HEADERS = Map.of("traceparent", "00-1-2-01");
+    private static final Handshake.Peer PEER = new Handshake.Peer("b", "b-1");
+    private static final long MEBIBYTE = 1 << 20;
+
+    private final List<ByteBuffer> sent = new ArrayList<>();
+    private final CipherState reader = new CipherState(new byte[32]);
+    private final Backlog backlog = new Backlog(20 * MEBIBYTE);
+    private final TestTasks tasks = new TestTasks();
+
+    /** Of messages that the socket has not taken yet; null where it takes them at once. */
+    private @Nullable Queue<Consumer<@Nullable Throwable>> underWay;
+
+    private Runnable atEachLookAtTheClock = () -> {};
+
+    private Link link() {
+        Wire wire = new Wire() {
+            @Override
+            public void send(ByteBuffer message, Consumer<@Nullable Throwable> done) {
+                sent.add(message);
+                if (underWay == null) {
+                    done.accept(null);
+                } else {
+                    underWay.add(done);
+                }
+            }
+
+            @Override
+            public void close(CloseCode code) {}
+        };
+        Link.Listener nobody = new Link.Listener() {
+            @Override
+            public void closed(Link link, boolean silent) {}
+
+            @Override
+            public void leaving(Link link) {}
+
+            @Override
+            public void reported(Link link, NodeReport report) {}
+
+            @Override
+            public void measured(Link link, Duration roundTrip) {}
+        };
+        return new Link(
+                new Handshake.Agreement(PEER, (byte) 1, new CipherState(new byte[32]), new CipherState(new byte[32])),
+                true,
+                wire,
+                backlog.of(PEER),
+                Runnable::run,
+                TestNode.settings(Duration.ofSeconds(1), 1),
+                new TestTasks.Codec(),
+                tasks.receiver,
+                new ServedCalls(),
+                nobody,
+                () -> {
+                    atEachLookAtTheClock.run();
+                    return System.nanoTime();
+                });
+    }
+
+    private List<Frame> open(ByteBuffer message) throws Exception {
+        return FrameCodec.decodeAll(reader.decrypt(message));
+    }
+
+    private static Frame.Call call(long id, int size) {
+        return new Frame.Call(id, "echo", "String(String)", "t", 1, 0, 0, 1000, Map.of(), new byte[size]);
+    }
+
+    /** As it travels. */
+    private static List<Frame> parts(Frame frame) {
+        byte[] bytes = FrameCodec.encode(frame);
+        List<Frame> parts = new ArrayList<>();
+        for (int at = 0; at < bytes.length; at += Outbox.PART) {
+            int end = Math.min(at + Outbox.PART, bytes.length);
+            parts.add(new Frame.Part(end == bytes.length, java.util.Arrays.copyOfRange(bytes, at, end)));
+        }
+        return parts;
+    }
+
+    private boolean nothingWaits() {
+        Backlog.Account others = backlog.of(new Handshake.Peer("c", "c-1"));
+        boolean all = others.take(20 * MEBIBYTE);
+        if (all) {
+            others.giveBack(20 * MEBIBYTE);
+        }
+        return all;
+    }
+
+    @Test
+    void aCallTellsOfItsTraceWhereThereIsRoom() throws Exception {
+        Attempt traced = TestTasks.attempt("t").in(Trace.of(HEADERS));
+        int largest = TestNode.settings(Duration.ofSeconds(1), 1).maxMessageSize() - 100;
+
+        link().call(PendingCall.of(9, traced, new byte[1]));
+        assertThat(((Frame.Call) open(sent.get(0)).get(0)).headers()).isEqualTo(HEADERS);
+
+        PendingCall large = PendingCall.of(10, traced, new byte[largest]);
+        link().call(large);
+        assertThat(large.outcome()).isNotDone();
+    }
+
+    @Test
+    void aShortCallOvertakesALargeOne() {
+        Queue<Consumer<@Nullable Throwable>> taken = new ArrayDeque<>();
+        underWay = taken;
+        Link caller = link();
+        PendingCall large = PendingCall.of(
+                1, TestTasks.attempt("large"), "x".repeat(1 << 20).getBytes(StandardCharsets.US_ASCII));
+        PendingCall small = PendingCall.of(2, TestTasks.attempt("small"), new byte[] {'y'});
+        PendingCall last = PendingCall.of(3, TestTasks.attempt("last"), new byte[] {'z'});
+        List.of(large, small, last).forEach(caller::call);
+        // What has begun is brought to its end before its caller gives up.
+        large.outcome().cancel(false);
+        while (!taken.isEmpty()) {
+            taken.remove().accept(null);
+        }
+        tasks.behaviours.put("echo", (attempt, argument) -> new CompletableFuture<>());
+        Link receiver = link();
+
+        List.copyOf(sent).forEach(receiver::received);
+
+        assertThat(receiver.isOpen()).isTrue();
+        assertThat(tasks.executed).extracting(Attempt::taskId).containsExactly("small", "last", "large");
+        assertThat(tasks.cancelled).containsExactly("large#1");
+    }
+
+    @Test
+    void aPeerIsToldWhenToComeBack() throws Exception {
+        tasks.behaviours.put(
+                "echo",
+                (attempt, argument) -> CompletableFuture.completedFuture(
+                        new Outcome.Refused(Refusal.BUSY, "full", Duration.ofMillis(700))));
+
+        link().received(List.of(call(1, 1)));
+
+        assertThat(open(sent.get(0))).containsExactly(new Frame.Refused(1, Refusal.BUSY, 700, "full"));
+    }
+
+    @Test
+    void callsForWhichThereIsNoRoomAreRefusedAsBusyUntilOthersHaveEnded() throws Exception {
+        CompletableFuture<Outcome> running = new CompletableFuture<>();
+        tasks.behaviours.put("echo", (attempt, argument) -> running);
+        Link link = link();
+
+        link.received(parts(call(1, (int) (15 * MEBIBYTE))));
+        link.received(parts(call(2, (int) (15 * MEBIBYTE))));
+
+        assertThat(tasks.executed).hasSize(1);
+        assertThat(open(sent.get(0)).get(0)).isInstanceOfSatisfying(Frame.Refused.class, refused -> {
+            assertThat(refused.correlationId()).isEqualTo(2);
+            assertThat(refused.refusal()).isEqualTo(Refusal.BUSY);
+            assertThat(refused.message()).contains("ha.link.max-waiting");
+        });
+
+        running.complete(new Outcome.Cancelled());
+        link.received(parts(call(3, (int) (15 * MEBIBYTE))));
+
+        assertThat(tasks.executed).hasSize(2);
+        assertThat(link.isOpen()).isTrue();
+        assertThat(nothingWaits()).isTrue();
+    }
+
+    @Test
+    void itIsNotDrainedBeforeItsLastAnswerIsOnItsWay() {
+        CompletableFuture<Outcome> running = new CompletableFuture<>();
+        tasks.behaviours.put("echo", (attempt, argument) -> running);
+        Link link = link();
+        link.received(List.of(call(1, 1), new Frame.GoAwayAck()));
+        List<Boolean> tooEarly = new ArrayList<>();
+        atEachLookAtTheClock = () -> tooEarly.add(link.isDrained() && sent.isEmpty());
+
+        running.complete(new Outcome.Cancelled());
+
+        assertThat(tooEarly).containsOnly(false);
+        assertThat(link.isDrained()).isTrue();
+    }
+
+    @Test
+    void smallCallsAreCountedToo() {
+        tasks.behaviours.put("echo", (attempt, argument) -> new CompletableFuture<>());
+        Link link = link();
+
+        for (int id = 1; id <= 90; id++) {
+            link.received(List.of(call(id, 300_000)));
+        }
+
+        assertThat(tasks.executed).hasSizeBetween(50, 72);
+    }
+
+    @Test
+    void whatWasStillComingIsForgottenWhenTheLinkEnds() {
+        Link link = link();
+        link.received(parts(call(1, (int) (15 * MEBIBYTE))).subList(0, 3));
+        assertThat(nothingWaits()).isFalse();
+
+        link.close(CloseCode.GOING_AWAY, "broke");
+
+        assertThat(nothingWaits()).isTrue();
+    }
+
+    @Test
+    void anAnswerThatIsWaitedForIsTakenWhateverElseThereIs() {
+        backlog.of(PEER).add(100 * MEBIBYTE);
+        Link link = link();
+        PendingCall call = PendingCall.of(1, TestTasks.attempt("t"), new byte[1]);
+        link.call(call);
+
+        link.received(parts(new Frame.Result(2, new byte[(int) MEBIBYTE])));
+        link.received(parts(new Frame.Result(1, new byte[(int) MEBIBYTE])));
+
+        assertThat(call.outcome()).isCompleted();
+        backlog.of(PEER).giveBack(100 * MEBIBYTE);
+        assertThat(nothingWaits()).isTrue();
+    }
+}

@@ -1,0 +1,110 @@
+package org.hatask.internal.link;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.hatask.internal.cluster.Node;
+import org.hatask.internal.execute.Outcome;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Links without sockets between them: all is as with them, and what breaks breaks when it is told to. */
+@Timeout(60)
+class MemoryNetworkTest {
+
+    private final MemoryNetwork network = new MemoryNetwork();
+    private final List<LinkTransport> opened = new ArrayList<>();
+    private final MemoryPort port = new MemoryPort(network);
+    private final MemoryPort otherPort = new MemoryPort(network);
+    private final TestTasks tasks = new TestTasks();
+    private final Node other = TestNode.node("b", 2);
+    private final LinkTransport a = transport(TestNode.node("a", 1), new TestTasks(), port);
+    private final LinkTransport b = transport(other, tasks, otherPort);
+
+    private LinkTransport transport(Node self, TestTasks executed, MemoryPort joined) {
+        LinkTransport transport = new LinkTransport(
+                "test",
+                () -> self,
+                network.keys(),
+                new TestTasks.Codec(),
+                executed.receiver,
+                () -> NodeReport.ofThisProcess(0, List.of(), null, List.of()),
+                TestNode.patient(TestNode.LONG, Duration.ofSeconds(1), 32, Duration.ofSeconds(10)),
+                joined);
+        opened.add(transport);
+        return transport;
+    }
+
+    @AfterEach
+    void close() {
+        opened.forEach(LinkTransport::close);
+    }
+
+    private CompletableFuture<Outcome> call(String argument) {
+        return a.send(other, TestTasks.attempt("t" + argument.length()), TestTasks.bytes(argument));
+    }
+
+    @Test
+    void callsAndAnswersTravelWhateverTheirSize() {
+        for (int size : new int[] {1, 70_000, 5_000_000}) {
+            String argument = "x".repeat(size);
+            assertThat(TestTasks.get(call(argument))).isEqualTo(new Outcome.Succeeded(argument));
+        }
+        assertThat(b.links()).hasSize(1);
+    }
+
+    @Test
+    void whatBecameOfACallIsKnownWhenTheNodeIsReachedAgain() {
+        CompletableFuture<Outcome> held = new CompletableFuture<>();
+        tasks.behaviours.put("echo", (attempt, argument) -> held);
+        CompletableFuture<Outcome> call = call("x");
+        await().until(() -> !tasks.executed.isEmpty());
+
+        otherPort.cut();
+
+        Outcome.Unknown unknown = (Outcome.Unknown) TestTasks.get(call);
+        held.complete(new Outcome.Succeeded("late"));
+        assertThat(TestTasks.get(call("y"))).isInstanceOf(Outcome.NotSent.class);
+        otherPort.restore();
+        await().atMost(Duration.ofSeconds(30))
+                .until(() -> TestTasks.get(a.ask(other, TestTasks.attempt("t1"), unknown.callId()))
+                        .equals(new Outcome.Succeeded("late")));
+    }
+
+    @Test
+    void nobodyListensWhereANodeHasDied() {
+        assertThat(TestTasks.get(call("x"))).isEqualTo(new Outcome.Succeeded("x"));
+
+        otherPort.close();
+
+        await().until(() -> TestTasks.get(call("x")) instanceof Outcome.NotSent && a.isGone(other));
+    }
+
+    /** The node reads nothing for a moment, so that the call, and perhaps the end of the handshake, are on their way when it stops. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aCallThatCrossesAnOrderlyStopIsAnswered(boolean linkedBefore) {
+        if (linkedBefore) {
+            TestTasks.get(call("x"));
+        }
+        CompletableFuture<Void> reads = new CompletableFuture<>();
+        otherPort.reader().execute(reads::join);
+        CompletableFuture<Outcome> crossing = call("late");
+        await().until(() -> a.links().stream().anyMatch(link -> link.pending() == 1));
+
+        b.goAway();
+        reads.completeOnTimeout(null, 50, TimeUnit.MILLISECONDS);
+        b.closeAccepted();
+        otherPort.close();
+
+        assertThat(TestTasks.get(crossing)).isEqualTo(new Outcome.Succeeded("late"));
+    }
+}

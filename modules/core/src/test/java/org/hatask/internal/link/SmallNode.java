@@ -1,0 +1,85 @@
+package org.hatask.internal.link;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CountDownLatch;
+import org.hatask.HaTask;
+import org.hatask.internal.cluster.Node;
+import org.hatask.internal.execute.Attempt;
+import org.hatask.internal.execute.CallerContext;
+import org.hatask.internal.execute.ExecutorSettings;
+import org.hatask.internal.execute.TaskDefinition;
+import org.hatask.internal.execute.TaskExecutor;
+import org.hatask.internal.execute.TaskInvoker;
+import org.hatask.internal.execute.TaskObserver;
+import org.hatask.internal.execute.TaskRegistry;
+import org.hatask.internal.execute.Tasks;
+import org.springframework.beans.factory.support.StaticListableBeanFactory;
+
+/** A node with the default settings in a process of its own. It says its port and its incarnation, and ends when its input does. */
+final class SmallNode {
+
+    static final TaskDefinition ECHO = Tasks.of(Desk.class, "echo");
+    static final TaskDefinition HOLD = Tasks.of(Desk.class, "hold");
+    static final TaskDefinition RELEASE = Tasks.of(Desk.class, "release");
+
+    static class Desk {
+
+        private final CountDownLatch released = new CountDownLatch(1);
+
+        @HaTask
+        public String echo(String text) {
+            return text;
+        }
+
+        /** The length of the text, when it is released. */
+        @HaTask
+        public int hold(String text) throws InterruptedException {
+            released.await();
+            return text.length();
+        }
+
+        @HaTask
+        public void release() {
+            released.countDown();
+        }
+    }
+
+    private static volatile Node self = TestNode.node("small", 1);
+
+    private SmallNode() {}
+
+    static Attempt attempt(TaskDefinition task, String taskId) {
+        return new Attempt(
+                task, taskId, 1, 0, System.nanoTime() + Duration.ofMinutes(5).toNanos(), "ignored");
+    }
+
+    public static void main(String[] arguments) throws Exception {
+        StaticListableBeanFactory beans = new StaticListableBeanFactory();
+        beans.addBean("bean", new Desk());
+        TaskRegistry registry = new TaskRegistry(List.of(ECHO, HOLD, RELEASE));
+        LinkSettings settings = LinkSettings.defaults();
+        TaskExecutor executor = new TaskExecutor(
+                new ExecutorSettings(16, 1000),
+                () -> 0,
+                () -> self,
+                new TaskInvoker(beans),
+                System::nanoTime,
+                TaskObserver.NONE,
+                CallerContext.NONE);
+        LinkTransport transport = new LinkTransport(
+                "test",
+                () -> self,
+                ClusterKeys.of(TestNode.KEY),
+                Tasks.CODEC,
+                new TaskReceiver(() -> registry, Tasks.CODEC, executor),
+                () -> NodeReport.ofThisProcess(executor.inFlight(), List.of(), null, List.of()),
+                settings,
+                ClientTls::ofPlatform);
+        TestTomcat server = new TestTomcat(transport);
+        self = TestNode.node(self, server.port());
+        System.out.println(server.port() + " " + self.incarnation());
+        while (System.in.read() >= 0) {}
+        System.exit(0);
+    }
+}

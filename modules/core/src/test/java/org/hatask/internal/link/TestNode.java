@@ -1,0 +1,176 @@
+package org.hatask.internal.link;
+
+import static org.awaitility.Awaitility.await;
+import static org.hatask.internal.cluster.NodeBuilder.aNode;
+
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.hatask.internal.cluster.Node;
+import org.hatask.internal.execute.Outcome;
+
+/** A node with a real web server below the context path {@code /app}: a Tomcat unless said otherwise. */
+final class TestNode implements AutoCloseable {
+
+    static final byte[] KEY = "a key of at least thirty-two bytes!".getBytes(StandardCharsets.US_ASCII);
+
+    /** Longer than any machine stands still. */
+    static final Duration LONG = Duration.ofSeconds(30);
+
+    /** For tests that are not about a link's timeouts. */
+    static final LinkSettings PATIENT = patient(LONG);
+
+    final TestTasks tasks;
+    final LinkTransport transport;
+    private final TestServer server;
+    private volatile Node node;
+
+    private TestNode(
+            String id,
+            String cluster,
+            ClusterKeys keys,
+            LinkSettings settings,
+            TestTasks tasks,
+            Function<LinkTransport, TestServer> server) {
+        this.tasks = tasks;
+        this.node = node(id, 1);
+        this.transport = new LinkTransport(
+                cluster,
+                () -> node,
+                keys,
+                new TestTasks.Codec(),
+                tasks.receiver,
+                () -> NodeReport.ofThisProcess(tasks.executed.size(), List.of(), null, List.of()),
+                settings,
+                ClientTls::ofPlatform);
+        this.server = server.apply(transport);
+    }
+
+    static TestNode start(String id) {
+        return start(id, PATIENT);
+    }
+
+    static TestNode start(String id, LinkSettings settings) {
+        return start(id, "test", ClusterKeys.of(KEY), settings, new TestTasks());
+    }
+
+    static TestNode start(String id, String cluster, ClusterKeys keys, LinkSettings settings, TestTasks tasks) {
+        return start(id, cluster, keys, settings, tasks, TestTomcat::new);
+    }
+
+    static TestNode start(
+            String id,
+            String cluster,
+            ClusterKeys keys,
+            LinkSettings settings,
+            TestTasks tasks,
+            Function<LinkTransport, TestServer> server) {
+        TestNode created = new TestNode(id, cluster, keys, settings, tasks, server);
+        created.node = node(created.node, created.port());
+        return created;
+    }
+
+    static LinkSettings patient(Duration connectTimeout) {
+        LinkSettings usual = LinkSettings.defaults();
+        return patient(connectTimeout, usual.heartbeatInterval(), usual.maxHandshakes(), usual.flushTimeout());
+    }
+
+    /** Otherwise the defaults, but a peer may be silent for {@link #LONG}. */
+    static LinkSettings patient(Duration connectTimeout, Duration heartbeat, int maxHandshakes, Duration flushTimeout) {
+        LinkSettings usual = LinkSettings.defaults();
+        return new LinkSettings(
+                connectTimeout,
+                heartbeat,
+                (int) LONG.dividedBy(heartbeat),
+                usual.maxMessageSize(),
+                usual.sendQueueSize(),
+                usual.maxWaiting(),
+                usual.departedIdle(),
+                maxHandshakes,
+                usual.maxServed(),
+                flushTimeout);
+    }
+
+    static LinkSettings settings(Duration heartbeat, int maxHandshakes) {
+        return settings(Duration.ofSeconds(3), heartbeat, 3, maxHandshakes);
+    }
+
+    /** The same with time to connect: the first link of a JVM takes seconds on a busy machine. */
+    static LinkSettings unhurried(Duration heartbeat, int missedHeartbeats) {
+        return settings(LONG, heartbeat, missedHeartbeats, 32);
+    }
+
+    private static LinkSettings settings(
+            Duration connectTimeout, Duration heartbeat, int missedHeartbeats, int maxHandshakes) {
+        return new LinkSettings(
+                connectTimeout,
+                heartbeat,
+                missedHeartbeats,
+                16 * 1024 * 1024,
+                64 * 1024 * 1024,
+                LinkSettings.shareOfHeap(16 * 1024 * 1024),
+                Duration.ofMillis(300),
+                maxHandshakes,
+                100,
+                Duration.ofSeconds(1));
+    }
+
+    static Node node(String id, int port) {
+        return aNode(id, UUID.randomUUID().toString())
+                .at("http://localhost:" + port + "/app")
+                .build();
+    }
+
+    /** The same process at another port. */
+    static Node node(Node process, int port) {
+        return aNode(process.id(), process.incarnation())
+                .at("http://localhost:" + port + "/app")
+                .build();
+    }
+
+    /** Others reach it through something at this port from now on: the node as they know it then. */
+    Node behind(int port) {
+        node = node(node, port);
+        return node;
+    }
+
+    /** What every other request does, on a Tomcat. */
+    void onRequest(int threads, Supplier<String> task) {
+        ((TestTomcat) server).onRequest(threads, task);
+    }
+
+    Node node() {
+        return node;
+    }
+
+    int port() {
+        return server.port();
+    }
+
+    CompletableFuture<Outcome> call(TestNode target, String argument) {
+        return call(target.node(), argument);
+    }
+
+    CompletableFuture<Outcome> call(Node target, String argument) {
+        return transport.send(target, TestTasks.attempt(UUID.randomUUID().toString()), TestTasks.bytes(argument));
+    }
+
+    /** Calls until a link stands, for a node that gives up a dial sooner than a first one may take. */
+    void awaitLink(Node target) {
+        await().until(() -> TestTasks.get(call(target, "x")) instanceof Outcome.Succeeded);
+    }
+
+    void stopServer() {
+        server.stop();
+    }
+
+    @Override
+    public void close() {
+        transport.close();
+        stopServer();
+    }
+}

@@ -1,0 +1,94 @@
+package org.hatask.internal.tracing;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+
+import io.micrometer.context.ContextRegistry;
+import java.math.BigDecimal;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.time.ZoneId;
+import java.util.Locale;
+import java.util.Map;
+import java.util.UUID;
+import java.util.stream.Stream;
+import org.hatask.TaskRejectedException;
+import org.hatask.internal.execute.CallerContext;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+class PropagatedContextTest {
+
+    private final ThreadLocal<Object> value = new ThreadLocal<>();
+    private final ContextRegistry registry = new ContextRegistry().registerThreadLocalAccessor("value", value);
+    private final CallerContext context = new PropagatedContext(registry);
+
+    static Stream<Object> values() {
+        return Stream.of(
+                "Müller \"& Söhne\"\n\u007f\uD83D\uDE80",
+                true,
+                7,
+                7L,
+                new BigDecimal("1.10"),
+                UUID.randomUUID(),
+                Locale.forLanguageTag("zh-Hans-CN"),
+                Locale.GERMANY,
+                ZoneId.of("Europe/Berlin"),
+                Instant.parse("2026-01-02T03:04:05.000000006Z"),
+                LocalDate.of(2026, 2, 28),
+                Map.of("request", "r1", "user", "ü"));
+    }
+
+    @ParameterizedTest
+    @MethodSource("values")
+    void aValueArrivesAsItWasInALineThatAnyHeaderTakes(Object sent) {
+        value.set(sent);
+        String captured = context.capture();
+        value.remove();
+
+        context.restore(captured);
+
+        assertThat(value.get()).isEqualTo(sent);
+        assertThat(captured).matches("[ -~]+");
+    }
+
+    @Test
+    void clearRemovesTheRegisteredValues() {
+        value.set("left behind");
+
+        new PropagatedContext(registry).clear();
+
+        assertThat(value.get()).isNull();
+    }
+
+    @Test
+    void withoutAnyValueNothingTravels() {
+        assertThat(context.capture()).isEmpty();
+    }
+
+    @Test
+    void whatIsNoSimpleValueStaysBehind() {
+        value.set(new StringBuilder("user"));
+
+        assertThat(context.capture()).isEmpty();
+    }
+
+    @Test
+    void moreThanACallCanCarryIsRefusedBeforeAnythingRuns() {
+        value.set("x".repeat(CallerContext.MAX_LENGTH));
+
+        assertThatExceptionOfType(TaskRejectedException.class)
+                .isThrownBy(context::capture)
+                .withMessageContaining("value")
+                .withMessageContaining("at most 8000");
+    }
+
+    @Test
+    void whatCannotBeReadIsLeftOut() {
+        context.restore("{\"value\":{\"java.io.File\":\"/etc\"}}");
+        context.restore("no JSON");
+
+        assertThat(value.get()).isNull();
+    }
+}

@@ -1,0 +1,163 @@
+package org.hatask.internal.durable;
+
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.UnaryOperator;
+import org.hatask.StaleEpochException;
+import org.hatask.TaskState;
+import org.hatask.TaskTimeoutException;
+import org.hatask.internal.dispatch.RetryPolicy;
+import org.hatask.internal.execute.ArgumentCodec;
+import org.hatask.internal.execute.Outcome;
+import org.hatask.internal.execute.Refusal;
+import org.hatask.internal.execute.TaskDefinition;
+import org.jspecify.annotations.Nullable;
+
+/** What an outcome means for the record of a durable task. Thread-safe. */
+final class AttemptEnds {
+
+    /** A node that refuses what it took itself is busy with other things for a moment. */
+    private static final Duration SHORTEST_REFUSAL = Duration.ofMillis(200);
+
+    /** Time for a master that the fence has refused to be notified of its demotion. */
+    private static final Duration DEMOTION_DELAY = Duration.ofSeconds(2);
+
+    private static final String FENCED = "It was refused because the epoch of its master was stale.";
+
+    private final TaskStore store;
+    private final ArgumentCodec codec;
+    private final Map<String, RetryPolicy> retryPolicies = new ConcurrentHashMap<>();
+
+    AttemptEnds(TaskStore store, ArgumentCodec codec) {
+        this.store = store;
+        this.codec = codec;
+    }
+
+    /**
+     * The step from RUNNING to what follows.
+     *
+     * @param outcome null when there is an error of the engine instead
+     */
+    UnaryOperator<TaskRecord> step(TaskInHand held, @Nullable Outcome outcome, @Nullable Throwable error) {
+        TaskDefinition task = held.task();
+        if (outcome == null) {
+            return record -> record.failed(
+                    store.now(), new TaskFailure(TaskFailure.Kind.OUTCOME_UNKNOWN, String.valueOf(error), null), null);
+        }
+        if (outcome instanceof Outcome.Succeeded succeeded) {
+            return succeeded(task, succeeded);
+        }
+        if (outcome instanceof Outcome.Failed failed && failed.isInterruptedCall()) {
+            return record -> record.interrupted(store.now(), "A task that it had called was interrupted.");
+        }
+        if (outcome instanceof Outcome.Failed failed
+                && failed.isLostCall()
+                && held.record().rerunsOnNodeLoss()) {
+            // This counts towards the poison limit, because the call may have killed the node.
+            return record ->
+                    record.lost(store.now(), "A task that it had called lost its node.", TaskSupervisor.DEATHS_TO_PARK);
+        }
+        if (outcome instanceof Outcome.Failed failed) {
+            UnaryOperator<TaskRecord> failure = failed(task, failed);
+            return record -> isFirstFenceRefusal(record, failed)
+                    ? record.interrupted(store.now(), FENCED)
+                            .rerunNotBefore(store.now().plus(DEMOTION_DELAY))
+                    : failure.apply(record);
+        }
+        if (outcome instanceof Outcome.Refused refused && refused.refusal() == Refusal.BAD_ARGUMENTS) {
+            return record -> record.parked(store.now(), refused.message());
+        }
+        if (outcome instanceof Outcome.Refused refused) {
+            Duration pause = refused.comeBackAfter().compareTo(SHORTEST_REFUSAL) > 0
+                    ? refused.comeBackAfter()
+                    : SHORTEST_REFUSAL;
+            return record -> record.givenBack(store.now().plus(pause));
+        }
+        if (outcome instanceof Outcome.Unknown unknown && unknown.timedOut()) {
+            return timedOut(task, unknown);
+        }
+        if (outcome instanceof Outcome.Unknown unknown) {
+            return record -> unknown.cause() == Outcome.Unknown.Cause.INTERRUPTED
+                    ? record.interrupted(store.now(), sentence(unknown.reason()))
+                    : record.outcomeUnknown(store.now(), sentence(unknown.reason()));
+        }
+        return record -> record.cancelRequested()
+                ? record.cancelled(store.now())
+                : record.interrupted(
+                        store.now(),
+                        "It was interrupted on node " + record.lastNode()
+                                + ", which stopped or could not renew its lease.");
+    }
+
+    /**
+     * Returns whether the fence may have refused the task before this node was notified of its demotion. A second refusal in the same
+     * epoch is a failure: the node is still master, so the fence would refuse every attempt.
+     */
+    private static boolean isFirstFenceRefusal(TaskRecord record, Outcome.Failed failed) {
+        return record.epoch() != 0
+                && failed.isCausedBy(StaleEpochException.class)
+                && record.attempts().stream()
+                        .noneMatch(earlier -> earlier.epoch() == record.epoch() && FENCED.equals(earlier.error()));
+    }
+
+    private UnaryOperator<TaskRecord> succeeded(TaskDefinition task, Outcome.Succeeded succeeded) {
+        String json = text(codec.writeResult(task, succeeded.value()));
+        return record -> {
+            TaskRecord done = record.succeeded(store.now(), json);
+            return store.fits(done)
+                    ? done
+                    : record.succeeded(
+                            store.now(),
+                            text(codec.writeLostResult("Task " + record
+                                    + " was executed and is not executed again, but what it returned is too large to be kept: "
+                                    + json.length() + " characters of JSON. Let it return where the result is.")));
+        };
+    }
+
+    private static String text(byte[] json) {
+        return new String(json, StandardCharsets.UTF_8);
+    }
+
+    private UnaryOperator<TaskRecord> failed(TaskDefinition task, Outcome.Failed failed) {
+        String error = text(codec.writeError(task, failed));
+        TaskFailure failure =
+                new TaskFailure(TaskFailure.Kind.THREW, failed.error().toString(), error);
+        RetryPolicy policy = policy(task);
+        boolean again = policy.covers(failed);
+        return record -> fitting(record.failed(store.now(), failure, again ? pause(policy, record) : null), record);
+    }
+
+    /** What was thrown may be larger than the store allows; then its text alone must do. */
+    private TaskRecord fitting(TaskRecord after, TaskRecord before) {
+        TaskFailure failure = after.failure();
+        if (store.fits(after) || failure == null) {
+            return after;
+        }
+        Duration pause = after.state() == TaskState.RETRY_WAIT ? Duration.between(store.now(), after.dueAt()) : null;
+        return before.failed(store.now(), new TaskFailure(failure.kind(), failure.message(), null), pause);
+    }
+
+    private UnaryOperator<TaskRecord> timedOut(TaskDefinition task, Outcome.Unknown unknown) {
+        TaskFailure failure = new TaskFailure(TaskFailure.Kind.TIMED_OUT, sentence(unknown.reason()), null);
+        RetryPolicy policy = policy(task);
+        return record -> {
+            boolean again = policy.covers(
+                    new TaskTimeoutException(unknown.reason(), record.id(), String.valueOf(record.lastNode()), null));
+            return record.failed(store.now(), failure, again ? pause(policy, record) : null);
+        };
+    }
+
+    private static Duration pause(RetryPolicy policy, TaskRecord record) {
+        return policy.pauseAfter(record.failures() + 1);
+    }
+
+    private RetryPolicy policy(TaskDefinition task) {
+        return retryPolicies.computeIfAbsent(task.name(), name -> new RetryPolicy(task.retry()));
+    }
+
+    private static String sentence(String reason) {
+        return Character.toUpperCase(reason.charAt(0)) + reason.substring(1) + ".";
+    }
+}

@@ -1,0 +1,185 @@
+package org.hatask.internal.durable;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Records which versions of the application declare a {@code @Scheduled} method, and which of their nodes are alive. Stored with the
+ * schedule, so that all nodes agree on the newest version.
+ *
+ * @param all the declarations in the order of their first appearance
+ * @param movedTo the task name under which the schedule is stored instead; null if this record is the schedule
+ * @param moves grows with every move of the schedule; of two records that refer to each other, the higher one has its state
+ */
+public record Declarations(List<Declaration> all, @Nullable String movedTo, long moves) {
+
+    static final Declarations NONE = new Declarations(List.of(), null, 0);
+
+    /** How long a declaration without nodes keeps its position, so that an old node that restarts does not count as a new version. */
+    static final Duration REMEMBERED = Duration.ofMinutes(15);
+
+    private static final int MAX_REMEMBERED = 8;
+
+    /** Limits the names and nodes of all declarations together, because comparing declarations takes quadratic time. */
+    private static final int MAX_ENTRIES = 10_000;
+
+    /** Matches {@code 7}, {@code v1.2} and {@code 1.2.3-SNAPSHOT}, but no Git hash. */
+    private static final Pattern VERSION =
+            Pattern.compile("[vV]?(?:(\\d{1,6})|(\\d{1,18}(?:\\.\\d{1,18})+)(?:[-+.].*)?)");
+
+    /**
+     * The declaration of one version.
+     *
+     * @param names the name of the task, followed by its former names
+     * @param version the version of the application, or null if it has none
+     * @param settings differs whenever two nodes would store different settings
+     * @param nodes the incarnations of the living nodes
+     * @param endedAt when its last node was found to be gone; null while it has nodes
+     */
+    public record Declaration(
+            List<String> names,
+            @Nullable String version,
+            String settings,
+            List<String> nodes,
+            @Nullable Instant endedAt) {
+
+        public Declaration {
+            names = List.copyOf(names);
+            nodes = List.copyOf(nodes);
+            endedAt = endedAt == null ? null : Times.kept(endedAt);
+            Objects.requireNonNull(settings);
+            if (names.isEmpty()) {
+                throw new IllegalArgumentException("A declaration needs the name of its task");
+            }
+        }
+
+        boolean matches(Declaration other) {
+            return names.equals(other.names)
+                    && Objects.equals(version, other.version)
+                    && settings.equals(other.settings);
+        }
+
+        private Declaration on(Stream<String> incarnations, Instant now) {
+            List<String> living = incarnations.distinct().toList();
+            Instant ended = living.isEmpty() ? Objects.requireNonNullElse(endedAt, now) : null;
+            return new Declaration(names, version, settings, living, ended);
+        }
+    }
+
+    public Declarations {
+        all = List.copyOf(all);
+        if (all.stream()
+                        .mapToLong(each -> each.names().size() + each.nodes().size())
+                        .sum()
+                > MAX_ENTRIES) {
+            throw new IllegalArgumentException("A schedule lists more than " + MAX_ENTRIES + " names and nodes");
+        }
+    }
+
+    /** Adds the nodes of a declaration. An unknown declaration becomes the last one. */
+    Declarations adding(Declaration own, Instant now) {
+        if (all.stream().anyMatch(known -> known.matches(own) && known.nodes().containsAll(own.nodes()))) {
+            return this;
+        }
+        List<Declaration> kept = new ArrayList<>();
+        for (int i = 0; i < all.size(); i++) {
+            Declaration known = all.get(i);
+            Instant ended = known.endedAt();
+            if (ended == null || ended.plus(REMEMBERED).isAfter(now) && all.size() - i <= MAX_REMEMBERED) {
+                kept.add(
+                        known.matches(own)
+                                ? known.on(Stream.concat(known.nodes().stream(), own.nodes().stream()), now)
+                                : known);
+            }
+        }
+        if (kept.stream().noneMatch(own::matches)) {
+            kept.add(own);
+        }
+        return new Declarations(kept, movedTo, moves);
+    }
+
+    /** Removes the nodes that are not among these incarnations. */
+    Declarations retaining(Set<String> alive, Instant now) {
+        return new Declarations(
+                all.stream()
+                        .map(known -> known.on(known.nodes().stream().filter(alive::contains), now))
+                        .toList(),
+                movedTo,
+                moves);
+    }
+
+    Declarations moved(@Nullable String name, long newMoves) {
+        return new Declarations(all, name, newMoves);
+    }
+
+    boolean hasNode(Set<String> incarnations) {
+        return all.stream().anyMatch(known -> !Collections.disjoint(known.nodes(), incarnations));
+    }
+
+    /** Returns whether a node declares both schedules, as two different tasks. */
+    boolean isOtherTaskThan(Declarations other) {
+        return living().anyMatch(one -> other.living()
+                .anyMatch(two -> !one.names().equals(two.names()) && !Collections.disjoint(one.nodes(), two.nodes())));
+    }
+
+    /** Returns when the last declaration lost its last node. */
+    Instant endedAt() {
+        return all.stream()
+                .map(Declaration::endedAt)
+                .filter(Objects::nonNull)
+                .max(Comparator.naturalOrder())
+                .orElse(Instant.EPOCH);
+    }
+
+    /** Returns the living declaration with the highest version or, if versions cannot be compared, the one that appeared last. */
+    Optional<Declaration> newest() {
+        return living().reduce((earlier, later) -> isHigher(earlier.version(), later.version()) ? earlier : later);
+    }
+
+    /** Returns the name under which the schedule should be stored: if possible, one that all living nodes have for the task. */
+    String bestName(String current) {
+        List<String> names = newest().map(Declaration::names).orElse(List.of(current));
+        return names.stream()
+                .filter(this::isKnownToAll)
+                .findFirst()
+                .orElse(living().anyMatch(known -> known.names().contains(current)) ? current : names.get(0));
+    }
+
+    boolean isKnownToAll(String name) {
+        return living().allMatch(known -> known.names().contains(name));
+    }
+
+    private Stream<Declaration> living() {
+        return all.stream().filter(known -> !known.nodes().isEmpty());
+    }
+
+    private static boolean isHigher(@Nullable String version, @Nullable String other) {
+        long[] first = numbers(version);
+        long[] second = numbers(other);
+        int length = Math.max(first.length, second.length);
+        return first.length > 0
+                && second.length > 0
+                && Arrays.compare(Arrays.copyOf(first, length), Arrays.copyOf(second, length)) > 0;
+    }
+
+    private static long[] numbers(@Nullable String version) {
+        Matcher matcher = VERSION.matcher(Objects.requireNonNullElse(version, ""));
+        if (!matcher.matches()) {
+            return new long[0];
+        }
+        String digits = matcher.group(1) != null ? matcher.group(1) : matcher.group(2);
+        return Stream.of(digits.split("\\.")).mapToLong(Long::parseLong).toArray();
+    }
+}

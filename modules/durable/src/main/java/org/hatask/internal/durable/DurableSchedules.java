@@ -1,0 +1,80 @@
+package org.hatask.internal.durable;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import org.hatask.HaSchedule;
+import org.hatask.HaSchedules;
+import org.hatask.Timing;
+import org.jspecify.annotations.Nullable;
+
+/** What the application may do with the {@link Schedules} of the cluster. Holds nothing itself. */
+public final class DurableSchedules implements HaSchedules {
+
+    private static final int MAX_ID = 150;
+
+    private final DurableTasks tasks;
+    private final TaskManager manager;
+
+    public DurableSchedules(DurableTasks tasks, TaskManager manager) {
+        this.tasks = tasks;
+        this.manager = manager;
+    }
+
+    @Override
+    public HaSchedule put(String task, String id, Timing timing, @Nullable Object... arguments) {
+        DurableTasks.require(task, "name of the task");
+        DurableTasks.require(id, "id of the schedule");
+        DurableTasks.require(timing, "timing of the schedule");
+        DurableTasks.require(arguments, "array of arguments (of a single argument that is null, write (Object) null)");
+        if (id.isBlank() || id.length() > MAX_ID) {
+            throw new IllegalArgumentException(
+                    "The id of a schedule has 1 to " + MAX_ID + " characters, not " + id.length() + ".");
+        }
+        DurableTasks.CheckedCall call = tasks.checked(task, arguments);
+        return write(
+                "schedule '" + id + "' of task " + task,
+                schedules -> schedules.prepare(call.task(), id, timing, call.arguments()),
+                schedules -> schedules.put(call.task(), id, timing, call.arguments()));
+    }
+
+    /** Writes now, or returns the expected result and writes when the open transaction has committed. */
+    private <T> T write(String change, Function<Schedules, T> expected, Function<Schedules, T> write) {
+        try {
+            Schedules schedules = manager.schedules();
+            if (!Transaction.isOpen()) {
+                return write.apply(schedules);
+            }
+            T result = expected.apply(schedules);
+            Transaction.writeAfterCommit(change, () -> write.apply(schedules), reason -> {});
+            return result;
+        } catch (RuntimeException e) {
+            Transaction.logIfSwallowed(change, e);
+            throw e;
+        }
+    }
+
+    @Override
+    public Optional<HaSchedule> find(String task, String id) {
+        return manager.schedules().find(task, id);
+    }
+
+    @Override
+    public List<HaSchedule> list() {
+        return manager.schedules().list(Integer.MAX_VALUE);
+    }
+
+    @Override
+    public boolean remove(String task, String id) {
+        if (id.isEmpty()) {
+            throw new IllegalArgumentException("The schedule of task " + task
+                    + " cannot be removed without an id. A schedule of @Scheduled exists as long as a node declares it;"
+                    + " an operator can pause it.");
+        }
+        return write(
+                        "the removal of schedule '" + id + "' of task " + task,
+                        schedules -> schedules.find(task, id),
+                        schedules -> schedules.remove(task, id))
+                .isPresent();
+    }
+}

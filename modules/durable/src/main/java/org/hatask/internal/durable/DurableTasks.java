@@ -1,0 +1,444 @@
+package org.hatask.internal.durable;
+
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.hatask.DurableTask;
+import org.hatask.HaException;
+import org.hatask.HaTasks;
+import org.hatask.TaskArgumentException;
+import org.hatask.TaskOutcomeUnknownException;
+import org.hatask.TaskRejectedException;
+import org.hatask.TaskState;
+import org.hatask.TaskStoreException;
+import org.hatask.TaskSubmission;
+import org.hatask.TaskTimeoutException;
+import org.hatask.internal.cluster.ClusterState;
+import org.hatask.internal.dispatch.DurableCalls;
+import org.hatask.internal.execute.ArgumentCodec;
+import org.hatask.internal.execute.CallerContext;
+import org.hatask.internal.execute.CodecException;
+import org.hatask.internal.execute.ScheduledTimes;
+import org.hatask.internal.execute.TaskDefinition;
+import org.hatask.internal.execute.TaskRegistry;
+import org.jspecify.annotations.Nullable;
+
+/** Submits durable tasks and tells what becomes of them. Holds nothing itself. */
+public final class DurableTasks implements HaTasks, DurableCalls {
+
+    private static final int MAX_KEY = 200;
+
+    /** The largest number of tasks that an error message lists. */
+    private static final int MAX_NAMED = 20;
+
+    /** Longest delay and time to live. */
+    private static final Duration MAX_TIME = Duration.ofDays(36_500);
+
+    private final Supplier<TaskRegistry> registry;
+    private final ClusterState cluster;
+    private final ArgumentCodec codec;
+    private final TaskManager manager;
+    private final CallerContext callerContext;
+
+    /**
+     * @param registry the tasks of this node, once they are known
+     * @param callerContext what tasks know of their caller beside the arguments
+     */
+    public DurableTasks(
+            Supplier<TaskRegistry> registry,
+            ClusterState cluster,
+            ArgumentCodec codec,
+            TaskManager manager,
+            CallerContext callerContext) {
+        this.registry = registry;
+        this.cluster = cluster;
+        this.codec = codec;
+        this.manager = manager;
+        this.callerContext = callerContext;
+    }
+
+    @Override
+    public @Nullable Object call(TaskDefinition task, @Nullable Object[] arguments, @Nullable Instant scheduledTime) {
+        Submission submission = new Submission(task, json(task, arguments));
+        if (scheduledTime != null) {
+            submission.key = ScheduledTimes.append(Schedules.KEY, scheduledTime);
+        }
+        if (!task.async()) {
+            submission.submit();
+            return null;
+        }
+        TransactionResult<@Nullable Object> result = new TransactionResult<>(task.name());
+        submit(
+                List.of(submission),
+                stored -> {
+                    result.transactionIsOver();
+                    follow(stored.get(0).id(), Function.identity(), result);
+                },
+                reason -> {
+                    result.transactionIsOver();
+                    result.completeExceptionally(reason);
+                });
+        return result;
+    }
+
+    @Override
+    public void fired(TaskDefinition task, @Nullable Throwable error) {
+        manager.fired(task.name(), error);
+    }
+
+    @Override
+    public boolean isScheduled(TaskDefinition task) {
+        return task.isPlanned() && manager.store().isShared();
+    }
+
+    @Override
+    public TaskSubmission prepare(String task, @Nullable Object... arguments) {
+        CheckedCall call = checked(task, arguments);
+        return new Submission(call.task(), call.arguments());
+    }
+
+    /** @param arguments as the codec writes them */
+    record CheckedCall(TaskDefinition task, String arguments) {}
+
+    /** @throws IllegalArgumentException when this node has no such durable task, or the arguments do not fit its parameters */
+    CheckedCall checked(String task, @Nullable Object[] arguments) {
+        require(task, "name of the task");
+        require(arguments, "array of arguments (of a single argument that is null, write (Object) null)");
+        TaskDefinition definition = registry.get()
+                .find(task)
+                .orElseThrow(() -> new IllegalArgumentException(
+                        "There is no task '" + task + "' on this node; durable tasks are " + durableNames() + "."));
+        if (!definition.isDurable()) {
+            throw new IllegalArgumentException("Task '" + task
+                    + "' is not durable: annotate it with @HaTask(delivery = DURABLE). Durable tasks are "
+                    + durableNames() + ".");
+        }
+        int expected = definition.parameterTypes().size();
+        if (arguments.length != expected) {
+            throw new IllegalArgumentException(
+                    "Task '" + task + "' takes " + expected + " arguments, not " + arguments.length + ".");
+        }
+        @Nullable Object[] widened = Widening.widened(definition, arguments);
+        try {
+            return new CheckedCall(definition, json(definition, widened));
+        } catch (TaskArgumentException e) {
+            throw new IllegalArgumentException(
+                    Widening.misfit(definition, widened).orElseGet(() -> String.valueOf(e.getMessage())), e);
+        }
+    }
+
+    /** For callers that no compiler has told that it must not be null. */
+    @SuppressWarnings("ConstantValue")
+    static void require(Object value, String what) {
+        if (value == null) {
+            throw new IllegalArgumentException("The " + what + " must not be null.");
+        }
+    }
+
+    private List<String> durableNames() {
+        return registry.get().all().stream()
+                .filter(TaskDefinition::isDurable)
+                .map(TaskDefinition::name)
+                .toList();
+    }
+
+    /** Read back at once: what another node could not read must not be recorded. */
+    private String json(TaskDefinition task, @Nullable Object[] arguments) {
+        byte[] json = codec.writeArguments(task, arguments);
+        try {
+            codec.readArguments(task, json);
+        } catch (CodecException e) {
+            throw new TaskArgumentException(String.valueOf(e.getMessage()), e);
+        }
+        return new String(json, StandardCharsets.UTF_8);
+    }
+
+    private final class Submission implements TaskSubmission {
+
+        private final TaskDefinition task;
+        private final String arguments;
+        private @Nullable String key;
+        private Duration delay = Duration.ZERO;
+        private @Nullable Duration timeToLive;
+
+        Submission(TaskDefinition task, String arguments) {
+            this.task = task;
+            this.arguments = arguments;
+        }
+
+        @Override
+        public TaskSubmission idempotencyKey(String newKey) {
+            require(newKey, "idempotency key");
+            if (newKey.isEmpty() || newKey.length() > MAX_KEY) {
+                throw new IllegalArgumentException(
+                        "An idempotency key has 1 to " + MAX_KEY + " characters, not " + newKey.length() + ".");
+            }
+            if (newKey.startsWith(Schedules.KEY)) {
+                throw new IllegalArgumentException(
+                        "An idempotency key does not begin with " + Schedules.KEY + ", which is for schedules.");
+            }
+            key = newKey;
+            return this;
+        }
+
+        @Override
+        public TaskSubmission startAfter(Duration newDelay) {
+            require(newDelay, "delay of a task");
+            if (newDelay.isNegative() || newDelay.compareTo(MAX_TIME) > 0) {
+                throw new IllegalArgumentException("A task can start between now and " + MAX_TIME.toDays()
+                        + " days from now, not " + newDelay + " from now.");
+            }
+            delay = newDelay;
+            return this;
+        }
+
+        @Override
+        public TaskSubmission timeToLive(Duration time) {
+            require(time, "time to live");
+            if (time.isNegative() || time.isZero() || time.compareTo(MAX_TIME) > 0) {
+                throw new IllegalArgumentException("A time to live is more than zero and at most " + MAX_TIME.toDays()
+                        + " days, not " + time + ".");
+            }
+            timeToLive = time;
+            return this;
+        }
+
+        @Override
+        public DurableTask submit() {
+            return submitAll(List.of(this)).get(0);
+        }
+
+        /** Only now, as each of the two may have been set first. */
+        private void requireTimeToBegin() {
+            if (timeToLive != null && timeToLive.compareTo(delay) <= 0) {
+                throw new IllegalArgumentException("Task '" + task + "' would never begin: it starts " + delay
+                        + " after its submission, and its time to live, which counts from there too, is " + timeToLive
+                        + ". Make the time to live longer than the delay.");
+            }
+        }
+
+        /** A renamed task is stored where its key is already used, or else under a name that old nodes have, too. */
+        private String storedName() {
+            if (task.formerNames().isEmpty()) {
+                return task.name();
+            }
+            Optional<TaskRecord> known = key == null ? Optional.empty() : manager.find(task.name(), key);
+            return known.map(TaskRecord::task)
+                    .orElseGet(() -> task.nameKnownTo(cluster.view().members()));
+        }
+
+        private TaskRecord record(String id, Instant now) {
+            return TaskRecord.submitted(
+                    id,
+                    storedName(),
+                    task.signature(),
+                    new RecordedCall(callerContext.capture(), arguments).text(),
+                    now,
+                    cluster.view().self().id(),
+                    key,
+                    delay,
+                    timeToLive,
+                    task.retry().maxAttempts());
+        }
+    }
+
+    @Override
+    public List<DurableTask> submitAll(Collection<TaskSubmission> submissions) {
+        require(submissions, "collection of submissions");
+        List<Submission> own = submissions.stream().map(DurableTasks::own).toList();
+        if (own.isEmpty()) {
+            return List.of();
+        }
+        own.forEach(Submission::requireTimeToBegin);
+        return submit(own, stored -> {}, reason -> {}).stream()
+                .map(TaskRecord::view)
+                .toList();
+    }
+
+    /**
+     * Stores the tasks in the thread's transaction if the store can join it, otherwise after its commit, and now if there is no open
+     * transaction. Unless this method throws, exactly one of the two callbacks runs.
+     */
+    private List<TaskRecord> submit(
+            List<Submission> submissions, Consumer<List<TaskRecord>> stored, Consumer<RuntimeException> notStored) {
+        List<String> ids =
+                submissions.stream().map(submission -> manager.nextId()).toList();
+        String change = IntStream.range(0, Math.min(ids.size(), MAX_NAMED))
+                .mapToObj(i -> submissions.get(i).task.name() + " " + ids.get(i))
+                .collect(Collectors.joining(
+                        ", ",
+                        "the submission of task ",
+                        ids.size() > MAX_NAMED ? " and " + (ids.size() - MAX_NAMED) + " more" : ""));
+        try {
+            TaskStore store = manager.store();
+            Instant now = store.now();
+            List<TaskRecord> records = IntStream.range(0, ids.size())
+                    .mapToObj(i -> submissions.get(i).record(ids.get(i), now))
+                    .toList();
+            Consumer<List<TaskRecord>> announce = kept -> {
+                manager.submitted(records);
+                stored.accept(kept);
+            };
+            if (Transaction.isOpen() && !store.joinsTransaction()) {
+                records.forEach(record -> requireFit(store, record));
+                List<TaskRecord> expected = records.stream().map(this::expected).toList();
+                Transaction.writeAfterCommit(change, () -> announce.accept(store.submit(records)), notStored);
+                return expected;
+            }
+            List<TaskRecord> kept = store.submit(records);
+            Transaction.onCompletion(completion -> {
+                if (completion == Transaction.Completion.ROLLED_BACK) {
+                    notStored.accept(Transaction.rolledBack(change));
+                } else {
+                    // If the outcome is unknown, the rows exist exactly when the transaction committed.
+                    announce.accept(kept);
+                }
+            });
+            return kept;
+        } catch (RuntimeException e) {
+            Transaction.logIfSwallowed(change, e);
+            throw e;
+        }
+    }
+
+    /** Throws if the task is too large, while the transaction can still be rolled back. */
+    private static void requireFit(TaskStore store, TaskRecord record) {
+        if (!store.fits(record)) {
+            throw new TaskStoreException(
+                    "The arguments of task " + record.task() + " are too large for the task store: "
+                            + record.arguments().length() + " characters of JSON. The task is not submitted. Keep large"
+                            + " data elsewhere and submit a reference; ha.task-store.max-payload sets the limit of the"
+                            + " jdbc and memory stores.",
+                    null);
+        }
+    }
+
+    /** Returns the task that the store will keep for this record after the commit: an earlier one with its key, or the record. */
+    private TaskRecord expected(TaskRecord record) {
+        String key = record.key();
+        return key == null
+                ? record
+                : manager.find(record.task(), key).orElseGet(() -> Transaction.firstWithKey(record));
+    }
+
+    private static Submission own(TaskSubmission submission) {
+        if (submission instanceof Submission own) {
+            return own;
+        }
+        require(submission, "submission");
+        throw new IllegalArgumentException("A submission is made by HaTasks.prepare(…), not a "
+                + submission.getClass().getName() + ".");
+    }
+
+    @Override
+    public Optional<DurableTask> find(String taskId) {
+        require(taskId, "id of the task");
+        return manager.find(taskId).map(TaskRecord::view);
+    }
+
+    @Override
+    public Optional<DurableTask> find(String task, String idempotencyKey) {
+        require(task, "name of the task");
+        require(idempotencyKey, "idempotency key");
+        return manager.find(task, idempotencyKey).map(TaskRecord::view);
+    }
+
+    @Override
+    public List<DurableTask> list(
+            @Nullable String task, Set<TaskState> states, @Nullable DurableTask after, int atMost) {
+        require(states, "set of states, which may be empty,");
+        TaskQuery.Position position = after == null ? null : TaskQuery.Position.of(after);
+        return manager.list(new TaskQuery(task, states, position, atMost)).stream()
+                .map(TaskRecord::view)
+                .toList();
+    }
+
+    @Override
+    public <T> CompletableFuture<@Nullable T> result(String taskId, Class<T> type) {
+        require(taskId, "id of the task");
+        require(type, "type of the result");
+        CompletableFuture<@Nullable T> result = new CompletableFuture<>();
+        follow(taskId, type::cast, result);
+        return result;
+    }
+
+    /** Completes the future with what becomes of the task; who gives the future up is not looked for any more. */
+    private <T> void follow(
+            String taskId, Function<@Nullable Object, @Nullable T> cast, CompletableFuture<@Nullable T> result) {
+        CompletableFuture<TaskRecord> end = manager.end(taskId);
+        end.whenComplete((record, error) -> {
+            if (record == null) {
+                result.completeExceptionally(error);
+            } else {
+                complete(result, record, cast);
+            }
+        });
+        result.whenComplete((value, error) -> end.cancel(false));
+    }
+
+    private <T> void complete(
+            CompletableFuture<@Nullable T> result, TaskRecord record, Function<@Nullable Object, @Nullable T> cast) {
+        try {
+            switch (record.state()) {
+                case SUCCEEDED -> result.complete(cast.apply(read(record)));
+                case CANCELLED ->
+                    result.completeExceptionally(new CancellationException("Task " + record + " was cancelled"));
+                default -> result.completeExceptionally(failure(record));
+            }
+        } catch (RuntimeException | Error e) {
+            result.completeExceptionally(e);
+        }
+    }
+
+    private @Nullable Object read(TaskRecord record) {
+        String json = record.result();
+        return json == null ? null : codec.readResult(definition(record), json.getBytes(StandardCharsets.UTF_8));
+    }
+
+    private TaskDefinition definition(TaskRecord record) {
+        return registry.get()
+                .find(record.task())
+                .orElseThrow(() -> new HaException(
+                        "This node has no task '" + record.task() + "' and so cannot read what became of " + record));
+    }
+
+    private Throwable failure(TaskRecord record) {
+        TaskFailure failure = record.failure();
+        if (failure == null) {
+            return new HaException("Task " + record + " ended without a result");
+        }
+        String node = String.valueOf(record.lastNode());
+        String message = "Task " + record + ": " + failure.message();
+        return switch (failure.kind()) {
+            case THREW -> thrown(record, failure, message, node);
+            case TIMED_OUT -> new TaskTimeoutException(message, record.id(), node, null);
+            case OUTCOME_UNKNOWN -> new TaskOutcomeUnknownException(message, record.id(), node, null);
+            case EXPIRED, POISON, UNRUNNABLE -> new TaskRejectedException(message);
+        };
+    }
+
+    private Throwable thrown(TaskRecord record, TaskFailure failure, String message, String node) {
+        String error = failure.error();
+        return error == null
+                ? new HaException(message)
+                : codec.readError(definition(record), error.getBytes(StandardCharsets.UTF_8), node)
+                        .error();
+    }
+
+    @Override
+    public boolean cancel(String taskId) {
+        require(taskId, "id of the task");
+        return manager.cancel(taskId).isPresent();
+    }
+}

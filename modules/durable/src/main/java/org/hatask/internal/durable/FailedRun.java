@@ -1,0 +1,24 @@
+package org.hatask.internal.durable;
+
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.Objects;
+
+/**
+ * A stored task with an {@linkplain TaskRecord#failedAt unresolved failure}.
+ *
+ * @param task name of the task
+ * @param id id of its record
+ * @param failedAt when it failed
+ */
+public record FailedRun(String task, String id, Instant failedAt) {
+
+    /** Orders the oldest failure first. */
+    public static final Comparator<FailedRun> OLDEST =
+            Comparator.comparing(FailedRun::failedAt).thenComparing(FailedRun::id);
+
+    /** Returns the failed run of a record that has an unresolved failure. */
+    public static FailedRun of(TaskRecord task) {
+        return new FailedRun(task.task(), task.id(), Objects.requireNonNull(task.failedAt()));
+    }
+}

@@ -1,0 +1,49 @@
+package org.hatask.internal.durable;
+
+import org.hatask.TaskState;
+import org.hatask.internal.cluster.OneLine;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Logs failed attempts. Only the node whose change the store has accepted calls this, so each failure is logged once in the cluster. */
+final class FailureLog {
+
+    private static final Logger log = LoggerFactory.getLogger(FailureLog.class);
+
+    private FailureLog() {}
+
+    /**
+     * Logs a final failure at ERROR, a failed attempt that will be retried at WARN, and nothing for other changes.
+     *
+     * @param thrown the exception of the task's method, or null
+     */
+    static void changed(TaskRecord before, TaskRecord after, @Nullable Throwable thrown) {
+        TaskFailure failure = after.failure();
+        if (failure == null) {
+            return;
+        }
+        String error = OneLine.of(failure.message(), TaskFailure.MAX_MESSAGE);
+        if (after.failedAt() != null && !after.failedAt().equals(before.failedAt())) {
+            String line = before.recurrence() != null
+                    ? "Scheduled run " + before.runId() + " of task " + before.task() + ", planned for "
+                            + before.recurrence().scheduledTime() + ", failed and is not repeated: " + error
+                    : "Durable task " + before.task() + " " + before.id() + " is " + after.state()
+                            + " and does not run again unless an operator retries it: " + error;
+            try {
+                log.error(line, thrown);
+            } catch (RuntimeException | LinkageError | StackOverflowError e) {
+                // Printing runs code of the application and recurses over the causes. Neither may fail the engine.
+                log.error(line);
+            }
+        } else if (after.state() == TaskState.RETRY_WAIT && after.failures() > before.failures()) {
+            log.warn(
+                    "Attempt {} of task {} {} failed and is retried at {}: {}",
+                    before.runAttempt(),
+                    before.task(),
+                    before.runId(),
+                    after.dueAt(),
+                    error);
+        }
+    }
+}

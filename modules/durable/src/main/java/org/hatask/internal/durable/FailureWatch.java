@@ -1,0 +1,66 @@
+package org.hatask.internal.durable;
+
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Caches the unresolved failures for the status and the metrics, which must not wait for the store. Also keeps the failures of
+ * scheduled runs that have no record, because Spring's scheduler starts them. The monitor lets one thread refresh at a time.
+ */
+final class FailureWatch {
+
+    private final Map<String, TaskFailures> unrecorded = new ConcurrentHashMap<>();
+    private volatile List<TaskFailures> stored = List.of();
+
+    /** The message of the newest failure of each name, so that its record is read only once. */
+    private Map<FailedRun, String> errors = Map.of();
+
+    List<TaskFailures> failures() {
+        return Stream.concat(stored.stream(), unrecorded.values().stream()).toList();
+    }
+
+    synchronized void refresh(TaskStore store) {
+        Map<String, List<FailedRun>> byTask = store.failedRuns(TaskFailures.CAP).stream()
+                .sorted(FailedRun.OLDEST)
+                .collect(Collectors.groupingBy(FailedRun::task, TreeMap::new, Collectors.toList()));
+        List<TaskFailures> found = new ArrayList<>();
+        Map<FailedRun, String> current = new HashMap<>();
+        byTask.forEach((task, runs) -> {
+            FailedRun newest = runs.get(runs.size() - 1);
+            String error = Objects.requireNonNullElseGet(errors.get(newest), () -> readError(store, newest));
+            current.put(newest, error);
+            found.add(new TaskFailures(task, runs.size(), runs.get(0).failedAt(), error));
+        });
+        errors = current;
+        stored = List.copyOf(found);
+    }
+
+    private static String readError(TaskStore store, FailedRun run) {
+        return store.summaries(List.of(run.id())).stream()
+                .findFirst()
+                .map(TaskRecord::lastError)
+                .orElse("see the log");
+    }
+
+    /**
+     * Notes the outcome of a scheduled run that has no record.
+     *
+     * @param error null resolves an earlier failure
+     * @return whether the task had such a failure before
+     */
+    boolean note(String task, @Nullable Throwable error) {
+        return (error == null
+                        ? unrecorded.remove(task)
+                        : unrecorded.put(task, new TaskFailures(task, 1, Instant.now(), error.toString())))
+                != null;
+    }
+}

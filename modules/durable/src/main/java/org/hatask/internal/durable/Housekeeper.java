@@ -1,0 +1,121 @@
+package org.hatask.internal.durable;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Fails expired tasks, deletes tasks whose retention is over, and lets the store do its own maintenance. A round does one limited
+ * batch of each job. A job that has work left continues at once in another round, so it keeps up with a high throughput without blocking
+ * the other jobs. Every node has a housekeeper, and one thread runs its rounds.
+ */
+final class Housekeeper {
+
+    private static final Logger log = LoggerFactory.getLogger(Housekeeper.class);
+
+    /** How many expired tasks of a round get a log line of their own. */
+    private static final int LOGGED_PER_ROUND = 20;
+
+    /** The pause between two rounds while no job has work left. */
+    private static final Duration PAUSE = Duration.ofSeconds(1);
+
+    static final int EXPIRED_PER_ROUND = 500;
+    static final int PRUNED_PER_ROUND = 2000;
+
+    private final TaskStore store;
+    private final WorkerLease lease;
+    private final LongSupplier nanoTime;
+    private final List<Job> jobs;
+
+    Housekeeper(TaskStore store, WorkerLease lease, Duration retention, LongSupplier nanoTime) {
+        this.store = store;
+        this.lease = lease;
+        this.nanoTime = nanoTime;
+        jobs = List.of(
+                new Job(Duration.ZERO, this::failExpired),
+                new Job(
+                        Duration.ofMinutes(1),
+                        () -> store.prune(store.now().minus(retention), PRUNED_PER_ROUND) == PRUNED_PER_ROUND),
+                new Job(Duration.ofMinutes(1), store::tidy),
+                new Job(Duration.ZERO, store::checkKeys));
+    }
+
+    /** Runs rounds until the scheduler is shut down. */
+    void start(ScheduledExecutorService scheduler, StoreWatch watch) {
+        AtomicReference<Recurring> rounds = new AtomicReference<>();
+        Recurring recurring = new Recurring(
+                () -> {
+                    if (runRound()) {
+                        Objects.requireNonNull(rounds.get()).soon();
+                    }
+                },
+                scheduler,
+                watch);
+        rounds.set(recurring);
+        recurring.every(PAUSE);
+    }
+
+    /** Runs one batch of each job that is due. Returns whether a job has work left. */
+    boolean runRound() {
+        if (!lease.isHeld()) {
+            return false;
+        }
+        TaskSupervisor.Stages stages = new TaskSupervisor.Stages();
+        jobs.forEach(job -> stages.run(job::runIfDue));
+        stages.end();
+        return jobs.stream().anyMatch(job -> job.more);
+    }
+
+    private boolean failExpired() {
+        List<TaskRecord> outdated = store.outdated(EXPIRED_PER_ROUND);
+        if (outdated.isEmpty()) {
+            return false;
+        }
+        List<TaskRecord> expired =
+                outdated.stream().map(task -> task.expired(store.now())).toList();
+        List<Boolean> replaced = TaskSupervisor.replace(store, expired);
+        int failed = 0;
+        for (int i = 0; i < expired.size(); i++) {
+            if (replaced.get(i) && ++failed <= LOGGED_PER_ROUND) {
+                FailureLog.changed(outdated.get(i), expired.get(i), null);
+            }
+        }
+        if (failed > LOGGED_PER_ROUND) {
+            log.error(
+                    "{} more durable tasks are FAILED because their time to live is over. /actuator/ha/durable?state=failed lists them",
+                    failed - LOGGED_PER_ROUND);
+        }
+        return failed > 0;
+    }
+
+    private final class Job {
+
+        private final Duration interval;
+        private final BooleanSupplier batch;
+        private long dueNanos;
+        private boolean more;
+
+        /** @param batch returns whether work is left */
+        Job(Duration interval, BooleanSupplier batch) {
+            this.interval = interval;
+            this.batch = batch;
+            dueNanos = nanoTime.getAsLong() + interval.toNanos();
+        }
+
+        void runIfDue() {
+            long now = nanoTime.getAsLong();
+            if (more || now - dueNanos >= 0) {
+                // Set first, so that a batch that fails waits for its interval.
+                dueNanos = now + interval.toNanos();
+                more = false;
+                more = batch.getAsBoolean();
+            }
+        }
+    }
+}

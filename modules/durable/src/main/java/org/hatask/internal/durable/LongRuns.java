@@ -1,0 +1,105 @@
+package org.hatask.internal.durable;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Supplier;
+import org.hatask.TaskState;
+import org.hatask.internal.execute.TaskDefinition;
+import org.hatask.internal.execute.TaskExecutor;
+import org.hatask.internal.execute.TaskRegistry;
+
+/**
+ * Finds durable tasks and scheduled runs that take unusually long. They have no default timeout, so this is how a hanging one is noticed.
+ * Every node checks the runs of the whole cluster. One thread calls {@link #check}; any thread may read the result.
+ */
+public final class LongRuns {
+
+    /** A run is unusual when it takes this many times as long as the longest recent run. */
+    private static final int FACTOR = 3;
+
+    private static final Duration NEVER_UNUSUAL = Duration.ofSeconds(30);
+    private static final int RECENT_RUNS = 20;
+
+    private final TaskStore store;
+    private final TaskRegistry registry;
+    private final Supplier<List<TaskExecutor.Running>> unstored;
+    private volatile List<LongRun> found = List.of();
+
+    /**
+     * The oldest run of a task that takes unusually long.
+     *
+     * @param expected how long a run may take before it is unusual
+     */
+    public record LongRun(String task, String id, String node, Instant startedAt, Duration expected) {}
+
+    /** @param unstored the scheduled runs on this node that are in no store, because Spring's scheduler has started them */
+    LongRuns(TaskStore store, TaskRegistry registry, Supplier<List<TaskExecutor.Running>> unstored) {
+        this.store = store;
+        this.registry = registry;
+        this.unstored = unstored;
+    }
+
+    /** Returns the result of the last check, at most one run for each task. */
+    List<LongRun> found() {
+        return found;
+    }
+
+    void check(String nodeId) {
+        Instant now = store.now();
+        List<LongRun> runs = new ArrayList<>();
+        Map<String, List<TaskRecord>> finished = new HashMap<>();
+        for (TaskRecord run : store.list(new TaskQuery(null, Set.of(TaskState.RUNNING), null, TaskQuery.MAX))) {
+            registry.find(run.task()).ifPresent(task -> {
+                Supplier<List<TaskRecord>> history = () -> run.recurrence() != null
+                        ? List.of(run)
+                        : finished.computeIfAbsent(
+                                run.task(),
+                                name -> store.list(
+                                        new TaskQuery(name, Set.of(TaskState.SUCCEEDED), null, RECENT_RUNS)));
+                boolean young = run.startedAt().plus(NEVER_UNUSUAL).isAfter(now);
+                Duration expected = expected(task, young ? List.of() : history.get());
+                runs.add(new LongRun(run.task(), run.id(), String.valueOf(run.lastNode()), run.startedAt(), expected));
+            });
+        }
+        for (TaskExecutor.Running run : unstored.get()) {
+            registry.find(run.task())
+                    .ifPresent(task -> runs.add(new LongRun(
+                            run.task(), run.taskId(), nodeId, now.minus(run.age()), expected(task, List.of()))));
+        }
+        Map<String, LongRun> oldest = new TreeMap<>();
+        runs.stream()
+                .filter(run -> run.startedAt().plus(run.expected()).isBefore(now))
+                .forEach(run ->
+                        oldest.merge(run.task(), run, (a, b) -> a.startedAt().isBefore(b.startedAt()) ? a : b));
+        found = List.copyOf(oldest.values());
+    }
+
+    private static Duration expected(TaskDefinition task, List<TaskRecord> history) {
+        TaskDefinition.RunLimits limits = task.runLimits();
+        if (!limits.slowAfter().equals(TaskDefinition.NO_LIMIT)) {
+            return limits.slowAfter();
+        }
+        List<Duration> durations = new ArrayList<>();
+        for (TaskRecord record : history) {
+            boolean continues = false;
+            for (TaskAttempt attempt : record.attempts()) {
+                // An attempt that continued from a checkpoint does not show how long a whole run takes.
+                if (!continues && attempt.end() == TaskAttempt.End.SUCCEEDED && attempt.endedAt() != null) {
+                    durations.add(Duration.between(attempt.startedAt(), attempt.endedAt()));
+                }
+                continues = attempt.end() != TaskAttempt.End.SUCCEEDED;
+            }
+        }
+        if (durations.isEmpty()) {
+            return task.timeout(); // The task's own timeout, or else ha.dispatch.timeout.
+        }
+        return Collections.max(List.of(NEVER_UNUSUAL, Collections.max(durations).multipliedBy(FACTOR)));
+    }
+}

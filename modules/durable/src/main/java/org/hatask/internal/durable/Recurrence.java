@@ -1,0 +1,396 @@
+package org.hatask.internal.durable;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneId;
+import java.time.ZonedDateTime;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import org.hatask.HaSchedule;
+import org.hatask.Misfire;
+import org.hatask.Timing;
+import org.hatask.internal.execute.CronTimes;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Makes a task a schedule: after a run, the record waits for the next planned time. The outcome of a run and the next time are one write,
+ * so a node that dies cannot lose the schedule. Only one node can claim the record, so runs do not overlap.
+ *
+ * @param timings the timings in force; the schedule is due at the times of each
+ * @param zone the zone of cron expressions that have none
+ * @param misfire what happens to times at which no node could start a run
+ * @param arguments the arguments of each run, as the codec writes them
+ * @param next the planned time for which the task waits, runs or is retried
+ * @param manual the scheduled time of a run that an operator started, which leaves {@code next} for later; null otherwise
+ * @param declared the timings of the application while an operator overrides them; null otherwise
+ * @param former the timings that were in force before, until a time of the new timings has run
+ * @param totals the totals of the runs so far
+ * @param failedFor the latest scheduled time of a run whose failure is or was unresolved; null if no run has failed
+ * @param paused whether an operator has paused this schedule by its id
+ * @param declarations the nodes that declare the schedule; none for a schedule of {@link org.hatask.HaSchedules}
+ */
+public record Recurrence(
+        List<Timing> timings,
+        ZoneId zone,
+        Misfire misfire,
+        String arguments,
+        Instant next,
+        @Nullable Instant manual,
+        @Nullable List<Timing> declared,
+        @Nullable Former former,
+        HaSchedule.Totals totals,
+        @Nullable Instant failedFor,
+        boolean paused,
+        Declarations declarations) {
+
+    /** A run that no node could start for this long is missed. */
+    static final Duration LATE = Duration.ofSeconds(10);
+
+    /** The time of a schedule that is never due. */
+    static final Instant NEVER = Instant.parse("9999-01-01T00:00:00Z");
+
+    private static final HaSchedule.Totals NO_RUNS = new HaSchedule.Totals(0, 0, 0, null);
+
+    /** Limits the work of counting missed times. */
+    private static final int MOST_COUNTED = 10_000;
+
+    /** Limits for stored timings, which bound the time to compute the next run. */
+    private static final int MAX_TIMINGS = 100;
+
+    private static final int MAX_CRON_LENGTH = 1000;
+    private static final Duration LONGEST_PAUSE = Duration.ofDays(365_000);
+
+    /**
+     * Timings that were replaced. Their times up to the change still run, and a change back continues with their next time.
+     *
+     * @param next their first time that has not had its run
+     * @param until when they were replaced; the new timings count from here
+     */
+    public record Former(List<Timing> timings, Instant next, Instant until) {
+
+        public Former {
+            timings = checked(timings);
+            next = Times.kept(next);
+            until = Times.kept(until);
+        }
+
+        private boolean hasTimesLeft() {
+            return !next.isAfter(until);
+        }
+    }
+
+    public Recurrence {
+        timings = checked(timings);
+        declared = declared == null ? null : checked(declared);
+        next = Times.kept(next);
+        manual = manual == null ? null : Times.kept(manual);
+        totals = Objects.requireNonNullElse(totals, NO_RUNS);
+        declarations = Objects.requireNonNullElse(declarations, Declarations.NONE);
+        Objects.requireNonNull(zone);
+        Objects.requireNonNull(misfire);
+        Objects.requireNonNull(arguments);
+    }
+
+    private static List<Timing> checked(List<Timing> timings) {
+        if (timings.size() > MAX_TIMINGS) {
+            throw new IllegalArgumentException("A schedule has " + timings.size() + " timings, and the limit is "
+                    + MAX_TIMINGS + ". Combine them in cron expressions.");
+        }
+        for (Timing timing : timings) {
+            String cron = timing.cron();
+            Duration pause = timing.rate() != null ? timing.rate() : timing.delay();
+            if (cron != null && cron.length() > MAX_CRON_LENGTH
+                    || pause != null && pause.compareTo(LONGEST_PAUSE) > 0) {
+                throw new IllegalArgumentException("A schedule has a cron expression of more than " + MAX_CRON_LENGTH
+                        + " characters, or an interval of more than 1000 years. Shorten it.");
+            }
+            if (cron != null) {
+                CronTimes.check(cron);
+            }
+        }
+        return List.copyOf(timings);
+    }
+
+    /**
+     * Creates a schedule that has not run yet.
+     *
+     * @param initialDelay the time until the first run if there is no cron expression; null for one rate or delay
+     * @throws IllegalArgumentException if a cron expression is invalid
+     */
+    static Recurrence beginning(
+            List<Timing> timings,
+            ZoneId zone,
+            Misfire misfire,
+            String arguments,
+            Instant now,
+            @Nullable Duration initialDelay) {
+        Instant first = initialDelay != null && timings.stream().allMatch(timing -> timing.cron() == null)
+                ? now.plus(initialDelay)
+                : following(timings, zone, now, now, now);
+        return new Recurrence(
+                timings, zone, misfire, arguments, first, null, null, null, NO_RUNS, null, false, Declarations.NONE);
+    }
+
+    /** Returns the time for which the current or coming run is made. */
+    Instant scheduledTime() {
+        return manual != null ? manual : next;
+    }
+
+    /** Returns whether an operator started the current or coming run. */
+    boolean outOfTurn() {
+        return manual != null;
+    }
+
+    /** Returns the same recurrence with empty arguments, for a summary. */
+    Recurrence withoutArguments() {
+        return with(misfire, "");
+    }
+
+    /**
+     * Returns the schedule after a run.
+     *
+     * @param began when the run started; unless each time has its own run, it makes up for all times until then
+     */
+    Recurrence after(Instant began, Instant ended) {
+        return outOfTurn()
+                ? runningFor(null)
+                : advanced(misfire == Misfire.RUN_ALL || next.isAfter(began) ? next : began, ended);
+    }
+
+    /** Advances to the first planned time after {@code seenTo}. */
+    private Recurrence advanced(Instant seenTo, Instant ended) {
+        if (former == null || !former.hasTimesLeft()) {
+            return with(timings, following(timings, zone, next, seenTo, ended), declared, null);
+        }
+        Instant until = former.until();
+        Former rest = new Former(former.timings(), following(former.timings(), zone, next, seenTo, ended), until);
+        Instant first = following(timings, zone, until, seenTo.isAfter(until) ? seenTo : until, ended);
+        return with(timings, rest.hasTimesLeft() ? rest.next() : first, declared, rest);
+    }
+
+    /**
+     * Adds a finished run to the totals.
+     *
+     * @param ran false if the run was skipped
+     */
+    Recurrence counting(Instant began, boolean ran, boolean failed) {
+        int due = outOfTurn() || next.isAfter(began) ? 0 : misfire == Misfire.RUN_ALL ? 1 : passed(began);
+        int missed = ran && next.plus(LATE).isAfter(began) ? Math.max(0, due - 1) : due;
+        HaSchedule.Totals counted = new HaSchedule.Totals(
+                totals.runs() + (ran ? 1 : 0),
+                totals.failed() + (ran && failed ? 1 : 0),
+                totals.missed() + missed,
+                missed > 0 ? next : totals.missedFrom());
+        return new Recurrence(
+                timings,
+                zone,
+                misfire,
+                arguments,
+                next,
+                manual,
+                declared,
+                former,
+                counted,
+                failedFor,
+                paused,
+                declarations);
+    }
+
+    /** Returns whether the current run is for the time of the failed run, or for a later time. */
+    boolean coversFailedRun() {
+        return failedFor == null || !scheduledTime().isBefore(failedFor);
+    }
+
+    /** Notes that the current run has failed. */
+    Recurrence failing() {
+        Instant time = scheduledTime();
+        return new Recurrence(
+                timings, zone, misfire, arguments, next, manual, declared, former, totals, time, paused, declarations);
+    }
+
+    /** Counts the planned times that have passed, including {@code next}. */
+    int passed(Instant now) {
+        // Each step evaluates all timings, and a cron expression that rarely matches is slow.
+        int evaluated =
+                Math.max(timings.size(), former == null ? 0 : former.timings().size());
+        int most = evaluated > 1 ? MOST_COUNTED / (5 * evaluated) : MOST_COUNTED;
+        int passed = 0;
+        for (Recurrence rest = this; !rest.next.isAfter(now) && passed < most; passed++) {
+            rest = rest.advanced(rest.next, NEVER); // A delay counts from the end of a run, so it has no further times.
+        }
+        return passed;
+    }
+
+    /** Returns whether another run may have started by this time if the current run counts as lost. */
+    boolean isDueAgain(Instant now) {
+        return timings.stream().anyMatch(timing -> timing.delay() != null)
+                || !(outOfTurn() ? next : advanced(next, next).next).isAfter(now);
+    }
+
+    /** Returns when a node may claim the next planned run. */
+    Instant dueAt() {
+        return paused ? NEVER : next;
+    }
+
+    /** Pauses or resumes the schedule. Times that pass during a pause are missed times. */
+    Recurrence pausing(boolean pause) {
+        return new Recurrence(
+                timings,
+                zone,
+                misfire,
+                arguments,
+                next,
+                manual,
+                declared,
+                former,
+                totals,
+                failedFor,
+                pause,
+                declarations);
+    }
+
+    /** Makes the coming run an additional one for this time, or with null the next planned run. */
+    Recurrence runningFor(@Nullable Instant time) {
+        return new Recurrence(
+                timings,
+                zone,
+                misfire,
+                arguments,
+                next,
+                time,
+                declared,
+                former,
+                totals,
+                failedFor,
+                paused,
+                declarations);
+    }
+
+    /** Drops the times that have passed. */
+    Recurrence restarted(Instant now) {
+        return with(timings, following(timings, zone, now, now, now), declared, null);
+    }
+
+    /**
+     * Applies the settings of the application. An operator's override stays in force.
+     *
+     * @param inRun whether a run is claimed, running or waiting for another attempt
+     */
+    Recurrence declaredAs(List<Timing> wanted, Misfire newMisfire, String newArguments, Instant now, boolean inRun) {
+        Recurrence changed =
+                declared != null ? with(timings, next, wanted, former) : changedTo(wanted, now, inRun, null);
+        return changed.with(newMisfire, newArguments);
+    }
+
+    /** Applies an operator's override. A cron expression without a zone gets the zone that the application declares. */
+    Recurrence ordered(Timing timing, Instant now, boolean inRun) {
+        List<Timing> own = declared == null ? timings : declared;
+        String cron = timing.cron();
+        Timing zoned = cron == null || timing.zone() != null
+                ? timing
+                : own.stream()
+                        .map(Timing::zone)
+                        .filter(Objects::nonNull)
+                        .findFirst()
+                        .map(ownZone -> Timing.cron(cron, ownZone))
+                        .orElse(timing);
+        return withoutReplacedTimes(now).changedTo(List.of(zoned), now, inRun, own);
+    }
+
+    /** Removes an operator's override. */
+    Recurrence restored(Instant now, boolean inRun) {
+        return declared == null ? this : withoutReplacedTimes(now).changedTo(declared, now, inRun, null);
+    }
+
+    /** Drops the former times that have passed under an override. Unlike those under a canary, an operator has chosen to skip them. */
+    private Recurrence withoutReplacedTimes(Instant now) {
+        boolean skipped = declared != null
+                && former != null
+                && !former.hasTimesLeft()
+                && !former.next().isAfter(now);
+        return skipped ? with(timings, next, declared, null) : this;
+    }
+
+    /** Changes the timings. A planned time that is due or has a run stays as it is. */
+    private Recurrence changedTo(List<Timing> wanted, Instant now, boolean inRun, @Nullable List<Timing> nowDeclared) {
+        if (wanted.equals(timings)) {
+            return with(timings, next, nowDeclared, former);
+        }
+        // The time alone is not enough: by this node's estimate of the store's clock, a run may start early.
+        boolean keepsNext = inRun && !outOfTurn() || !next.isAfter(now);
+        if (former != null && former.timings().equals(wanted) && (former.hasTimesLeft() || !keepsNext)) {
+            return with(wanted, former.next(), nowDeclared, null);
+        }
+        boolean ofFormer = former != null && former.hasTimesLeft();
+        if (keepsNext || ofFormer) {
+            List<Timing> timingsOfNext = former != null && ofFormer ? former.timings() : timings;
+            return with(wanted, next, nowDeclared, new Former(timingsOfNext, next, next.isAfter(now) ? next : now));
+        }
+        return with(
+                wanted,
+                following(wanted, zone, now, now, now),
+                nowDeclared,
+                former == null ? new Former(timings, next, now) : former);
+    }
+
+    Recurrence with(Declarations changed) {
+        return new Recurrence(
+                timings, zone, misfire, arguments, next, manual, declared, former, totals, failedFor, paused, changed);
+    }
+
+    private Recurrence with(Misfire newMisfire, String newArguments) {
+        return new Recurrence(
+                timings,
+                zone,
+                newMisfire,
+                newArguments,
+                next,
+                manual,
+                declared,
+                former,
+                totals,
+                failedFor,
+                paused,
+                declarations);
+    }
+
+    private Recurrence with(
+            List<Timing> newTimings, Instant newNext, @Nullable List<Timing> newDeclared, @Nullable Former newFormer) {
+        return new Recurrence(
+                newTimings,
+                zone,
+                misfire,
+                arguments,
+                newNext,
+                manual,
+                newDeclared,
+                newFormer,
+                totals,
+                failedFor,
+                paused,
+                declarations);
+    }
+
+    /**
+     * The first time after {@code seenTo}.
+     *
+     * @param start a planned time, from which a rate counts
+     */
+    private static Instant following(List<Timing> timings, ZoneId zone, Instant start, Instant seenTo, Instant ended) {
+        return timings.stream()
+                .map(timing -> {
+                    if (timing.cron() != null) {
+                        ZonedDateTime time = new CronTimes(timing.cron(), timing.zone()).next(seenTo.atZone(zone));
+                        return time == null ? NEVER : time.toInstant();
+                    }
+                    return timing.rate() == null
+                            ? ended.plus(Objects.requireNonNull(timing.delay()))
+                            : start.plus(timing.rate()
+                                    .multipliedBy(
+                                            1 + Duration.between(start, seenTo).dividedBy(timing.rate())));
+                })
+                .min(Comparator.naturalOrder())
+                .orElse(NEVER);
+    }
+}

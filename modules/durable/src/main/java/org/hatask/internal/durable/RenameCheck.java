@@ -1,0 +1,122 @@
+package org.hatask.internal.durable;
+
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import org.hatask.internal.cluster.Node;
+import org.hatask.internal.execute.TaskDefinition;
+import org.hatask.internal.execute.TaskRegistry;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Warns at the start of a node if one of its new tasks resembles a task that only other nodes or the store have, because that is probably
+ * a rename without {@code formerNames}. Used by one thread.
+ */
+final class RenameCheck {
+
+    private static final Logger log = LoggerFactory.getLogger(RenameCheck.class);
+
+    private final TaskStore store;
+    private final TaskRegistry registry;
+    private final Set<String> reported = new HashSet<>();
+
+    /** Tasks that were submitted before this time come from other nodes. */
+    private @Nullable Instant started;
+
+    RenameCheck(TaskStore store, TaskRegistry registry) {
+        this.store = store;
+        this.registry = registry;
+    }
+
+    void check(List<WaitingTasks> waiting, List<Node> members) {
+        if (started == null) {
+            started = store.now();
+        }
+        Map<String, Integer> signatures = new TreeMap<>();
+        waiting.stream()
+                .filter(kind -> !TaskRecord.isDormantSignature(kind.signature()))
+                .forEach(kind -> signatures.put(kind.task(), kind.signature().hashCode()));
+        members.stream().map(Node::tasks).filter(Objects::nonNull).forEach(signatures::putAll);
+        signatures.forEach((name, signature) -> {
+            if (registry.find(name).isEmpty() && !reported.contains(name)) {
+                check(name, signature, members);
+            }
+        });
+    }
+
+    private void check(String old, int signature, List<Node> members) {
+        TaskRecord stored = store.find(old, Schedules.KEY).orElse(null);
+        Recurrence schedule = stored == null ? null : stored.recurrence();
+        if (schedule != null && schedule.declarations().movedTo() != null) {
+            return;
+        }
+        registry.all().stream()
+                .filter(task -> similarity(task, old, signature, schedule) > 0 && isNew(task, old, stored, members))
+                .max(Comparator.comparingInt(task -> similarity(task, old, signature, schedule)))
+                .ifPresent(task -> {
+                    reported.add(old);
+                    log.warn(
+                            "Task {} may be task {} under a new name. {}. If it was renamed,"
+                                    + " add formerNames = \"{}\" to its @HaTask",
+                            task,
+                            old,
+                            schedule != null
+                                    ? "They have separate schedules, and both run while nodes of both versions are alive"
+                                    : "This node does not run the tasks that are stored under the other name",
+                            old);
+                });
+    }
+
+    /** Returns 0 for an unrelated task. Equal times or signatures count more than the same bean or method. */
+    private static int similarity(TaskDefinition task, String old, int signature, @Nullable Recurrence schedule) {
+        if (schedule != null ? !task.isPlanned() : !task.isDurable()) {
+            return 0;
+        }
+        boolean same = schedule != null
+                ? task.timings().equals(Objects.requireNonNullElse(schedule.declared(), schedule.timings()))
+                : task.signature().hashCode() == signature;
+        int dot = task.name().lastIndexOf('.');
+        boolean related = dot > 0
+                && (old.startsWith(task.name().substring(0, dot + 1))
+                        || old.endsWith(task.name().substring(dot)));
+        return (same ? 2 : 0) + (related ? 1 : 0);
+    }
+
+    /**
+     * Returns whether the task has appeared after the other name. The task of an old node that restarts during the rollout has not.
+     *
+     * @param schedule the schedule of the other name, or null
+     */
+    private boolean isNew(TaskDefinition task, String old, @Nullable TaskRecord schedule, List<Node> members) {
+        List<Node> oldNodes = members.stream().filter(node -> has(node, old)).toList();
+        if (oldNodes.stream().anyMatch(node -> task.names().stream().anyMatch(name -> has(node, name)))) {
+            return false;
+        }
+        // Without an old node, only the store can show that both tasks have existed side by side.
+        Instant since = oldNodes.stream()
+                .map(node -> schedule != null ? schedule.submittedAt() : node.startedAt())
+                .min(Comparator.naturalOrder())
+                .orElse(Objects.requireNonNull(started));
+        return task.names().stream().noneMatch(name -> wasStoredBefore(name, since));
+    }
+
+    private static boolean has(Node node, String task) {
+        return node.tasks() != null && node.tasks().containsKey(task);
+    }
+
+    private boolean wasStoredBefore(String task, Instant time) {
+        // Lists omit a dormant schedule.
+        return store.find(task, Schedules.KEY)
+                        .filter(schedule -> schedule.submittedAt().isBefore(time))
+                        .isPresent()
+                || !store.list(new TaskQuery(task, Set.of(), new TaskQuery.Position(time, ""), 1))
+                        .isEmpty();
+    }
+}

@@ -1,0 +1,89 @@
+package org.hatask.internal.durable;
+
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs operator requests to the task store one at a time, on the threads of their callers. Equal requests that wait at the same
+ * time share one result. A request never joins one that has already started, so it sees every change made before it.
+ * Thread-safe.
+ */
+public final class RequestQueue {
+
+    /** How many callers may be in the queue, the running one included. */
+    static final int CAPACITY = 32;
+
+    private static final Duration LONGEST_WAIT = Duration.ofSeconds(10);
+
+    private final Semaphore callers = new Semaphore(CAPACITY);
+    private final Semaphore turn = new Semaphore(1, true);
+    private final Map<Object, CompletableFuture<?>> waiting = new ConcurrentHashMap<>();
+
+    /** Creates an empty queue. */
+    public RequestQueue() {}
+
+    /**
+     * Runs the request when all earlier ones have finished, and returns its result.
+     *
+     * @param key equal for requests that have the same result
+     * @throws StoreUnavailableException if the queue is full, or the request could not start within ten seconds
+     */
+    @SuppressWarnings("unchecked")
+    public <T> T run(Object key, Supplier<T> request) {
+        if (!callers.tryAcquire()) {
+            throw refused(CAPACITY + " requests are already waiting", null);
+        }
+        try {
+            CompletableFuture<T> own = new CompletableFuture<>();
+            CompletableFuture<T> shared = (CompletableFuture<T>) waiting.putIfAbsent(key, own);
+            return shared == null ? runInTurn(key, request, own) : shared.join();
+        } catch (CompletionException e) {
+            throw e.getCause() instanceof RuntimeException cause ? cause : e;
+        } finally {
+            callers.release();
+        }
+    }
+
+    private <T> T runInTurn(Object key, Supplier<T> request, CompletableFuture<T> shared) {
+        try {
+            awaitTurn(key);
+            try {
+                T result = request.get();
+                shared.complete(result);
+                return result;
+            } finally {
+                turn.release();
+            }
+        } catch (RuntimeException | Error e) {
+            shared.completeExceptionally(e);
+            throw e;
+        }
+    }
+
+    private void awaitTurn(Object key) {
+        try {
+            if (!turn.tryAcquire(LONGEST_WAIT.toSeconds(), TimeUnit.SECONDS)) {
+                throw refused("earlier requests did not finish within " + LONGEST_WAIT.toSeconds() + "s", null);
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw refused("the thread was interrupted", e);
+        } finally {
+            waiting.remove(key);
+        }
+    }
+
+    private static StoreUnavailableException refused(String reason, @Nullable Throwable cause) {
+        return new StoreUnavailableException(
+                "The request was not sent to the task store: " + reason
+                        + ". A node runs one such request at a time. Try again later, or poll less often.",
+                cause);
+    }
+}

@@ -1,0 +1,11 @@
+package org.hatask.internal.durable;
+
+/** Implemented by a {@link TaskStore} whose callers would otherwise wait for each other's connections. */
+public interface ReservedAccess {
+
+    /**
+     * Returns the same store over connections that are reserved for claims, results and takeovers, so that these never wait behind the
+     * application's submissions or an operator's queries. It is closed with this store.
+     */
+    TaskStore reserved();
+}

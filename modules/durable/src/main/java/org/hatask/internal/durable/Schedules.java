@@ -1,0 +1,468 @@
+package org.hatask.internal.durable;
+
+import static org.hatask.internal.durable.DeclaredSchedules.declarations;
+
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneId;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+import org.hatask.HaSchedule;
+import org.hatask.Misfire;
+import org.hatask.ScheduleMissedEvent;
+import org.hatask.TaskState;
+import org.hatask.Timing;
+import org.hatask.internal.cluster.ClusterState;
+import org.hatask.internal.execute.ArgumentCodec;
+import org.hatask.internal.execute.TaskDefinition;
+import org.hatask.internal.execute.TaskRegistry;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Reads and changes the schedules of the cluster. Each schedule is one durable task with a {@link Recurrence}, and the node that claims it
+ * first runs it. {@link DeclaredSchedules} stores those of {@code @Scheduled}. Thread-safe; all state is in the store.
+ */
+public final class Schedules {
+
+    private static final Logger log = LoggerFactory.getLogger(Schedules.class);
+
+    /** Before the id of a schedule in its idempotency key. */
+    static final String KEY = "@scheduled";
+
+    /** Ends a walk along references that damaged records have made circular. */
+    private static final int MAX_REFERENCES = 16;
+
+    private final TaskStore store;
+    private final TaskRegistry registry;
+    private final ClusterState cluster;
+    private final ArgumentCodec codec;
+    private final Supplier<String> ids;
+    private final Duration lease;
+    private final Change change;
+    private final Consumer<ScheduleMissedEvent> missed;
+
+    /** Changes a task, as often as somebody else is quicker; empty when there is none or the step cannot be made. */
+    interface Change {
+        Optional<TaskRecord> apply(String taskId, UnaryOperator<TaskRecord> step);
+    }
+
+    /**
+     * @param ids gives new ones
+     * @param lease for how long a node that was lost may go on with its run
+     * @param missed told of what nobody could begin in time
+     */
+    Schedules(
+            TaskStore store,
+            TaskRegistry registry,
+            ClusterState cluster,
+            ArgumentCodec codec,
+            Supplier<String> ids,
+            Duration lease,
+            Change change,
+            Consumer<ScheduleMissedEvent> missed) {
+        this.store = store;
+        this.registry = registry;
+        this.cluster = cluster;
+        this.codec = codec;
+        this.ids = ids;
+        this.lease = lease;
+        this.change = change;
+        this.missed = missed;
+    }
+
+    // ---- declared by the application
+
+    Recurrence beginning(TaskDefinition task, Instant now) {
+        String arguments = new String(codec.writeArguments(task, new Object[0]), StandardCharsets.UTF_8);
+        return Recurrence.beginning(
+                task.timings(), ZoneId.systemDefault(), task.misfire(), arguments, now, task.initialDelay());
+    }
+
+    TaskRecord record(TaskDefinition task, String name, String key, Recurrence recurrence, Instant now) {
+        return TaskRecord.recurring(
+                ids.get(),
+                name,
+                task.signature(),
+                recurrence,
+                now,
+                cluster.view().self().id(),
+                key,
+                task.retry().maxAttempts());
+    }
+
+    /** Applies the settings of the task to a stored schedule. */
+    static TaskRecord declaring(
+            TaskDefinition task, TaskRecord schedule, List<Timing> timings, String arguments, Instant now) {
+        return schedule.recurringAs(
+                Objects.requireNonNull(schedule.recurrence())
+                        .declaredAs(timings, task.misfire(), arguments, now, schedule.isInRun()),
+                task.signature(),
+                task.retry().maxAttempts());
+    }
+
+    /** Describes everything that {@link #declaring} writes. Nodes with equal descriptions must not overwrite each other. */
+    static String settings(TaskDefinition task) {
+        return task.timings() + " " + task.misfire() + " " + task.signature() + " "
+                + task.retry().maxAttempts();
+    }
+
+    /**
+     * Finds the schedule of {@code @Scheduled} that is stored under a name, or to which the name refers. Completes a move that is half
+     * done, because the node that started it may have died.
+     *
+     * @param task the task of this node whose schedule is wanted, or null
+     * @param records returns the record of a name, or null
+     */
+    Optional<TaskRecord> follow(
+            @Nullable TaskDefinition task, String name, Function<String, @Nullable TaskRecord> records) {
+        TaskRecord record = records.apply(name);
+        for (int i = 0; record != null && i < MAX_REFERENCES; i++) {
+            String movedTo = declarations(record).movedTo();
+            if (movedTo == null) {
+                return Optional.of(record).filter(found -> found.recurrence() != null);
+            }
+            if (task != null && !registry.find(movedTo).orElse(task).equals(task)) {
+                break; // This version uses the former name for a new task.
+            }
+            TaskRecord target = records.apply(movedTo);
+            String sourceId = record.id();
+            record = target != null && isMoving(record, target)
+                    ? change.apply(target.id(), current -> arrived(sourceId, current))
+                            .orElse(null)
+                    : target;
+        }
+        return Optional.empty();
+    }
+
+    private TaskRecord arrived(String sourceId, TaskRecord target) {
+        return store.find(List.of(sourceId)).stream()
+                .filter(source -> isMoving(source, target))
+                .map(source -> target.continuing(DeclaredSchedules.with(
+                                source,
+                                declarations(source)
+                                        .moved(null, declarations(source).moves())))
+                        .awake(store.now()))
+                .map(this::afterLostRun)
+                .findFirst()
+                .orElse(target);
+    }
+
+    private static boolean isMoving(TaskRecord source, TaskRecord target) {
+        return target.task().equals(declarations(source).movedTo())
+                && declarations(target).movedTo() != null
+                && declarations(target).moves() < declarations(source).moves();
+    }
+
+    // ---- by whoever executes a run
+
+    /**
+     * Asked before the method is called.
+     *
+     * @return what becomes of the run instead; null when it is to go on, as of any task that is no schedule
+     */
+    @Nullable
+    UnaryOperator<TaskRecord> insteadOfRunning(TaskRecord run) {
+        Recurrence schedule = run.recurrence();
+        if (schedule == null) {
+            boolean wasRemoved =
+                    KEY.equals(run.key()) || String.valueOf(run.key()).startsWith(KEY + " ");
+            return wasRemoved ? record -> record.leftOut(store.now()) : null;
+        }
+        if (KEY.equals(run.key()) && !isDeclared(schedule.declarations())) {
+            return record -> record.givenBack(store.now().plusSeconds(1)); // It is about to end.
+        }
+        Instant now = store.now();
+        Instant free = freeSince(run, schedule.next());
+        if (run.runAttempt() > 1
+                || schedule.outOfTurn()
+                || free.plus(Recurrence.LATE).isAfter(now)) {
+            return null;
+        }
+        int times = schedule.passed(now);
+        boolean skips = schedule.misfire() == Misfire.SKIP;
+        log.warn(
+                "Task {}, planned for {}, could not begin for {} s. {}",
+                run.task(),
+                schedule.next().atZone(schedule.zone()),
+                Duration.between(free, now).toSeconds(),
+                skips
+                        ? "That time is left out"
+                        : schedule.misfire() == Misfire.RUN_ONCE && times > 1
+                                ? "This run makes up for " + (times - 1) + " later times, too"
+                                : "It runs now");
+        missed.accept(new ScheduleMissedEvent(
+                registry.currentName(run.task()), idOf(run), schedule.next(), times, schedule.misfire()));
+        return skips ? record -> record.leftOut(store.now()) : null;
+    }
+
+    /** Returns whether a living node declares the schedule. Reads the store only if this node is not one of them. */
+    private boolean isDeclared(Declarations declarations) {
+        return declarations.hasNode(Set.of(cluster.view().self().incarnation()))
+                || declarations.hasNode(DeclaredSchedules.livingNodes(store));
+    }
+
+    /** A planned time that waits for the run before it is not missed, unless that run was lost: then it waited for nobody. */
+    private static Instant freeSince(TaskRecord run, Instant planned) {
+        Instant free = planned;
+        boolean continues = false;
+        for (TaskAttempt attempt : run.attempts()) {
+            Instant end = attempt.endedAt();
+            if (continues && end != null && attempt.startedAt().isAfter(free.plus(Recurrence.LATE))) {
+                // No node was there to continue the interrupted run, so none could start this run either.
+                return free;
+            }
+            continues = attempt.wasCutShort();
+            if (end != null && end.isAfter(planned)) {
+                if (attempt.end() == TaskAttempt.End.LOST) {
+                    return planned;
+                }
+                free = end;
+            }
+        }
+        return free;
+    }
+
+    // ---- for the application and operators
+
+    /** Stores a schedule of a durable task, or changes the one with the same id. Writes nothing if it is unchanged. */
+    public HaSchedule put(TaskDefinition task, String id, Timing timing, String arguments) {
+        Instant now = store.now();
+        Recurrence fresh =
+                Recurrence.beginning(List.of(timing), ZoneId.systemDefault(), task.misfire(), arguments, now, null);
+        List<TaskRecord> stored = stored(task.name(), id);
+        // An old version that has returned does not see a schedule under the new name, and stores a second one.
+        stored.stream().skip(1).forEach(this::end);
+        TaskRecord kept = stored.isEmpty() ? submit(task, id, fresh, now) : stored.get(0);
+        UnaryOperator<TaskRecord> step = putting(task, fresh, now);
+        if (step.apply(kept).equals(kept)) {
+            return view(kept);
+        }
+        log.info("Schedule {} is now: {}", task, fresh.timings());
+        return view(change.apply(kept.id(), step).orElse(kept));
+    }
+
+    /**
+     * Returns what {@link #put} will return after the open transaction has committed. A new schedule is already inserted in that
+     * transaction if the store can join it.
+     */
+    HaSchedule prepare(TaskDefinition task, String id, Timing timing, String arguments) {
+        Instant now = store.now();
+        Recurrence fresh =
+                Recurrence.beginning(List.of(timing), ZoneId.systemDefault(), task.misfire(), arguments, now, null);
+        TaskRecord kept = stored(task.name(), id).stream()
+                .findFirst()
+                .orElseGet(() -> store.joinsTransaction()
+                        ? submit(task, id, fresh, now)
+                        : record(task, task.name(), key(id), fresh, now));
+        return view(putting(task, fresh, now).apply(kept));
+    }
+
+    private TaskRecord submit(TaskDefinition task, String id, Recurrence fresh, Instant now) {
+        String name = task.nameKnownTo(cluster.view().members());
+        return store.submit(List.of(record(task, name, key(id), fresh, now))).get(0);
+    }
+
+    private static UnaryOperator<TaskRecord> putting(TaskDefinition task, Recurrence fresh, Instant now) {
+        return record -> {
+            // A run from before the schedule was removed is not the run of the first planned time.
+            TaskRecord schedule = record.recurrence() != null
+                    ? record
+                    : record.recurringAs(record.state() == TaskState.RUNNING ? fresh.runningFor(now) : fresh);
+            return declaring(task, schedule, fresh.timings(), fresh.arguments(), now);
+        };
+    }
+
+    public Optional<HaSchedule> find(String task, String id) {
+        return record(task, id).map(record -> view(record, task));
+    }
+
+    /** Lists the schedules, those of {@code @Scheduled} first. */
+    public List<HaSchedule> list(int atMost) {
+        Map<String, HaSchedule> schedules = new LinkedHashMap<>();
+        Set<String> paused = store.paused();
+        for (TaskDefinition task : registry.all()) {
+            if (task.isPlanned()) {
+                record(task.name(), "")
+                        .ifPresent(record -> schedules.put(record.id(), view(record, task.name(), paused)));
+            }
+        }
+        List<TaskRecord> stored = store.schedules(atMost);
+        long dormant = stored.stream().filter(TaskRecord::isDormant).count();
+        if (dormant > 0 && stored.size() == atMost) {
+            // Dormant records are not listed, and must not shorten the page. There is at most one for each name.
+            stored = store.schedules(atMost + store.waiting().size());
+        }
+        stored.stream()
+                .filter(record -> !record.isDormant())
+                .forEach(record -> schedules.putIfAbsent(record.id(), view(record, record.task(), paused)));
+        return schedules.values().stream().limit(atMost).toList();
+    }
+
+    /** Removes a schedule that {@link #put} has stored. Returns empty if there was none. */
+    public Optional<HaSchedule> remove(String task, String id) {
+        List<TaskRecord> ended = stored(task, id).stream().filter(this::end).toList();
+        return ended.stream().findFirst().map(this::view);
+    }
+
+    private boolean end(TaskRecord schedule) {
+        return change.apply(schedule.id(), found -> found.recurringNoMore(store.now()))
+                .isPresent();
+    }
+
+    /**
+     * Starts an additional run. Without a time, a run that waits for another attempt continues now instead.
+     *
+     * @param time the scheduled time of the run; null for now
+     * @return empty if there is no such schedule
+     * @throws IllegalArgumentException if the time is in the future
+     * @throws IllegalStateException if another run is in progress or waits to start
+     */
+    public Optional<HaSchedule> run(String task, String id, @Nullable Instant time) {
+        Instant now = store.now();
+        if (time != null && time.isAfter(now)) {
+            throw new IllegalArgumentException(
+                    "The time " + time + " is in the future: it is " + now + " now. Give a past time, or none.");
+        }
+        Optional<HaSchedule> started = change(task, id, record -> {
+            if (time != null && record.isInRun()) {
+                throw new IllegalStateException(record + " has a run in progress");
+            }
+            return record.runningFor(time != null ? time : now, now);
+        });
+        TaskRecord busy = started.isEmpty() ? record(task, id).orElse(null) : null;
+        if (busy != null) {
+            String state = busy.state().isHeld()
+                    ? "is in progress"
+                    : isPaused(task, store.paused()) ? "waits until the task is resumed" : "waits to start";
+            throw new IllegalStateException(
+                    "The run for " + busy.scheduledTime().orElseThrow() + " " + state
+                            + ", and runs do not overlap. Try again when it has finished.");
+        }
+        return started;
+    }
+
+    /** Overrides the timings of the application, or with null restores them. Returns empty if there is no such schedule. */
+    public Optional<HaSchedule> order(String task, String id, @Nullable Timing timing) {
+        return recur(
+                task,
+                id,
+                (schedule, inRun) -> timing == null
+                        ? schedule.restored(store.now(), inRun)
+                        : schedule.ordered(timing, store.now(), inRun));
+    }
+
+    /** Pauses or resumes one schedule; a run in progress finishes. Returns empty if there is no such schedule. */
+    public Optional<HaSchedule> pause(String task, String id, boolean pause) {
+        return recur(task, id, (schedule, inRun) -> schedule.pausing(pause));
+    }
+
+    private Optional<HaSchedule> recur(String task, String id, BiFunction<Recurrence, Boolean, Recurrence> step) {
+        return change(
+                task,
+                id,
+                record -> afterLostRun(
+                        record.recurringAs(step.apply(Objects.requireNonNull(record.recurrence()), record.isInRun()))));
+    }
+
+    /** Other times do not shorten the wait for a node that may still be in the last run. */
+    TaskRecord afterLostRun(TaskRecord schedule) {
+        List<TaskAttempt> attempts = schedule.attempts();
+        TaskAttempt last = attempts.isEmpty() ? null : attempts.get(attempts.size() - 1);
+        Instant lost = last != null && last.end() == TaskAttempt.End.LOST ? last.endedAt() : null;
+        return lost != null && schedule.runAttempt() == 0 ? schedule.notBefore(lost.plus(lease)) : schedule;
+    }
+
+    private Optional<HaSchedule> change(String task, String id, UnaryOperator<TaskRecord> step) {
+        return record(task, id)
+                .flatMap(record -> change.apply(record.id(), current -> {
+                    if (current.recurrence() == null || current.isDormant()) {
+                        throw new IllegalStateException(current + " has ended");
+                    }
+                    return step.apply(current);
+                }))
+                .map(record -> view(record, task));
+    }
+
+    private Optional<TaskRecord> record(String task, String id) {
+        if (!id.isEmpty()) {
+            return stored(task, id).stream().findFirst();
+        }
+        TaskDefinition own = registry.find(task).orElse(null);
+        return registry.names(task).stream()
+                .flatMap(name -> follow(own, name, any -> store.find(any, KEY).orElse(null)).stream())
+                .filter(record -> !record.isDormant())
+                .findFirst();
+    }
+
+    /** Returns the schedules with this id under all names of the task. Those under former names come first, as more nodes see them. */
+    private List<TaskRecord> stored(String task, String id) {
+        return registry.names(task).stream()
+                .flatMap(name -> store.find(name, key(id)).stream())
+                .filter(record -> record.recurrence() != null)
+                .sorted(Comparator.comparing(record -> record.task().equals(registry.currentName(task))))
+                .toList();
+    }
+
+    private static String key(String id) {
+        return id.isEmpty() ? KEY : KEY + " " + id;
+    }
+
+    private static String idOf(TaskRecord schedule) {
+        String key = String.valueOf(schedule.key());
+        return key.length() > KEY.length() ? key.substring(KEY.length() + 1) : "";
+    }
+
+    private HaSchedule view(TaskRecord record) {
+        return view(record, record.task());
+    }
+
+    private HaSchedule view(TaskRecord record, String task) {
+        return view(record, task, store.paused());
+    }
+
+    private boolean isPaused(String task, Set<String> pausedTasks) {
+        return registry.names(task).stream().anyMatch(pausedTasks::contains);
+    }
+
+    private HaSchedule view(TaskRecord record, String task, Set<String> pausedTasks) {
+        Recurrence schedule = record.recurrence();
+        if (schedule == null) {
+            throw new IllegalArgumentException(record + " is no schedule");
+        }
+        TaskAttempt last = record.attempts().isEmpty()
+                ? null
+                : record.attempts().get(record.attempts().size() - 1);
+        return new HaSchedule(
+                registry.currentName(task),
+                idOf(record),
+                schedule.timings(),
+                schedule.declared(),
+                schedule.misfire(),
+                record.state(),
+                schedule.next(),
+                record.dueAt(),
+                last == null
+                        ? null
+                        : new HaSchedule.Run(
+                                last.nodeId(),
+                                last.startedAt(),
+                                last.endedAt(),
+                                last.end() == null ? null : last.end().name(),
+                                last.error()),
+                schedule.totals(),
+                schedule.paused() || isPaused(task, pausedTasks));
+    }
+}

@@ -1,0 +1,189 @@
+package org.hatask.internal.durable;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.hatask.TaskState;
+import org.hatask.internal.durable.TaskQuery.Position;
+
+/**
+ * Sorted views of the tasks in {@link MemoryTaskStore}, so that no claim, list or count reads all tasks. The monitor of the store
+ * guards them.
+ */
+final class TaskIndex {
+
+    /** How many expired tasks at the head of a queue a claim skips before it reads the newest tasks. */
+    private static final int SKIPPED_AT_MOST = 1000;
+
+    private static final Comparator<Position> BY_TIME =
+            Comparator.comparing(Position::submittedAt).thenComparing(Position::id);
+
+    private record Queue(String task, String signature) {}
+
+    private record Group(String task, TaskState state, boolean schedules) {}
+
+    // A position serves as the key of every view: a time and an id.
+    private final Map<Queue, NavigableMap<Position, TaskRecord>> waitingByDueTime = new HashMap<>();
+    private final Map<Group, NavigableMap<Position, TaskRecord>> groupsBySubmission = new HashMap<>();
+    private final NavigableMap<Position, TaskRecord> heldByDueTime = new TreeMap<>(BY_TIME);
+    private final NavigableMap<Position, TaskRecord> waitingByExpiry = new TreeMap<>(BY_TIME);
+    private final NavigableMap<Position, TaskRecord> endedByEnd = new TreeMap<>(BY_TIME);
+    private final Map<String, NavigableMap<Position, TaskRecord>> failedByName = new HashMap<>();
+
+    private interface Update {
+        void apply(NavigableMap<Position, TaskRecord> view, Position key);
+    }
+
+    void add(TaskRecord task) {
+        update(task, (view, key) -> view.put(key, task));
+    }
+
+    void remove(TaskRecord task) {
+        update(task, Map::remove);
+    }
+
+    private void update(TaskRecord task, Update update) {
+        update.apply(
+                view(groupsBySubmission, new Group(task.task(), task.state(), task.recurrence() != null)),
+                Position.of(task));
+        if (task.failedAt() != null) {
+            update.apply(view(failedByName, task.task()), new Position(task.failedAt(), task.id()));
+        }
+        Position due = new Position(task.dueAt(), task.id());
+        if (task.state().isHeld()) {
+            update.apply(heldByDueTime, due);
+        } else if (task.state().isOpen()) {
+            update.apply(view(waitingByDueTime, new Queue(task.task(), task.signature())), due);
+            if (task.latestStart() != null) {
+                update.apply(waitingByExpiry, new Position(task.latestStart(), task.id()));
+            }
+        } else if (task.endedAt() != null && task.failedAt() == null) {
+            update.apply(endedByEnd, new Position(task.endedAt(), task.id()));
+        }
+    }
+
+    private static <K> NavigableMap<Position, TaskRecord> view(
+            Map<K, NavigableMap<Position, TaskRecord>> views, K key) {
+        return views.computeIfAbsent(key, any -> new TreeMap<>(BY_TIME));
+    }
+
+    private static NavigableMap<Position, TaskRecord> before(NavigableMap<Position, TaskRecord> view, Instant time) {
+        return view.headMap(new Position(time, ""), false);
+    }
+
+    /** Uses an iterator, because a stream over a part of a tree map first counts that part. */
+    private static List<TaskRecord> first(Collection<TaskRecord> tasks, Predicate<TaskRecord> wanted, int atMost) {
+        List<TaskRecord> found = new ArrayList<>();
+        int skipped = 0;
+        for (TaskRecord task : tasks) {
+            if (found.size() == atMost || skipped == SKIPPED_AT_MOST) {
+                break;
+            } else if (wanted.test(task)) {
+                found.add(task);
+            } else {
+                skipped++;
+            }
+        }
+        return found;
+    }
+
+    Stream<TaskRecord> held() {
+        return heldByDueTime.values().stream();
+    }
+
+    List<TaskRecord> outdated(Instant now, int atMost) {
+        return first(before(waitingByExpiry, now.plusMillis(1)).values(), task -> true, atMost);
+    }
+
+    List<TaskRecord> endedBefore(Instant time, int atMost) {
+        return first(before(endedByEnd, time).values(), task -> true, atMost);
+    }
+
+    List<FailedRun> failedRuns(int atMostPerName) {
+        return failedByName.values().stream()
+                .flatMap(tasks -> first(tasks.values(), task -> true, atMostPerName).stream())
+                .map(FailedRun::of)
+                .toList();
+    }
+
+    List<TaskRecord> claimable(ClaimRequest request, Set<String> paused, Instant now) {
+        Predicate<TaskRecord> claimable = task -> task.isDue(now) && request.wants(task, now);
+        NavigableMap<Position, TaskRecord> found = new TreeMap<>(BY_TIME);
+        request.tasks().forEach((name, wanted) -> {
+            NavigableMap<Position, TaskRecord> queue = waitingByDueTime.get(new Queue(name, wanted.signature()));
+            if (queue != null && !paused.contains(name)) {
+                NavigableMap<Position, TaskRecord> due = before(queue, now.plusMillis(1));
+                List<TaskRecord> some = first(due.values(), claimable, request.atMost());
+                (some.isEmpty() ? first(due.descendingMap().values(), claimable, request.atMost()) : some)
+                        .forEach(task -> found.put(new Position(task.dueAt(), task.id()), task));
+            }
+        });
+        return first(found.values(), task -> true, request.atMost());
+    }
+
+    TaskCounts counts(Instant now) {
+        Map<String, Map<TaskState, Long>> byTask = new HashMap<>();
+        groupsBySubmission.forEach((group, tasks) -> {
+            if (!tasks.isEmpty() && !(group.schedules() && group.state() == TaskState.PENDING)) {
+                byTask.computeIfAbsent(group.task(), any -> new EnumMap<>(TaskState.class))
+                        .merge(group.state(), (long) tasks.size(), Long::sum);
+            }
+        });
+        Duration oldestDue = waitingByDueTime.values().stream()
+                .flatMap(queue -> first(queue.values(), task -> task.isDue(now), 1).stream())
+                .map(task -> Duration.between(task.dueAt(), now))
+                .max(Comparator.naturalOrder())
+                .orElse(null);
+        return new TaskCounts(byTask, oldestDue, 0);
+    }
+
+    List<WaitingTasks> waiting() {
+        List<WaitingTasks> waiting = new ArrayList<>();
+        waitingByDueTime.forEach((queue, tasks) -> {
+            if (!tasks.isEmpty()) {
+                waiting.add(new WaitingTasks(queue.task(), queue.signature(), tasks.size()));
+            }
+        });
+        return waiting;
+    }
+
+    List<TaskRecord> list(TaskQuery query) {
+        Position after = query.after();
+        return newest(
+                groups(group -> (query.task() == null || query.task().equals(group.task()))
+                                && (query.states().isEmpty() || query.states().contains(group.state())))
+                        .map(tasks -> after == null ? tasks : tasks.headMap(after, false)),
+                query::wants,
+                query.atMost());
+    }
+
+    List<TaskRecord> schedules(int atMost) {
+        return newest(groups(Group::schedules), task -> true, atMost);
+    }
+
+    private Stream<NavigableMap<Position, TaskRecord>> groups(Predicate<Group> wanted) {
+        return groupsBySubmission.entrySet().stream()
+                .filter(group -> wanted.test(group.getKey()))
+                .map(Map.Entry::getValue);
+    }
+
+    private static List<TaskRecord> newest(
+            Stream<NavigableMap<Position, TaskRecord>> groups, Predicate<TaskRecord> wanted, int atMost) {
+        return groups.flatMap(tasks -> first(tasks.descendingMap().values(), wanted, atMost).stream())
+                .sorted(Comparator.comparing(Position::of, BY_TIME.reversed()))
+                .limit(atMost)
+                .map(TaskRecord::summary)
+                .toList();
+    }
+}

@@ -1,0 +1,123 @@
+package org.hatask.internal.durable;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.type.TypeReference;
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.SerializationFeature;
+import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.datatype.jsr310.JavaTimeModule;
+import java.io.IOException;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Records as JSON, for stores: ISO-8601 instants, nothing where there is null. Unknown fields are ignored, so that versions
+ * can be mixed; what cannot be understood, or contradicts itself, is empty, never an exception, since anybody may have written it.
+ */
+public final class TaskJson {
+
+    private static final ObjectMapper JSON = JsonMapper.builder()
+            .addModule(new JavaTimeModule())
+            .disable(SerializationFeature.WRITE_DATES_AS_TIMESTAMPS)
+            .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
+            .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
+            .defaultPropertyInclusion(
+                    JsonInclude.Value.construct(JsonInclude.Include.NON_NULL, JsonInclude.Include.ALWAYS))
+            .build();
+
+    private static final TypeReference<TaskRecord> RECORD = new TypeReference<>() {};
+    private static final TypeReference<List<TaskAttempt>> ATTEMPTS = new TypeReference<>() {};
+    private static final TypeReference<TaskFailure> FAILURE = new TypeReference<>() {};
+
+    private static final TypeReference<Recurrence> RECURRENCE = new TypeReference<>() {};
+
+    private TaskJson() {}
+
+    /** The whole record as UTF-8, without its version, which is the store's. */
+    public static byte[] write(TaskRecord task) {
+        try {
+            return JSON.writeValueAsBytes(task.withVersion(0));
+        } catch (JsonProcessingException e) {
+            throw new IllegalStateException("cannot write task " + task, e);
+        }
+    }
+
+    /** Empty when it cannot be understood. */
+    public static Optional<TaskRecord> read(byte[] json, long version) {
+        try {
+            return Optional.ofNullable(JSON.readValue(json, RECORD)).map(task -> task.withVersion(version));
+        } catch (IOException | RuntimeException e) {
+            return Optional.empty();
+        }
+    }
+
+    public static String writeAttempts(List<TaskAttempt> attempts) {
+        return text(attempts);
+    }
+
+    /** Empty when they cannot be understood. */
+    public static Optional<List<TaskAttempt>> readAttempts(String json) {
+        return read(json, ATTEMPTS).filter(attempts -> attempts.stream().allMatch(Objects::nonNull));
+    }
+
+    public static @Nullable String writeFailure(@Nullable TaskFailure failure) {
+        return failure == null ? null : text(failure);
+    }
+
+    /** Empty when it cannot be understood. */
+    public static Optional<TaskFailure> readFailure(String json) {
+        return read(json, FAILURE);
+    }
+
+    public static @Nullable String writeRecurrence(@Nullable Recurrence recurrence) {
+        if (recurrence == null) {
+            return null;
+        }
+        // The arguments go last, so that a store can read the rest from a prefix.
+        ObjectNode json = JSON.valueToTree(recurrence);
+        json.set("arguments", json.remove("arguments"));
+        return text(json);
+    }
+
+    /** Turns a prefix of a written recurrence into the JSON of that recurrence with empty arguments. */
+    public static String recurrenceWithoutArguments(String prefix) {
+        return cutAt(prefix, ",\"arguments\":\"", ",\"arguments\":\"\"}");
+    }
+
+    /** Turns a prefix of a written failure into the JSON of that failure without the serialized exception. */
+    public static String failureWithoutError(String prefix) {
+        return cutAt(prefix, ",\"error\":\"", "}");
+    }
+
+    /** The start of a field cannot occur inside a JSON string, because quotes are escaped there. */
+    private static String cutAt(String json, String lastField, String end) {
+        int start = json.indexOf(lastField);
+        return start < 0 ? json : json.substring(0, start) + end;
+    }
+
+    /** Empty when it cannot be understood. */
+    public static Optional<Recurrence> readRecurrence(String json) {
+        return read(json, RECURRENCE);
+    }
+
+    private static String text(Object value) {
+        try {
+            return JSON.writeValueAsString(value);
+        } catch (JsonProcessingException e) {
+            throw new IllegalStateException("cannot write " + value.getClass().getSimpleName() + " as JSON", e);
+        }
+    }
+
+    private static <T> Optional<T> read(String json, TypeReference<T> type) {
+        try {
+            return Optional.ofNullable(JSON.readValue(json, type));
+        } catch (IOException | RuntimeException e) {
+            return Optional.empty();
+        }
+    }
+}

@@ -1,0 +1,102 @@
+package org.hatask.internal.durable;
+
+import java.util.function.Consumer;
+import org.hatask.HaException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.beans.factory.config.BeanPostProcessor;
+import org.springframework.util.ClassUtils;
+
+/**
+ * Ties writes to the application's transaction on the calling thread. This class works without spring-tx, which is optional. The
+ * parts that need spring-tx are in {@link TransactionScope}.
+ */
+public final class Transaction {
+
+    private static final Logger log = LoggerFactory.getLogger(Transaction.class);
+
+    private static final boolean PRESENT = ClassUtils.isPresent(
+            "org.springframework.transaction.support.TransactionSynchronizationManager",
+            Transaction.class.getClassLoader());
+
+    /** How a transaction ended. A rollback to a savepoint is a rollback for everything after the savepoint. */
+    enum Completion {
+        COMMITTED,
+        ROLLED_BACK,
+        UNKNOWN
+    }
+
+    private Transaction() {}
+
+    /** Returns the post-processor that adds a {@link TransactionObserver} to the application's transaction managers. */
+    public static BeanPostProcessor postProcessor() {
+        return PRESENT ? TransactionObserver.postProcessor() : new BeanPostProcessor() {};
+    }
+
+    /** Returns whether the calling thread is in a transaction that has not completed, as far as that can be determined. */
+    static boolean isOpen() {
+        return PRESENT && TransactionScope.isOpen();
+    }
+
+    /** Runs the action when the open transaction completes, or now with {@code COMMITTED} if none is open. */
+    static void onCompletion(Consumer<Completion> action) {
+        if (isOpen()) {
+            TransactionScope.onCompletion(action);
+        } else {
+            action.accept(Completion.COMMITTED);
+        }
+    }
+
+    /**
+     * Writes to the task store after the open transaction has committed, and never otherwise. A failure is logged and thrown to the
+     * caller of the commit.
+     *
+     * @param change describes the write, such as "the submission of task mail n1-d7"
+     * @param notWritten receives the reason if the write is not made, or fails
+     */
+    static void writeAfterCommit(String change, Runnable write, Consumer<RuntimeException> notWritten) {
+        onCompletion(completion -> {
+            switch (completion) {
+                case COMMITTED -> {
+                    try {
+                        write.run();
+                    } catch (RuntimeException e) {
+                        log.error(
+                                "Could not store {} after its transaction committed. It is not retried; repeat it when the"
+                                        + " cause is fixed.",
+                                change,
+                                e);
+                        notWritten.accept(e);
+                        throw e;
+                    }
+                }
+                case ROLLED_BACK -> notWritten.accept(rolledBack(change));
+                case UNKNOWN -> {
+                    String message = "Discarded " + change + ", because the outcome of its transaction is unknown."
+                            + " Check whether the transaction committed, and repeat it if so.";
+                    log.error(message);
+                    notWritten.accept(new HaException(message));
+                }
+            }
+        });
+    }
+
+    /** Returns the first task with the name and idempotency key of this one that waits for the commit of the open transaction. */
+    static TaskRecord firstWithKey(TaskRecord task) {
+        return TransactionScope.firstWithKey(task);
+    }
+
+    static RuntimeException rolledBack(String change) {
+        return new HaException("Discarded " + change + ", because its transaction was rolled back.");
+    }
+
+    /** Logs a failed write if the calling thread is in a transaction callback whose exceptions do not reach the application. */
+    static void logIfSwallowed(String change, RuntimeException failure) {
+        if (PRESENT && TransactionScope.swallowsExceptions()) {
+            log.error(
+                    "Could not store {} in a transaction callback. It is not retried; repeat it when the cause is fixed.",
+                    change,
+                    failure);
+        }
+    }
+}

@@ -1,0 +1,93 @@
+package org.hatask.internal.durable;
+
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.hatask.internal.cluster.ClusterState;
+import org.hatask.internal.cluster.ClusterView;
+import org.hatask.internal.cluster.Node;
+import org.hatask.internal.execute.TaskRegistry;
+
+/** Runs the rounds of {@link DeclaredSchedules} and finds the tasks of other versions. One thread does both and owns the fields. */
+final class VersionWatch {
+
+    private static final int EARLY_ROUNDS = 8;
+    private static final Duration ROUND = Duration.ofSeconds(1);
+    private static final Duration SEARCH = Duration.ofSeconds(10);
+
+    private final TaskStore store;
+    private final TaskRegistry registry;
+    private final ClusterState cluster;
+    private final DeclaredSchedules declared;
+    private final Supplier<Set<String>> waitingNames;
+    private final RenameCheck renames;
+
+    private boolean searched;
+    private boolean searchedAsMember;
+
+    /** The names that other members had at the last search. */
+    private Set<String> otherNames = Set.of();
+
+    /** @param waitingNames the names of waiting tasks, if this node reads them anyway */
+    VersionWatch(
+            TaskStore store,
+            TaskRegistry registry,
+            ClusterState cluster,
+            DeclaredSchedules declared,
+            Supplier<Set<String>> waitingNames) {
+        this.store = store;
+        this.registry = registry;
+        this.cluster = cluster;
+        this.declared = declared;
+        this.waitingNames = waitingNames;
+        this.renames = new RenameCheck(store, registry);
+    }
+
+    void start(ScheduledExecutorService scheduler, StoreWatch watch) {
+        // The first round usually comes before the worker is registered, so the first second has several rounds.
+        Recurring rounds = new Recurring(this::round, scheduler, watch);
+        rounds.every(ROUND);
+        for (int i = 1; i < EARLY_ROUNDS; i++) {
+            scheduler.schedule(rounds::soon, ROUND.toMillis() * i / EARLY_ROUNDS, TimeUnit.MILLISECONDS);
+        }
+        Recurring searching = new Recurring(this::search, scheduler, watch);
+        searching.every(SEARCH);
+        cluster.addListener((before, after) -> {
+            if (!before.members().equals(after.members())) {
+                searching.soon();
+            }
+        });
+    }
+
+    private void round() {
+        ClusterView view = cluster.view();
+        if (!searched || !searchedAsMember && view.isJoined()) {
+            List<WaitingTasks> waiting = store.waiting();
+            renames.check(waiting, view.members());
+            waiting.forEach(kind -> declared.watch(Set.of(kind.task())));
+            searched = true;
+            searchedAsMember = view.isJoined();
+        }
+        declared.reconcile();
+    }
+
+    private void search() {
+        Set<String> current = new HashSet<>();
+        cluster.view().members().stream()
+                .map(Node::tasks)
+                .filter(Objects::nonNull)
+                .forEach(tasks -> current.addAll(tasks.keySet()));
+        current.removeIf(name -> registry.find(name).isPresent());
+        Set<String> names = new HashSet<>(waitingNames.get());
+        // A name of a member is looked up when it appears, and again when its last member has left.
+        current.stream().filter(name -> !otherNames.contains(name)).forEach(names::add);
+        otherNames.stream().filter(name -> !current.contains(name)).forEach(names::add);
+        declared.watch(names);
+        otherNames = current;
+    }
+}

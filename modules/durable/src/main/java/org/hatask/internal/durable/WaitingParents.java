@@ -1,0 +1,134 @@
+package org.hatask.internal.durable;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import org.hatask.TaskContext;
+import org.hatask.TaskRejectedException;
+import org.hatask.TaskState;
+import org.hatask.internal.cluster.ClusterView;
+import org.hatask.internal.cluster.NodeState;
+import org.hatask.internal.dispatch.RoleRouter;
+import org.hatask.internal.execute.TaskDefinition;
+import org.hatask.internal.execute.TaskExecutor;
+import org.hatask.internal.execute.TaskRegistry;
+
+/**
+ * Ends the deadlock in which every durable task on this node waits for the result of another durable task, and that task has no slot to start
+ * in. The wait fails; the awaited task stays in the store and runs later.
+ *
+ * <p>Any thread may register a wait. One thread at a time calls {@link #check}.
+ */
+final class WaitingParents {
+
+    /** How long other nodes get to claim the awaited tasks. */
+    private static final Duration GRACE_PERIOD = Duration.ofSeconds(3);
+
+    private static final int MAX_LOOKUPS = 500;
+
+    private record Wait(TaskContext parent, String childId) {}
+
+    private final Map<CompletableFuture<?>, Wait> waits = new ConcurrentHashMap<>();
+    private final TaskStore store;
+    private final TaskManager.Parts parts;
+    private final TaskExecutor executor;
+    private final Executor callbacks;
+    private final Predicate<String> hasSlot;
+    private final LongSupplier nanoTime;
+    private Set<TaskContext> stalled = Set.of();
+    private long stalledSince;
+
+    /** @param hasSlot whether a task of this name could start on this node now */
+    WaitingParents(TaskStore store, TaskManager.Parts parts, Predicate<String> hasSlot, LongSupplier nanoTime) {
+        this.store = store;
+        this.parts = parts;
+        this.executor = parts.executor();
+        this.callbacks = parts.callbacks();
+        this.hasSlot = hasSlot;
+        this.nanoTime = nanoTime;
+    }
+
+    /** Registers the future of a durable task's result if the current thread runs a task, and returns the future. */
+    <T> CompletableFuture<T> register(String childId, CompletableFuture<T> result) {
+        TaskContext.find().ifPresent(parent -> {
+            waits.put(result, new Wait(parent, childId));
+            result.whenComplete((value, error) -> waits.remove(result));
+        });
+        return result;
+    }
+
+    /**
+     * Lets a draining node start the durable tasks that its running tasks wait for, if no other node can execute them.
+     *
+     * @param wake wakes the poller
+     */
+    void admitChildren(Runnable wake) {
+        ClusterView view = parts.cluster().view();
+        boolean draining = executor.drains().isActive() || view.self().state() == NodeState.DRAINED;
+        Set<String> names = Set.of();
+        if (draining && !waits.isEmpty()) {
+            List<String> ids = waits.values().stream()
+                    .map(Wait::childId)
+                    .limit(MAX_LOOKUPS)
+                    .toList();
+            TaskRegistry registry = parts.registry().get();
+            names = store.summaries(ids).stream()
+                    .filter(child -> !child.state().isFinal())
+                    .flatMap(child -> registry.find(child.task()).stream())
+                    .filter(task -> !RoleRouter.anotherNodeCanExecute(view, task))
+                    .map(TaskDefinition::name)
+                    .collect(Collectors.toSet());
+        }
+        executor.drains().setAwaitedTasks(names);
+        if (!names.isEmpty()) {
+            wake.run();
+        }
+    }
+
+    void check() {
+        Set<TaskContext> parents = waits.values().stream().map(Wait::parent).collect(Collectors.toSet());
+        Set<TaskContext> waiting = parents.isEmpty() ? Set.of() : executor.durableAttemptsIfAllWait(parents);
+        long now = nanoTime.getAsLong();
+        if (waiting.isEmpty() || !waiting.equals(stalled)) {
+            stalled = waiting;
+            stalledSince = now;
+        } else if (now - stalledSince >= GRACE_PERIOD.toNanos()) {
+            stalledSince = now;
+            failBlockedWaits();
+        }
+    }
+
+    private void failBlockedWaits() {
+        List<String> ids = waits.values().stream()
+                .filter(wait -> stalled.contains(wait.parent()))
+                .map(Wait::childId)
+                .distinct()
+                .limit(MAX_LOOKUPS)
+                .toList();
+        Set<String> blocked = store.summaries(ids).stream()
+                .filter(child -> child.state() == TaskState.PENDING
+                        && !child.dueAt().isAfter(store.now())
+                        && !hasSlot.test(child.task()))
+                .map(TaskRecord::id)
+                .collect(Collectors.toSet());
+        waits.forEach((result, wait) -> {
+            if (stalled.contains(wait.parent()) && blocked.contains(wait.childId())) {
+                callbacks.execute(() -> result.completeExceptionally(deadlock(wait)));
+            }
+        });
+    }
+
+    private static TaskRejectedException deadlock(Wait wait) {
+        return new TaskRejectedException("Task " + wait.parent().taskName() + " cannot wait for durable task "
+                + wait.childId() + ": all slots of this node are held by durable tasks that wait for other durable"
+                + " tasks, which is a deadlock. The awaited task stays stored and runs later. Submit it without"
+                + " waiting for its result, call a direct task instead, or raise ha.durable.concurrency.");
+    }
+}

@@ -1,0 +1,121 @@
+package org.hatask.internal.durable;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.time.ZoneOffset;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.UnaryOperator;
+import org.hatask.Delivery;
+import org.hatask.HaTask;
+import org.hatask.Misfire;
+import org.hatask.NodeLoss;
+import org.hatask.Timing;
+import org.hatask.internal.execute.TaskExecutor;
+import org.hatask.internal.execute.TaskRegistry;
+import org.hatask.internal.execute.Tasks;
+import org.junit.jupiter.api.Test;
+
+class LongRunsTest {
+
+    static class Jobs {
+
+        @HaTask(delivery = Delivery.DURABLE)
+        public void export() {}
+
+        @HaTask(delivery = Delivery.DURABLE, slowAfter = "5s")
+        public void mail() {}
+    }
+
+    private Instant now = Instant.parse("2026-01-01T00:00:00Z");
+    private final InstantSource time = () -> now;
+    private final TaskStore store = new MemoryTaskStore(time.withZone(ZoneOffset.UTC), 1000);
+    private final List<TaskExecutor.Running> unstored = new ArrayList<>();
+    private final LongRuns longRuns = new LongRuns(
+            store,
+            new TaskRegistry(List.of(Tasks.of(Jobs.class, "export"), Tasks.of(Jobs.class, "mail"))),
+            () -> unstored);
+
+    private void submitAndStart(String task, String id) {
+        store.submit(List.of(TaskRecord.submitted(id, task, "()void", "[]", now, "n1", null, Duration.ZERO, null, 1)));
+        start(id);
+    }
+
+    private void start(String id) {
+        change(id, task -> task.leasedTo(new Lease("w.1", "n2")).started(now, 0, NodeLoss.RERUN));
+    }
+
+    private void change(String id, UnaryOperator<TaskRecord> step) {
+        store.replace(store.find(List.of(id)).stream().map(step).toList());
+    }
+
+    private void succeedAfter(long seconds, String id) {
+        now = now.plusSeconds(seconds);
+        change(id, task -> task.succeeded(now, "null"));
+    }
+
+    private List<String> foundAfter(long seconds) {
+        now = now.plusSeconds(seconds);
+        longRuns.check("n1");
+        return longRuns.found().stream()
+                .map(run -> run.id() + " on " + run.node())
+                .toList();
+    }
+
+    @Test
+    void aFirstRunIsReportedAfterTheDefaultTimeoutUntilItFinishes() {
+        submitAndStart("bean.export", "a");
+        assertThat(foundAfter(599)).isEmpty();
+        submitAndStart("bean.export", "b");
+
+        assertThat(foundAfter(2)).containsExactly("a on n2");
+        succeedAfter(0, "a");
+        assertThat(foundAfter(0)).isEmpty();
+    }
+
+    @Test
+    void aRunIsComparedWithTheLongestRecentRun() {
+        submitAndStart("bean.export", "a");
+        succeedAfter(3600, "a");
+        submitAndStart("bean.export", "b");
+        succeedAfter(1, "b");
+        submitAndStart("bean.export", "c");
+
+        assertThat(foundAfter(3 * 3600)).isEmpty();
+        assertThat(foundAfter(1)).containsExactly("c on n2");
+    }
+
+    @Test
+    void aRunThatContinuedFromACheckpointIsNoMeasure() {
+        submitAndStart("bean.export", "a");
+        change("a", task -> task.interrupted(now, "stopped"));
+        start("a");
+        succeedAfter(1, "a");
+        submitAndStart("bean.export", "b");
+
+        assertThat(foundAfter(300)).isEmpty();
+    }
+
+    @Test
+    void aScheduleIsComparedWithItsOwnRuns() {
+        Recurrence hourly = Recurrence.beginning(
+                List.of(Timing.atRate(Duration.ofHours(1))), ZoneOffset.UTC, Misfire.RUN_ONCE, "[]", now, null);
+        store.submit(List.of(TaskRecord.recurring("s", "bean.export", "()void", hourly, now, "n1", "key", 1)));
+        start("s");
+        succeedAfter(1, "s");
+        start("s");
+
+        assertThat(foundAfter(30)).isEmpty();
+        assertThat(foundAfter(1)).containsExactly("s on n2");
+    }
+
+    @Test
+    void slowAfterSetsTheThresholdAlsoForRunsThatAreInNoStore() {
+        unstored.add(new TaskExecutor.Running("bean.mail", "fired", 1, "n1", Duration.ofSeconds(6)));
+
+        assertThat(foundAfter(0)).containsExactly("fired on n1");
+    }
+}

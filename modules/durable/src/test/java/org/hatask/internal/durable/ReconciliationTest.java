@@ -1,0 +1,40 @@
+package org.hatask.internal.durable;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.mockito.ArgumentMatchers.any;
+import static org.mockito.Mockito.mock;
+import static org.mockito.Mockito.when;
+
+import java.time.Clock;
+import java.time.Duration;
+import java.util.List;
+import org.hatask.NodeLoss;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
+
+@ExtendWith(OutputCaptureExtension.class)
+class ReconciliationTest {
+
+    @Test
+    void aTaskThatFailsBecauseItsOutcomeWasNotStoredIsLoggedAsFailed(CapturedOutput output) {
+        TaskStore store = new MemoryTaskStore(Clock.systemUTC(), 1000);
+        TaskRecord running = TaskRecord.submitted(
+                        "d1", "mail", "()void", "[]", store.now(), "n1", null, Duration.ZERO, null, 1)
+                .leasedTo(new Lease("w.1", "n1"))
+                .started(store.now(), 0, NodeLoss.RERUN);
+        store.submit(List.of(running));
+        WorkerLease lease = mock();
+        when(lease.worker()).thenReturn("w.1");
+        TaskInHand refused = mock();
+        when(refused.record()).thenReturn(running);
+        when(refused.isAttemptOf(any())).thenReturn(true);
+        Hand hand = mock();
+        when(hand.refused()).thenReturn(List.of(refused));
+
+        new Reconciliation(store, lease, hand, mock(), mock()).look();
+
+        assertThat(output).contains("Durable task mail d1 is FAILED");
+    }
+}

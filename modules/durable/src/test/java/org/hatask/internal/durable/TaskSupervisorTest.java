@@ -1,0 +1,373 @@
+package org.hatask.internal.durable;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.hatask.internal.cluster.NodeBuilder.aNode;
+import static org.mockito.Mockito.never;
+import static org.mockito.Mockito.spy;
+import static org.mockito.Mockito.times;
+import static org.mockito.Mockito.verify;
+
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneId;
+import java.time.ZoneOffset;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.IntStream;
+import org.hatask.Misfire;
+import org.hatask.NodeLoss;
+import org.hatask.TaskReassignedEvent;
+import org.hatask.TaskState;
+import org.hatask.Timing;
+import org.hatask.internal.cluster.ClusterState;
+import org.hatask.internal.cluster.Node;
+import org.hatask.internal.cluster.NodeState;
+import org.hatask.internal.cluster.Orders;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** What becomes of the tasks of a node that dies between any two steps of theirs. */
+@Timeout(60)
+class TaskSupervisorTest {
+
+    private static final Node SELF = node("a", NodeState.UP);
+    private static final Node OTHER = node("b", NodeState.UP);
+
+    private static final Duration RETENTION = Duration.ofDays(1);
+
+    private final SettableClock clock = new SettableClock();
+    private final MemoryTaskStore store = spy(new MemoryTaskStore(clock, 1000));
+    private final WorkerLease lease = new WorkerLease(
+            store,
+            new StoreWatch(Clock.systemUTC()),
+            SELF.incarnation(),
+            Duration.ofMinutes(1),
+            System::nanoTime,
+            () -> {});
+    private final List<TaskReassignedEvent> events = new ArrayList<>();
+    private final AtomicInteger changed = new AtomicInteger();
+    private final ClusterState cluster = new ClusterState(SELF, Runnable::run);
+    private final AtomicLong nanos = new AtomicLong();
+    private final TaskSupervisor supervisor =
+            new TaskSupervisor(store, lease, nanos::get, events::add, changed::incrementAndGet);
+    private final Housekeeper housekeeper = new Housekeeper(store, lease, RETENTION, nanos::get);
+
+    private static Node node(String id, NodeState state) {
+        return aNode(id, "incarnation-" + id).build().withState(state);
+    }
+
+    @BeforeEach
+    void join() {
+        cluster.addListener(supervisor);
+        cluster.setMembers(List.of(SELF, OTHER), Orders.NONE);
+        lease.renew();
+    }
+
+    @AfterEach
+    void leave() {
+        lease.release();
+    }
+
+    private static String workerOf(Node node) {
+        return node.incarnation() + ".1";
+    }
+
+    private TaskRecord leased(String id, int maxAttempts) {
+        store.register(workerOf(OTHER), Duration.ofMinutes(1));
+        store.submit(List.of(TaskRecord.submitted(
+                id, "task", "()void", "[]", store.now(), "a", null, Duration.ZERO, null, maxAttempts)));
+        return change(task(id).leasedTo(new Lease(workerOf(OTHER), "b")));
+    }
+
+    private TaskRecord running(String id, int maxAttempts) {
+        return change(leased(id, maxAttempts).started(store.now(), 0, NodeLoss.RERUN));
+    }
+
+    private TaskRecord change(TaskRecord changed) {
+        assertThat(store.replace(List.of(changed))).containsExactly(true);
+        return task(changed.id());
+    }
+
+    private TaskRecord task(String id) {
+        return store.find(List.of(id)).get(0);
+    }
+
+    private void die(Node node) {
+        cluster.setMembers(
+                cluster.view().members().stream()
+                        .filter(member -> !member.isSameProcessAs(node))
+                        .toList(),
+                Orders.NONE);
+        supervisor.supervise();
+    }
+
+    @Test
+    void taskThatHadNotBegunIsGivenToOthersWhateverItsRetry() {
+        leased("t", 1);
+
+        die(OTHER);
+
+        assertThat(task("t").state()).isEqualTo(TaskState.PENDING);
+        assertThat(task("t").attempts()).isEmpty();
+        assertThat(events).containsExactly(new TaskReassignedEvent("task", "t", "b", TaskState.PENDING));
+        assertThat(changed).hasValue(1);
+    }
+
+    @Test
+    void taskThatMayHaveBegunRunsAgainUnlessItHasFailOnNodeLoss() {
+        running("again", 1);
+        change(leased("once", 2).started(store.now(), 0, NodeLoss.FAIL));
+
+        die(OTHER);
+
+        assertThat(task("again").state()).isEqualTo(TaskState.PENDING);
+        assertThat(task("once").state()).isEqualTo(TaskState.FAILED);
+        assertThat(task("once").failure()).extracting(TaskFailure::kind).isEqualTo(TaskFailure.Kind.OUTCOME_UNKNOWN);
+    }
+
+    /** It may only be cut off, and stops a run when its lease is over. */
+    @Test
+    void aScheduleWaitsUntilANodeThatHasLeftCannotRunItAnyMore() {
+        startSchedules();
+
+        die(OTHER);
+        assertThat(task("RERUN").state()).isEqualTo(TaskState.RUNNING);
+        nanos.set(lease.length().toNanos() * 2 / 5);
+        supervisor.supervise();
+
+        assertThat(task("RERUN").state()).isEqualTo(TaskState.PENDING);
+        assertThat(task("FAIL").dueAt()).isAfter(store.now().plusSeconds(30));
+        assertThat(task("RERUN").dueAt()).isBeforeOrEqualTo(store.now());
+    }
+
+    @Test
+    void theScheduledRunOfAKilledNodeRestartsAtOnce() {
+        startSchedules();
+        die(OTHER);
+
+        supervisor.processDied(OTHER.incarnation());
+        supervisor.supervise();
+
+        assertThat(task("RERUN").isDue(store.now())).isTrue();
+    }
+
+    private void startSchedules() {
+        store.register(workerOf(OTHER), Duration.ofMinutes(1));
+        for (NodeLoss onNodeLoss : NodeLoss.values()) {
+            Recurrence always = Recurrence.beginning(
+                    List.of(Timing.atRate(Duration.ofSeconds(1))),
+                    ZoneOffset.UTC,
+                    Misfire.RUN_ONCE,
+                    "[]",
+                    store.now(),
+                    Duration.ZERO);
+            String id = onNodeLoss.name();
+            store.submit(List.of(TaskRecord.recurring(id, "task", "()void", always, store.now(), "a", id, 1)));
+            change(task(id).leasedTo(new Lease(workerOf(OTHER), "b")));
+            change(task(id).started(store.now(), 0, onNodeLoss));
+        }
+    }
+
+    @Test
+    void taskWhoseEndWasWrittenIsLeftAlone() {
+        TaskRecord done = change(running("t", 2).succeeded(store.now(), "1"));
+
+        die(OTHER);
+
+        assertThat(task("t")).isEqualTo(done);
+        assertThat(events).isEmpty();
+    }
+
+    @Test
+    void taskWithWhichASecondNodeDiesIsLaidAside() {
+        change(running("t", 9).lost(store.now(), "another died", 2));
+        change(task("t").leasedTo(new Lease(workerOf(OTHER), "b")));
+        change(task("t").started(store.now(), 0, NodeLoss.RERUN));
+
+        die(OTHER);
+
+        assertThat(task("t").state()).isEqualTo(TaskState.PARKED);
+    }
+
+    @Test
+    void nodeThatSaidThatItStopsKeepsItsTasksUntilItGivesThemBackOrItsLeaseIsOver() {
+        TaskRecord before = running("t", 2);
+        Node stopping = node("b", NodeState.DRAINING);
+        cluster.setMembers(List.of(SELF, stopping), Orders.NONE);
+
+        die(stopping);
+
+        assertThat(task("t")).isEqualTo(before);
+    }
+
+    @Test
+    void nodeThatIsBackBeforeAnybodyLookedKeepsItsTasks() {
+        TaskRecord before = running("t", 2);
+        cluster.setMembers(List.of(SELF), Orders.NONE);
+        cluster.setMembers(List.of(SELF, OTHER), Orders.NONE);
+
+        supervisor.supervise();
+
+        assertThat(task("t")).isEqualTo(before);
+    }
+
+    @Test
+    void nodeThatIsNoMemberForAMomentTakesNothingFromItself() {
+        die(SELF);
+
+        assertThat(store.workers()).contains(workerOf(SELF));
+    }
+
+    @Test
+    void nothingIsDoneWithoutALeaseOfOnesOwn() {
+        TaskRecord before = running("t", 2);
+        lease.release();
+
+        die(OTHER);
+
+        assertThat(task("t")).isEqualTo(before);
+    }
+
+    /** As where somebody keeps its row locked. */
+    @Test
+    void taskThatCannotBeTakenForNowKeepsNobodyFromTheOthersAndFromWhatIsOutdated() {
+        for (String id : List.of("t1", "t2", "t3")) {
+            leased(id, 1);
+        }
+        store.submit(List.of(TaskRecord.submitted(
+                "old", "task", "()void", "[]", store.now(), "a", null, Duration.ZERO, Duration.ofMillis(1), 1)));
+        clock.ahead = Duration.ofMillis(10);
+        TaskStore locked = new FlakyStore(store).lock("t2").store();
+        TaskSupervisor other =
+                new TaskSupervisor(locked, lease, System::nanoTime, events::add, changed::incrementAndGet);
+        store.release(workerOf(OTHER));
+
+        other.supervise();
+        new Housekeeper(locked, lease, RETENTION, System::nanoTime).runRound();
+
+        assertThat(List.of(task("t1").state(), task("t3").state())).containsOnly(TaskState.PENDING);
+        assertThat(task("t2").state()).isEqualTo(TaskState.LEASED);
+        assertThat(task("old").state()).isEqualTo(TaskState.FAILED);
+    }
+
+    @Test
+    void leasesAreNotOverSinceTheClockOfTheStoreWasSetAhead() {
+        WorkerLease shorter =
+                new WorkerLease(store, new StoreWatch(clock), "c", Duration.ofSeconds(3), nanos::get, () -> {});
+        TaskSupervisor watching = new TaskSupervisor(store, shorter, nanos::get, events::add, changed::incrementAndGet);
+        shorter.renew();
+        renewForOneLength(shorter);
+        store.register(workerOf(OTHER), Duration.ofMinutes(1));
+        watching.supervise();
+
+        clock.ahead = clock.ahead.plusMinutes(2);
+        watching.supervise();
+        assertThat(store.workers()).contains(workerOf(OTHER), shorter.worker());
+
+        // Whoever has not renewed his when there was time for it is gone.
+        renewForOneLength(shorter);
+        watching.supervise();
+        assertThat(store.workers()).doesNotContain(workerOf(OTHER)).contains(shorter.worker());
+    }
+
+    private void renewForOneLength(WorkerLease renewed) {
+        for (int second = 0; second < renewed.length().toSeconds(); second++) {
+            nanos.addAndGet(Duration.ofSeconds(1).toNanos());
+            clock.ahead = clock.ahead.plusSeconds(1);
+            renewed.renew();
+        }
+        assertThat(renewed.isSteady()).isTrue();
+    }
+
+    /** Tasks that are over for so long. */
+    private void end(Duration before, List<String> ids) {
+        store.submit(ids.stream()
+                .map(id -> TaskRecord.submitted(
+                        id, "task", "()void", "[]", store.now(), "a", null, Duration.ZERO, null, 1))
+                .toList());
+        store.replace(store.find(ids).stream()
+                .map(task -> task.cancel(store.now().minus(before)))
+                .toList());
+    }
+
+    private void runHousekeepingAfter(Duration time) {
+        nanos.set(time.toNanos());
+        housekeeper.runRound();
+    }
+
+    @Test
+    void whatEndedLongAgoIsForgottenEveryMinute() {
+        end(RETENTION.minusHours(1), List.of("young"));
+        end(RETENTION.plusHours(1), List.of("old"));
+
+        runHousekeepingAfter(Duration.ofSeconds(59));
+        assertThat(store.find(List.of("young", "old"))).hasSize(2);
+        verify(store, never()).tidy();
+
+        runHousekeepingAfter(Duration.ofSeconds(60));
+        assertThat(store.find(List.of("young", "old"))).containsExactly(task("young"));
+        verify(store).tidy();
+
+        end(RETENTION.plusHours(1), List.of("old"));
+        runHousekeepingAfter(Duration.ofSeconds(119));
+        assertThat(store.find(List.of("young", "old"))).hasSize(2);
+        runHousekeepingAfter(Duration.ofSeconds(120));
+        assertThat(store.find(List.of("young", "old"))).containsExactly(task("young"));
+        verify(store, times(2)).tidy();
+    }
+
+    @Test
+    void howeverManyEndedLongAgoAreForgottenAtOnce() {
+        List<String> ids = IntStream.range(0, 450).mapToObj(i -> "old" + i).toList();
+        end(RETENTION.plusHours(1), ids);
+        assertThat(store.find(ids)).hasSameSizeAs(ids);
+
+        runHousekeepingAfter(Duration.ofMinutes(1));
+
+        assertThat(store.find(ids)).isEmpty();
+    }
+
+    @Test
+    void housekeepingDoesOneBatchPerRoundAndContinuesWhileWorkIsLeft() {
+        List<String> ids = IntStream.range(0, Housekeeper.PRUNED_PER_ROUND + 7)
+                .mapToObj(i -> "old" + i)
+                .toList();
+        end(RETENTION.plusHours(1), ids);
+        nanos.set(Duration.ofMinutes(1).toNanos());
+
+        supervisor.supervise();
+        assertThat(store.find(ids)).as("a takeover does no housekeeping").hasSameSizeAs(ids);
+
+        assertThat(housekeeper.runRound()).isTrue();
+        assertThat(store.find(ids)).hasSize(7);
+        assertThat(housekeeper.runRound()).isFalse();
+        assertThat(store.find(ids)).isEmpty();
+    }
+
+    /** Stands still, but for what somebody has set it ahead. */
+    private static final class SettableClock extends Clock {
+
+        private final Instant start = Instant.now();
+        private volatile Duration ahead = Duration.ZERO;
+
+        @Override
+        public Instant instant() {
+            return start.plus(ahead);
+        }
+
+        @Override
+        public ZoneId getZone() {
+            return ZoneOffset.UTC;
+        }
+
+        @Override
+        public Clock withZone(ZoneId zone) {
+            return this;
+        }
+    }
+}

@@ -1,0 +1,188 @@
+package org.hatask.internal.durable;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+import static org.mockito.Mockito.doAnswer;
+import static org.mockito.Mockito.spy;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.time.ZoneOffset;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import org.hatask.internal.durable.FlakyStore.Line;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** On a clock that only the test moves. */
+@Timeout(60)
+class WorkerLeaseTest {
+
+    private static final Duration LENGTH = Duration.ofSeconds(1);
+
+    private final AtomicLong nanos = new AtomicLong();
+    private final InstantSource time = () -> Instant.EPOCH.plusNanos(nanos.get());
+    private final MemoryTaskStore store = spy(new MemoryTaskStore(time.withZone(ZoneOffset.UTC), 1000));
+    private final FlakyStore flaky = new FlakyStore(store);
+    private final AtomicInteger told = new AtomicInteger();
+    private final StoreWatch watch = new StoreWatch(time.withZone(ZoneOffset.UTC));
+    private final WorkerLease lease =
+            new WorkerLease(flaky.store(), watch, "abc", LENGTH, nanos::get, told::incrementAndGet);
+
+    @BeforeEach
+    void register() {
+        lease.renew();
+    }
+
+    @AfterEach
+    void end() {
+        lease.release();
+    }
+
+    private void renewForOneLength() {
+        for (int i = 0; i < 5; i++) {
+            nanos.addAndGet(LENGTH.toNanos() / 5);
+            lease.renew();
+        }
+    }
+
+    @Test
+    void nodeRegistersAndRenews() {
+        assertThat(lease.worker()).isEqualTo("abc.1");
+        assertThat(store.workers()).containsExactly("abc.1");
+        assertThat(lease.isSteady()).isFalse();
+
+        renewForOneLength();
+
+        assertThat(lease.isSteady()).isTrue();
+        assertThat(lease.worker()).isEqualTo("abc.1");
+        assertThat(told).hasPositiveValue();
+    }
+
+    @Test
+    void itsThreadGoesOnRenewingAfterAFailure() {
+        nanos.set(LENGTH.toNanos());
+        flaky.set(Line.CUT);
+        lease.start();
+        await().until(() -> watch.silence() != null);
+
+        flaky.set(Line.WHOLE);
+
+        await().until(lease::isHeld);
+    }
+
+    /** A third before, so that what it tells to stop has the time to. */
+    @Test
+    void nodeKnowsItsLeaseIsOverBeforeTheStoreEndsIt() {
+        nanos.set(LENGTH.toNanos() * 66 / 100);
+        assertThat(lease.isHeld()).isTrue();
+        nanos.set(LENGTH.toNanos() * 67 / 100);
+        assertThat(lease.isHeld()).isFalse();
+
+        nanos.set(LENGTH.toNanos() - 1_000_000);
+        store.expire(Instant.MAX);
+        assertThat(store.workers()).containsExactly("abc.1");
+        nanos.set(LENGTH.toNanos());
+        store.expire(Instant.MAX);
+        assertThat(store.workers()).isEmpty();
+    }
+
+    @Test
+    void leaseThatNobodyEndedGoesOnButIsNotSteadyForAWhile() {
+        renewForOneLength();
+        flaky.set(Line.CUT);
+        renewForOneLength();
+        assertThat(lease.isHeld()).isFalse();
+        assertThat(watch.silence())
+                .isNotNull()
+                .extracting(StoreSilence::problem)
+                .isEqualTo("cut off");
+
+        flaky.set(Line.WHOLE);
+        lease.renew();
+
+        assertThat(lease.worker()).isEqualTo("abc.1");
+        assertThat(lease.isSteady()).isFalse();
+        assertThat(watch.silence()).isNull();
+    }
+
+    /** Others may have waited for their renewals as long. */
+    @Test
+    void leaseWhoseRenewalTookLongIsNotSteadyForAWhile() {
+        renewForOneLength();
+        nanos.addAndGet(LENGTH.toNanos() / 5);
+        doAnswer(call -> {
+                    nanos.addAndGet(LENGTH.toNanos() / 2);
+                    return call.callRealMethod();
+                })
+                .when(store)
+                .renew("abc.1", LENGTH);
+
+        lease.renew();
+
+        assertThat(lease.isHeld()).isTrue();
+        assertThat(lease.isSteady()).isFalse();
+    }
+
+    @Test
+    void nodeWhoseLeaseWasEndedGoesOnAsAnotherWorker() {
+        int before = told.get();
+        store.release("abc.1");
+
+        lease.renew();
+
+        assertThat(lease.worker()).isEqualTo("abc.2");
+        assertThat(lease.isHeldBy("abc.1")).isFalse();
+        assertThat(store.workers()).containsExactly("abc.2");
+        assertThat(told).hasValueGreaterThan(before);
+    }
+
+    @Test
+    void processThatWasPausedFindsItsLeaseOverAtItsFirstQuestion() {
+        nanos.set(LENGTH.toNanos());
+
+        assertThat(lease.isHeld()).isFalse();
+        assertThat(lease.worker()).isNull();
+    }
+
+    @Test
+    void registrationWhoseAnswerGotLostHoldsNothingUp() {
+        store.release("abc.1");
+        flaky.set(Line.ANSWERS_LOST, "register"::equals);
+        renewForOneLength();
+        assertThat(lease.isHeld()).isFalse();
+        assertThat(store.workers()).hasSizeGreaterThan(1);
+
+        flaky.set(Line.WHOLE);
+        lease.renew();
+
+        assertThat(lease.isHeld()).isTrue();
+        assertThat(store.workers()).contains(lease.worker());
+    }
+
+    @Test
+    void releaseEndsTheRegistration() {
+        lease.release();
+
+        assertThat(lease.isHeld()).isFalse();
+        assertThat(store.workers()).isEmpty();
+    }
+
+    @Test
+    void aFailedRenewalIsRepeatedBeforeTheNextRegularOne() {
+        flaky.set(Line.CUT);
+        for (int tick = 1; tick <= 19; tick++) {
+            nanos.addAndGet(LENGTH.toNanos() / 30);
+            lease.tick();
+        }
+        flaky.set(Line.WHOLE);
+
+        lease.tick();
+        nanos.addAndGet(LENGTH.toNanos() / 5);
+
+        assertThat(lease.isHeld()).isTrue();
+    }
+}

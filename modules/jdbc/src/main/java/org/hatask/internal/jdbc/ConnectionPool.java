@@ -1,0 +1,153 @@
+package org.hatask.internal.jdbc;
+
+import java.sql.SQLException;
+import java.sql.SQLTransientConnectionException;
+import java.time.Duration;
+import java.util.Deque;
+import java.util.concurrent.ConcurrentLinkedDeque;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+
+/**
+ * A few of HA Task's own connections for one purpose. Each purpose has its own pool, so that it never waits for another purpose or for
+ * the application. Connections are opened on demand. Thread-safe; the pool has no thread of its own.
+ */
+public final class ConnectionPool implements AutoCloseable {
+
+    private static final Duration VALIDATE_AFTER = Duration.ofSeconds(1);
+    private static final Duration CLOSE_SPARE_AFTER = Duration.ofSeconds(30);
+
+    private final ConnectionSource source;
+    private final int size;
+    private final Kind kind;
+    private final LongSupplier nanoTime;
+    private final Semaphore permits;
+
+    /** The most recently used connection is first. */
+    private final Deque<Idle> idle = new ConcurrentLinkedDeque<>();
+
+    private volatile boolean closed;
+
+    private record Idle(OwnConnection connection, long sinceNanos) {}
+
+    /** What the pool does if its connections are borrowed from the application's pool. */
+    public enum Kind {
+        /** Uses one connection and keeps it, because the application's pool may be exhausted when it is needed again. */
+        RESERVED,
+        /** Returns each connection after use. */
+        ON_DEMAND
+    }
+
+    /** @param size the largest number of connections */
+    public ConnectionPool(ConnectionSource source, int size, Kind kind) {
+        this(source, size, kind, System::nanoTime);
+    }
+
+    ConnectionPool(ConnectionSource source, int size, Kind kind, LongSupplier nanoTime) {
+        this.source = source;
+        this.size = size;
+        this.kind = kind;
+        this.nanoTime = nanoTime;
+        this.permits = new Semaphore(size, true);
+    }
+
+    /**
+     * Runs the callback on a connection. After a failure that may be the connection's fault, the pool discards all its idle connections
+     * too: a failover breaks all of them, or makes all of them read-only.
+     *
+     * @param timeout limits the wait for a free connection, and each wait for the database's answer
+     */
+    public <T> T execute(Duration timeout, SqlCallback<T> callback) throws SQLException {
+        int needed = kind == Kind.RESERVED && source.borrows() ? size : 1;
+        OwnConnection connection = acquire(needed, timeout);
+        boolean reusable = false;
+        try {
+            connection.setNetworkTimeout(timeout);
+            T result = callback.run(connection);
+            reusable = true;
+            return result;
+        } catch (SQLException e) {
+            reusable = SqlStates.isRolledBack(e) || SqlStates.isCausedByValues(e) || SqlStates.isStatementTimeout(e);
+            throw e;
+        } finally {
+            try {
+                release(connection, reusable && !connection.isClosed());
+            } finally {
+                permits.release(needed);
+            }
+        }
+    }
+
+    private OwnConnection acquire(int needed, Duration timeout) throws SQLException {
+        // A task that was interrupted earlier must still be able to clean up.
+        boolean interrupted = Thread.interrupted();
+        try {
+            if (!permits.tryAcquire(needed, timeout.toNanos(), TimeUnit.NANOSECONDS)) {
+                throw new SQLTransientConnectionException(
+                        "HA Task's connections for this purpose (" + size + ") were all busy for " + timeout.toSeconds()
+                                + "s",
+                        "08001");
+            }
+            try {
+                return idleOrNew();
+            } catch (SQLException | InterruptedException | RuntimeException | Error e) {
+                permits.release(needed);
+                throw e;
+            }
+        } catch (InterruptedException e) {
+            interrupted = true;
+            throw new SQLTransientConnectionException(
+                    "The thread was interrupted while it waited for a connection", "08001", e);
+        } finally {
+            if (interrupted) {
+                Thread.currentThread().interrupt();
+            }
+        }
+    }
+
+    private OwnConnection idleOrNew() throws SQLException, InterruptedException {
+        Idle newest = idle.pollFirst();
+        if (newest == null) {
+            return source.open();
+        }
+        if (isIdleFor(newest, VALIDATE_AFTER) && !newest.connection().isValid()) {
+            release(newest.connection(), false);
+            return source.open();
+        }
+        return newest.connection();
+    }
+
+    private void release(OwnConnection connection, boolean reusable) {
+        if (!reusable) {
+            connection.discard();
+            for (Idle other = idle.poll(); other != null; other = idle.poll()) {
+                other.connection().discard();
+            }
+        } else if (source.borrows() && (kind == Kind.ON_DEMAND || !idle.isEmpty())) {
+            connection.close();
+        } else {
+            idle.addFirst(new Idle(connection, nanoTime.getAsLong()));
+            closeSpare();
+        }
+    }
+
+    private void closeSpare() {
+        for (Idle spare : idle) {
+            if ((closed || isIdleFor(spare, CLOSE_SPARE_AFTER)) && idle.remove(spare)) {
+                spare.connection().close();
+            }
+        }
+    }
+
+    private boolean isIdleFor(Idle connection, Duration duration) {
+        return nanoTime.getAsLong() - connection.sinceNanos() >= duration.toNanos();
+    }
+
+    /** Closes the connections. A later call, for example from a bean that is being destroyed, opens a connection and closes it again. */
+    @Override
+    public void close() {
+        closed = true;
+        closeSpare();
+    }
+}

@@ -1,0 +1,117 @@
+package org.hatask.internal.jdbc;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.SQLTimeoutException;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import javax.sql.DataSource;
+import org.hatask.internal.supervision.EngineThreads;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.util.ClassUtils;
+
+/**
+ * Opens HA Task's own connections to the database of an application's data source. If the data source is a HikariCP pool, the
+ * connections are opened with the pool's settings and do not count towards its size. The settings of other data sources are unknown,
+ * so their connections are borrowed. Thread-safe.
+ */
+public final class ConnectionSource {
+
+    private static final Logger log = LoggerFactory.getLogger(ConnectionSource.class);
+
+    private static final boolean HIKARI_PRESENT =
+            ClassUtils.isPresent("com.zaxxer.hikari.util.Credentials", ConnectionSource.class.getClassLoader());
+
+    private static final Duration OPEN_TIMEOUT = Duration.ofSeconds(10);
+
+    private final DataSource dataSource;
+    private final String name;
+
+    /** Chosen when the first connection is opened. Threads that choose at the same time get the same result. */
+    private volatile @Nullable Route route;
+
+    /** @param hikari null if connections are borrowed from the data source */
+    private record Route(@Nullable HikariConnector hikari) {}
+
+    /** @param name of the data source, for messages */
+    public ConnectionSource(DataSource dataSource, String name) {
+        this.dataSource = dataSource;
+        this.name = name;
+    }
+
+    /**
+     * Opens a connection on a new thread. That bounds the wait for a server that hangs, and it hides the caller's transaction and routing
+     * key from the data source.
+     */
+    OwnConnection open() throws SQLException, InterruptedException {
+        CompletableFuture<OwnConnection> opened = new CompletableFuture<>();
+        EngineThreads.create("ha-jdbc-connect", () -> openInto(opened)).start();
+        try {
+            return opened.get(OPEN_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS);
+        } catch (ExecutionException e) {
+            throw e.getCause() instanceof SQLException refused
+                    ? refused
+                    : new SQLException("Opening a connection failed: " + e.getCause(), "08001", e.getCause());
+        } catch (TimeoutException e) {
+            opened.thenAccept(OwnConnection::close);
+            throw new SQLTimeoutException(
+                    "Data source " + name + " gave no connection within " + OPEN_TIMEOUT.toSeconds() + "s", "08001");
+        } catch (InterruptedException e) {
+            opened.thenAccept(OwnConnection::close);
+            throw e;
+        }
+    }
+
+    private void openInto(CompletableFuture<OwnConnection> opened) {
+        try {
+            HikariConnector hikari = route().hikari();
+            opened.complete(OwnConnection.of(hikari == null ? dataSource.getConnection() : hikari.open()));
+        } catch (SQLException | RuntimeException | Error e) {
+            opened.completeExceptionally(e);
+        }
+    }
+
+    private Route route() throws SQLException {
+        Route known = route;
+        if (known != null && (known.hikari() == null || known.hikari().isBehind(dataSource))) {
+            return known;
+        }
+        HikariConnector hikari = HIKARI_PRESENT ? HikariConnector.of(dataSource) : null;
+        if (hikari == null || !hikari.isPool(dataSource) && !reachesSameTables(hikari)) {
+            log.info(
+                    "HA Task cannot open connections with the settings of data source {} ({}), so it borrows them and keeps up to three."
+                            + " If the data source is a pool, add three connections to its size",
+                    name,
+                    dataSource.getClass().getName());
+            hikari = null;
+        }
+        known = new Route(hikari);
+        route = known;
+        return known;
+    }
+
+    /** Compares a wrapped connection with a direct one, because a wrapper may switch the schema. */
+    private boolean reachesSameTables(HikariConnector hikari) throws SQLException {
+        try (Connection wrapped = dataSource.getConnection();
+                Connection direct = hikari.open()) {
+            return location(wrapped).equals(location(direct));
+        }
+    }
+
+    private static List<@Nullable String> location(Connection connection) throws SQLException {
+        return Arrays.asList(connection.getMetaData().getURL(), connection.getCatalog(), connection.getSchema());
+    }
+
+    /** Returns whether connections are borrowed from the application's pool. False before the first one is open. */
+    public boolean borrows() {
+        Route known = route;
+        return known != null && known.hikari() == null;
+    }
+}

@@ -1,0 +1,190 @@
+package org.hatask.internal.jdbc;
+
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.SQLFeatureNotSupportedException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A connection that only HA Task uses. It is in auto-commit mode between transactions. No method leaves a change in the server's
+ * session, because a proxy such as PgBouncer hands that session to the application next. For one thread at a time.
+ */
+public final class OwnConnection {
+
+    private static final Logger log = LoggerFactory.getLogger(OwnConnection.class);
+
+    private static final int VALIDATION_SECONDS = 2;
+
+    /** Shorter than the default lease of a worker, so that its locks are gone when its tasks are taken over. */
+    private static final int IDLE_SECONDS = 10;
+
+    private final Connection connection;
+    private final Database database;
+
+    /** Restores the driver's settings, last change first, before a borrowed connection returns to its pool. */
+    private final Deque<Undo> changes = new ArrayDeque<>();
+
+    private boolean readCommitted;
+    private long waitTimeoutSeconds;
+    private boolean supportsNetworkTimeout = true;
+
+    private interface Undo {
+        void run() throws SQLException;
+    }
+
+    private OwnConnection(Connection connection, Database database) {
+        this.connection = connection;
+        this.database = database;
+    }
+
+    /** Takes ownership of the connection, and closes it on failure. */
+    static OwnConnection of(Connection connection) throws SQLException {
+        try {
+            OwnConnection own = new OwnConnection(connection, Database.of(connection));
+            own.prepare();
+            return own;
+        } catch (SQLException | RuntimeException e) {
+            connection.close();
+            throw e;
+        }
+    }
+
+    private void prepare() throws SQLException {
+        if (!connection.getAutoCommit()) {
+            connection.setAutoCommit(true);
+            changes.push(() -> connection.setAutoCommit(false));
+        }
+        if (database == Database.MYSQL) {
+            try (Statement statement = connection.createStatement();
+                    ResultSet row = statement.executeQuery("SELECT @@wait_timeout")) {
+                row.next();
+                waitTimeoutSeconds = row.getLong(1);
+            }
+        }
+        int isolation = connection.getTransactionIsolation();
+        readCommitted = isolation == Connection.TRANSACTION_READ_COMMITTED;
+        if (!readCommitted && database == Database.H2) {
+            // H2 has no isolation level for a single transaction, and no proxy that shares its sessions.
+            connection.setTransactionIsolation(Connection.TRANSACTION_READ_COMMITTED);
+            changes.push(() -> connection.setTransactionIsolation(isolation));
+            readCommitted = true;
+        }
+        try {
+            int timeout = connection.getNetworkTimeout();
+            connection.setNetworkTimeout(Runnable::run, timeout);
+            changes.push(() -> connection.setNetworkTimeout(Runnable::run, timeout));
+        } catch (SQLFeatureNotSupportedException | AbstractMethodError e) {
+            log.debug("The JDBC driver does not support a network timeout", e);
+            supportsNetworkTimeout = false;
+        }
+    }
+
+    public Connection jdbc() {
+        return connection;
+    }
+
+    public Database database() {
+        return database;
+    }
+
+    /** Whether a statement outside a transaction runs at READ COMMITTED. */
+    public boolean isReadCommitted() {
+        return readCommitted;
+    }
+
+    /**
+     * Runs the callback in one transaction at READ COMMITTED, and rolls back if the callback or the commit fails. If this process freezes
+     * during the transaction, the database closes the connection after {@value #IDLE_SECONDS} seconds and so releases its locks.
+     */
+    public <T> T inTransaction(SqlCallback<T> callback) throws SQLException {
+        connection.setAutoCommit(false);
+        T result;
+        try {
+            if (database == Database.MYSQL) {
+                // MySQL has no such timeout for one transaction, so it is restored afterwards.
+                execute("SET wait_timeout = " + IDLE_SECONDS);
+            }
+            if (!readCommitted) {
+                execute("SET TRANSACTION ISOLATION LEVEL READ COMMITTED");
+            }
+            if (database == Database.POSTGRESQL) {
+                execute("SET LOCAL idle_in_transaction_session_timeout = '" + IDLE_SECONDS + "s'");
+            }
+            result = callback.run(this);
+            connection.commit();
+        } catch (SQLException | RuntimeException | Error e) {
+            try {
+                connection.rollback();
+                finishTransaction();
+            } catch (SQLException broken) {
+                e.addSuppressed(broken);
+                discard();
+            }
+            throw e;
+        }
+        finishTransaction();
+        return result;
+    }
+
+    private void finishTransaction() throws SQLException {
+        connection.setAutoCommit(true);
+        if (database == Database.MYSQL) {
+            execute("SET wait_timeout = " + waitTimeoutSeconds);
+        }
+    }
+
+    private void execute(String sql) throws SQLException {
+        try (Statement statement = connection.createStatement()) {
+            statement.execute(sql);
+        }
+    }
+
+    void setNetworkTimeout(Duration timeout) throws SQLException {
+        if (supportsNetworkTimeout) {
+            connection.setNetworkTimeout(Runnable::run, Math.toIntExact(timeout.toMillis()));
+        }
+    }
+
+    /** Checks the connection with a round trip. */
+    boolean isValid() {
+        try {
+            return connection.isValid(VALIDATION_SECONDS);
+        } catch (SQLException e) {
+            return false;
+        }
+    }
+
+    boolean isClosed() {
+        try {
+            return connection.isClosed();
+        } catch (SQLException e) {
+            return true;
+        }
+    }
+
+    /** Closes the physical connection, so that a pool from which it was borrowed does not hand it out again. */
+    void discard() {
+        try {
+            connection.abort(Runnable::run);
+        } catch (SQLException | RuntimeException | AbstractMethodError e) {
+            log.debug("Aborting a connection failed", e);
+        }
+        close();
+    }
+
+    void close() {
+        try (connection) {
+            while (!changes.isEmpty()) {
+                changes.pop().run();
+            }
+        } catch (SQLException | RuntimeException e) {
+            log.debug("Closing a connection failed", e);
+        }
+    }
+}

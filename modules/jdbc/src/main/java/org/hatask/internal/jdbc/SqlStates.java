@@ -1,0 +1,49 @@
+package org.hatask.internal.jdbc;
+
+import java.sql.SQLException;
+import java.sql.SQLTimeoutException;
+import java.util.Set;
+
+/** Classifies the errors of the supported databases. */
+public final class SqlStates {
+
+    /** PostgreSQL's state, MySQL's, and H2's three. */
+    private static final Set<String> MISSING_TABLE = Set.of("42P01", "42S02", "42S03", "42S04");
+
+    /** MySQL and MariaDB report a read-only server with a general state and one of these codes. */
+    private static final Set<Integer> READ_ONLY_CODES = Set.of(1290, 1836);
+
+    private SqlStates() {}
+
+    /** Whether the database rolled the transaction back after a deadlock or a serialization failure. It may be repeated. */
+    public static boolean isRolledBack(SQLException e) {
+        return hasClass(e, "40");
+    }
+
+    /** Whether a table or column is missing, or the user has no right to access it. */
+    public static boolean isAboutTables(SQLException e) {
+        return hasClass(e, "42");
+    }
+
+    /** Whether the session or the server refused a write because it is read-only. Nothing was written. */
+    public static boolean isReadOnly(SQLException e) {
+        return "25006".equals(e.getSQLState()) || READ_ONLY_CODES.contains(e.getErrorCode());
+    }
+
+    static boolean isMissingTable(SQLException e) {
+        return e.getSQLState() != null && MISSING_TABLE.contains(e.getSQLState());
+    }
+
+    /** Whether the database cancelled a statement that ran or waited for too long. The connection is intact. */
+    static boolean isStatementTimeout(SQLException e) {
+        return e instanceof SQLTimeoutException || "57014".equals(e.getSQLState()) || "55P03".equals(e.getSQLState());
+    }
+
+    static boolean isCausedByValues(SQLException e) {
+        return hasClass(e, "22") || hasClass(e, "23");
+    }
+
+    private static boolean hasClass(SQLException e, String stateClass) {
+        return e.getSQLState() != null && e.getSQLState().startsWith(stateClass);
+    }
+}

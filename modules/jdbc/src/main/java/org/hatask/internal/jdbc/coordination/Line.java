@@ -1,0 +1,16 @@
+package org.hatask.internal.jdbc.coordination;
+
+import java.sql.SQLException;
+import java.util.concurrent.CompletableFuture;
+
+/** The way to the database. */
+interface Line {
+
+    /** Has one statement carried out, after all before it; the future fails when nobody knows whether it was. */
+    <T> CompletableFuture<T> ask(Question<T> question);
+
+    /** One call of one method. */
+    interface Question<T> {
+        T to(Tables tables) throws SQLException;
+    }
+}

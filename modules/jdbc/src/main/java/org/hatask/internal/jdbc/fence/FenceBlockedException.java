@@ -1,0 +1,21 @@
+package org.hatask.internal.jdbc.fence;
+
+import org.hatask.HaException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Thrown by {@link JdbcFence} when another transaction keeps the fence locked and cannot be ended. The caller's transaction
+ * cannot commit, so it writes nothing. The call may be repeated later.
+ */
+public class FenceBlockedException extends HaException {
+
+    /**
+     * Creates the exception.
+     *
+     * @param problem the fence, the caller's epoch and the cause
+     * @param cure the remedy
+     */
+    public FenceBlockedException(String problem, String cure, @Nullable Throwable cause) {
+        super(problem, cure, cause);
+    }
+}

@@ -1,0 +1,497 @@
+package org.hatask.internal.jdbc.fence;
+
+import java.sql.PreparedStatement;
+import java.sql.SQLException;
+import java.sql.SQLTimeoutException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import org.hatask.internal.jdbc.ConnectionPool;
+import org.hatask.internal.jdbc.ConnectionSource;
+import org.hatask.internal.jdbc.OwnConnection;
+import org.hatask.internal.jdbc.fence.LockState.Held;
+import org.hatask.internal.jdbc.fence.LockState.Writer;
+import org.hatask.internal.supervision.EngineThreads;
+import org.hatask.internal.supervision.GuardedScheduler;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Tracks this node's writers of each fence, and acts when they wait for a lock that no writer of this node holds.
+ *
+ * <p>Writers queue in the database and not in this class, so the database's deadlock detection and the transaction's timeout apply.
+ * A fence is <em>stalled</em> while it has waiters and no local holder of their epoch. A stalled fence is inspected on a connection
+ * of HA Task's own, which ends the transaction of a former master. If the lock stays held, the fence is <em>blocked</em>: its waiters are
+ * cancelled and new callers are rejected, because each of them occupies a connection of the application's pool.
+ *
+ * <p>Time is counted in ticks, so that a pause of this process does not count as waiting. The monitor of this object guards all
+ * state, and is never held during a database call. The threads exist only while writers wait or a fence is blocked.
+ */
+final class FenceWatch {
+
+    /** The length of a tick in production. */
+    static final Duration TICK = Duration.ofMillis(100);
+
+    private static final Duration NETWORK_TIMEOUT = Duration.ofSeconds(10);
+
+    private static final int INSPECT_AFTER_TICKS = 5;
+    private static final int BLOCKED_AFTER_TICKS = 10;
+    private static final int UNANSWERED_AFTER_TICKS = 20;
+    private static final int LONGEST_WAIT_TICKS = 50;
+    private static final int FORGET_AFTER_TICKS = 600;
+
+    /** How many callers may wait for blocked fences on this node. A waiter proceeds as soon as the lock is released. */
+    private static final int MAX_BLOCKED_WAITERS = 2;
+
+    /** H2 gives up after two seconds by default, and leaves the transaction intact. */
+    private static final int H2_LOCK_TIMEOUT = 50200;
+
+    private static final Logger log = LoggerFactory.getLogger(JdbcFence.class);
+
+    private final ConnectionSource source;
+    private final String table;
+    private final Duration tick;
+    private final Map<String, Fence> fences = new HashMap<>();
+
+    /** One thread ticks while the other inspects. */
+    private final ScheduledThreadPoolExecutor threads =
+            new GuardedScheduler(2, work -> EngineThreads.create("ha-fence-watch", work));
+
+    private boolean ticking;
+    private boolean inspecting;
+
+    /** Holds the connection for inspections, which stays open only while a fence needs them. */
+    private @Nullable ConnectionPool pool;
+
+    FenceWatch(ConnectionSource source, String table, Duration tick) {
+        this.source = source;
+        this.table = table;
+        this.tick = tick;
+        threads.setKeepAliveTime(1, TimeUnit.SECONDS);
+        threads.allowCoreThreadTimeOut(true);
+    }
+
+    /**
+     * Opens and closes one connection in the background. If a wrapper hides the pool, opening the first connection needs a free pooled
+     * connection, and there may be none when a fence is stalled.
+     */
+    void prepare() {
+        threads.execute(() -> {
+            try (ConnectionPool first = new ConnectionPool(source, 1, ConnectionPool.Kind.ON_DEMAND)) {
+                first.execute(NETWORK_TIMEOUT, OwnConnection::database);
+            } catch (SQLException e) {
+                log.debug("Opening a connection to the fence table {} failed", table, e);
+            }
+        });
+    }
+
+    /**
+     * Registers a writer that is about to take the lock. The caller must call {@link Waiter#leave} when its statements have returned.
+     *
+     * @param durable whether the writer is a durable task. Such a writer is never rejected: the task would fail permanently, and
+     *     {@code ha.durable.concurrency} already limits the connections of durable tasks
+     * @throws FenceBlockedException if the fence is blocked and enough callers already wait
+     */
+    synchronized Waiter enter(String name, long epoch, boolean durable) {
+        Fence fence = fences.computeIfAbsent(name, Fence::new);
+        fence.idleTicks = 0;
+        Held blocked = fence.blocked;
+        if (blocked != null && !durable && (fence.hasDirectWaiter() || blockedWaiters() >= MAX_BLOCKED_WAITERS)) {
+            throw blockedException(name, epoch, blocked, null);
+        }
+        Waiter waiter = new Waiter(fence, epoch, durable);
+        fence.waiters.add(waiter);
+        fence.updateEpoch();
+        if (!ticking) {
+            scheduleTick();
+        }
+        return waiter;
+    }
+
+    private long blockedWaiters() {
+        return fences.values().stream()
+                .filter(fence -> fence.blocked != null && fence.hasDirectWaiter())
+                .count();
+    }
+
+    private void scheduleTick() {
+        threads.schedule(this::tick, tick.toNanos(), TimeUnit.NANOSECONDS);
+        ticking = true;
+    }
+
+    private void tick() {
+        try {
+            advance().forEach(Waiter::cancel);
+        } catch (RuntimeException | Error e) {
+            log.error("Checking the writers of the fence table {} failed; the check is repeated", table, e);
+        } finally {
+            ConnectionPool unused = finishTick();
+            if (unused != null) {
+                unused.close();
+            }
+        }
+    }
+
+    /** Schedules the next tick if one is needed, and returns the pool if no fence needs it any longer. */
+    private synchronized @Nullable ConnectionPool finishTick() {
+        ticking = false;
+        if (fences.values().stream().anyMatch(fence -> !fence.waiters.isEmpty() || fence.blocked != null)) {
+            scheduleTick();
+        }
+        if (fences.values().stream().anyMatch(this::needsInspection)) {
+            return null;
+        }
+        ConnectionPool unused = pool;
+        pool = null;
+        return unused;
+    }
+
+    /** Counts one tick, starts the inspections that are due, and returns the waiters whose statements must be cancelled. */
+    private synchronized List<Waiter> advance() {
+        Map<Fence, Long> due = new HashMap<>();
+        List<Waiter> rejected = new ArrayList<>();
+        for (Fence fence : List.copyOf(fences.values())) {
+            if (!fence.isStalled()) {
+                progress(fence);
+                continue;
+            }
+            fence.stalledTicks++;
+            if (fence.waiters.isEmpty() && ++fence.idleTicks >= FORGET_AFTER_TICKS) {
+                fence.blocked = null;
+                removeIfUnused(fence);
+                continue;
+            }
+            // If the inspection must borrow its connection, the waiters themselves may have taken the last one.
+            if (fence.blocked == null && ++fence.unansweredTicks >= UNANSWERED_AFTER_TICKS && source.borrows()) {
+                block(fence, new Held(Held.UNKNOWN, "no connection was available to inspect it", Held.END_IT));
+            }
+            if (fence.blocked == null
+                    ? fence.stalledTicks >= INSPECT_AFTER_TICKS
+                    : fence.stalledTicks % INSPECT_AFTER_TICKS == 0) {
+                due.put(fence, fence.epoch);
+            }
+            for (Waiter waiter : fence.waiters) {
+                if (fence.blocked != null && ++waiter.blockedTicks >= LONGEST_WAIT_TICKS) {
+                    waiter.reject(fence.blocked);
+                }
+                if (waiter.rejection != null) {
+                    rejected.add(waiter);
+                }
+            }
+        }
+        if (!due.isEmpty() && !inspecting) {
+            ConnectionPool open = pool != null ? pool : new ConnectionPool(source, 1, ConnectionPool.Kind.ON_DEMAND);
+            pool = open;
+            threads.execute(() -> inspect(open, due));
+            inspecting = true;
+        }
+        return rejected;
+    }
+
+    /** @param due the fences, each with the epoch that waits for it */
+    private void inspect(ConnectionPool connections, Map<Fence, Long> due) {
+        try {
+            for (Fence fence : List.copyOf(due.keySet())) {
+                long epoch = Objects.requireNonNull(due.get(fence));
+                LockState state = connections.execute(
+                        NETWORK_TIMEOUT,
+                        own -> needsInspection(fence)
+                                ? new FenceLock(own.jdbc(), own.database(), table, fence.name).inspect(epoch)
+                                : new LockState.Free());
+                record(fence, state);
+                due.remove(fence);
+            }
+        } catch (SQLException | RuntimeException | Error e) {
+            log.debug("Inspecting the locks of the fence table {} failed", table, e);
+            Held unknown = new Held(Held.UNKNOWN, "inspecting it failed (" + e + ")", Held.END_IT);
+            due.keySet().forEach(fence -> record(fence, unknown));
+        } finally {
+            synchronized (this) {
+                inspecting = false;
+            }
+        }
+    }
+
+    private synchronized boolean needsInspection(Fence fence) {
+        return fence.isStalled() && fence.stalledTicks >= INSPECT_AFTER_TICKS;
+    }
+
+    private synchronized void record(Fence fence, LockState state) {
+        fence.unansweredTicks = 0;
+        if (state instanceof LockState.Ended ended) {
+            for (Writer writer : ended.writers()) {
+                if (fence.ended.add(writer)) {
+                    log.warn(
+                            "Fence '{}' was locked by a former master with epoch {} while epoch {} waited. Its database session {}"
+                                    + " was ended, and its transaction is rolled back",
+                            fence.name,
+                            writer.epoch(),
+                            fence.epoch,
+                            writer.session());
+                    // Other frozen writers may be queued behind this one, so the inspections continue without a pause.
+                    fence.stalledTicks = Math.min(fence.stalledTicks, INSPECT_AFTER_TICKS);
+                }
+            }
+        }
+        if (!needsInspection(fence)) {
+            return;
+        }
+        if (state instanceof LockState.Free || (state instanceof Held held && fence.hasNewCommit(held.passes()))) {
+            progress(fence);
+            removeIfUnused(fence);
+        } else if (++fence.heldInspections > 1 && fence.stalledTicks >= BLOCKED_AFTER_TICKS) {
+            // One result is not enough: after a pause of the database, the lock may belong to a waiter of this node.
+            block(
+                    fence,
+                    state instanceof Held held
+                            ? held
+                            : new Held(Held.UNKNOWN, "the database is still rolling it back", "Try again later."));
+        }
+    }
+
+    private void block(Fence fence, Held held) {
+        if (fence.blocked == null) {
+            boolean keepFirst = blockedWaiters() < MAX_BLOCKED_WAITERS;
+            for (Waiter waiter : fence.waiters) {
+                if (keepFirst && !waiter.durable) {
+                    keepFirst = false;
+                } else {
+                    waiter.reject(held);
+                }
+            }
+            log.warn(
+                    "Fence '{}' in table {} is blocked for epoch {} by another transaction, which was not ended: {}. Until the lock"
+                            + " is released, calls fail with FenceBlockedException and durable tasks wait. {}",
+                    fence.name,
+                    table,
+                    fence.epoch,
+                    held.reason(),
+                    held.remedy());
+        }
+        fence.blocked = held;
+    }
+
+    private void progress(Fence fence) {
+        if (fence.blocked != null) {
+            log.info("Fence '{}' is no longer blocked", fence.name);
+            notifyAll();
+        }
+        fence.blocked = null;
+        fence.stalledTicks = 0;
+        fence.unansweredTicks = 0;
+        fence.heldInspections = 0;
+        fence.ended.clear();
+    }
+
+    private void removeIfUnused(Fence fence) {
+        if (fence.waiters.isEmpty() && fence.holders.isEmpty() && fence.blocked == null) {
+            fences.remove(fence.name, fence);
+        }
+    }
+
+    private FenceBlockedException blockedException(String name, long epoch, Held held, @Nullable Throwable cause) {
+        return new FenceBlockedException(
+                "Fence '" + name + "' in table " + table + " is blocked for epoch " + epoch
+                        + " by another transaction, which was not ended: " + held.reason()
+                        + ". The calling transaction writes nothing.",
+                held.remedy(),
+                cause);
+    }
+
+    /** The local writers of one fence. */
+    private static final class Fence {
+
+        final String name;
+        final List<Waiter> waiters = new ArrayList<>();
+        final List<Waiter> holders = new ArrayList<>();
+        final Set<Writer> ended = new HashSet<>();
+
+        /** The highest epoch of the waiters, or of the last waiter if none is left. */
+        long epoch;
+
+        @Nullable
+        Long passes;
+
+        @Nullable
+        Held blocked;
+
+        @Nullable
+        Waiter creator;
+
+        int stalledTicks;
+        int unansweredTicks;
+        int heldInspections;
+        int idleTicks;
+
+        Fence(String name) {
+            this.name = name;
+        }
+
+        void updateEpoch() {
+            epoch = waiters.stream().mapToLong(waiter -> waiter.epoch).max().orElse(epoch);
+        }
+
+        boolean isStalled() {
+            return blocked != null || (!waiters.isEmpty() && holders.stream().allMatch(holder -> holder.epoch < epoch));
+        }
+
+        boolean hasDirectWaiter() {
+            return waiters.stream().anyMatch(waiter -> !waiter.durable && waiter.rejection == null);
+        }
+
+        /** Returns whether a writer has committed since the last inspection: the fence is then busy, not blocked. */
+        boolean hasNewCommit(long passesNow) {
+            if (passesNow == Held.UNKNOWN) {
+                return false;
+            }
+            Long before = passes;
+            passes = passesNow;
+            return before != null && before != passesNow;
+        }
+    }
+
+    /** One call of {@code pass}. Used by the caller's thread, unless a method says otherwise. */
+    final class Waiter {
+
+        private final Fence fence;
+        private final long epoch;
+        private final boolean durable;
+        private int blockedTicks;
+        private volatile @Nullable Held rejection;
+
+        /** Guarded by this waiter's monitor. */
+        private @Nullable Statement statement;
+
+        private Waiter(Fence fence, long epoch, boolean durable) {
+            this.fence = fence;
+            this.epoch = epoch;
+            this.durable = durable;
+        }
+
+        /**
+         * Waits while another local writer tries to insert the row. If several inserts wait for an uncommitted row and that row is
+         * rolled back, InnoDB aborts all but one of them as a deadlock.
+         */
+        void awaitTurnToCreate() {
+            synchronized (FenceWatch.this) {
+                awaitWhile(() -> fence.creator != null && fence.creator != this && fence.isStalled());
+                fence.creator = this;
+            }
+        }
+
+        /** Executes a statement that may wait for the row lock, and lets the watch cancel it. */
+        void execute(PreparedStatement locking) throws SQLException {
+            while (true) {
+                // A durable task waits here, where the database's lock timeout cannot fail it.
+                awaitWhile(() -> durable && fence.blocked != null);
+                setStatement(locking);
+                try {
+                    locking.execute();
+                    return;
+                } catch (SQLException e) {
+                    Held blocked = e instanceof SQLTimeoutException ? blocked() : null;
+                    if (blocked != null && durable && e.getErrorCode() == H2_LOCK_TIMEOUT) {
+                        continue;
+                    }
+                    if (blocked != null) {
+                        rejection = blocked;
+                    }
+                    throwIfRejected(e);
+                    throw e;
+                } finally {
+                    // Waits for a running cancel, which must not hit a later statement of this connection.
+                    setStatement(null);
+                }
+            }
+        }
+
+        private void awaitWhile(BooleanSupplier condition) {
+            synchronized (FenceWatch.this) {
+                try {
+                    while (rejection == null && condition.getAsBoolean()) {
+                        FenceWatch.this.wait();
+                    }
+                } catch (InterruptedException e) {
+                    Thread.currentThread().interrupt();
+                    rejection = new Held(Held.UNKNOWN, "the wait was interrupted", "Try again later.");
+                }
+                throwIfRejected(null);
+            }
+        }
+
+        /** Records that the transaction holds the lock, until {@link #release}. */
+        void acquired() {
+            synchronized (FenceWatch.this) {
+                throwIfRejected(null);
+                fence.holders.add(this);
+                progress(fence);
+            }
+        }
+
+        /** Records that the call no longer waits, with or without the lock. */
+        void leave() {
+            synchronized (FenceWatch.this) {
+                fence.waiters.remove(this);
+                fence.updateEpoch();
+                if (fence.creator == this) {
+                    fence.creator = null;
+                    FenceWatch.this.notifyAll();
+                }
+                removeIfUnused(fence);
+            }
+        }
+
+        /** Records that the transaction has ended. May be called on any thread. */
+        void release() {
+            synchronized (FenceWatch.this) {
+                fence.holders.remove(this);
+                removeIfUnused(fence);
+            }
+        }
+
+        private void reject(Held held) {
+            if (!durable && rejection == null) {
+                rejection = held;
+                FenceWatch.this.notifyAll();
+            }
+        }
+
+        private @Nullable Held blocked() {
+            synchronized (FenceWatch.this) {
+                return fence.blocked;
+            }
+        }
+
+        private void throwIfRejected(@Nullable Throwable cause) {
+            Held held = rejection;
+            if (held != null) {
+                throw blockedException(fence.name, epoch, held, cause);
+            }
+        }
+
+        private synchronized void setStatement(@Nullable Statement running) {
+            statement = running;
+        }
+
+        /** Called on every tick until the waiter has left, since a driver ignores a cancel that arrives before the statement. */
+        private synchronized void cancel() {
+            try {
+                if (statement != null) {
+                    statement.cancel();
+                }
+            } catch (SQLException e) {
+                log.debug("Cancelling a writer of fence '{}' failed", fence.name, e);
+            }
+        }
+    }
+}

@@ -1,0 +1,133 @@
+package org.hatask.internal.jdbc.fence;
+
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.ReentrantLock;
+import org.hatask.internal.cluster.FenceFloors;
+import org.hatask.internal.cluster.Partition;
+import org.hatask.internal.jdbc.ConnectionPool;
+import org.hatask.internal.jdbc.ConnectionSource;
+import org.hatask.internal.jdbc.OwnConnection;
+import org.hatask.internal.jdbc.fence.FenceWatch.Waiter;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Raises the fences of earlier application versions to their {@link FenceFloors}, once per process and fence name. This rejects a frozen
+ * node of such a version, and ends its transaction if it has already passed.
+ *
+ * <p>The rows are raised on a connection of HA Task's own and committed one by one. In the caller's transaction, their locks would hold up
+ * the current masters of other partitions. Thread-safe.
+ */
+final class FormerFences {
+
+    private static final Duration NETWORK_TIMEOUT = Duration.ofSeconds(30);
+    private static final int LOCK_WAIT_SECONDS = 10;
+
+    private final ConnectionSource source;
+    private final String table;
+    private final FenceWatch watch;
+    private final Map<String, FenceFloors> raised = new ConcurrentHashMap<>();
+    private final ReentrantLock raising = new ReentrantLock();
+
+    FormerFences(ConnectionSource source, String table, FenceWatch watch) {
+        this.source = source;
+        this.table = table;
+        this.watch = watch;
+    }
+
+    /**
+     * Returns when no former master can write behind a fence of this name.
+     *
+     * @param name the name of the fence, without a partition
+     * @param durable whether the caller is a durable task, which waits for a blocked fence instead of failing
+     */
+    void raise(String name, FenceFloors floors, boolean durable) throws SQLException {
+        if (floors.groups().isEmpty() || floors.equals(raised.get(name))) {
+            return;
+        }
+        lock(name, durable);
+        try (ConnectionPool pool = new ConnectionPool(source, 1, ConnectionPool.Kind.ON_DEMAND)) {
+            if (!floors.equals(raised.get(name))) {
+                pool.execute(NETWORK_TIMEOUT, own -> raiseRows(own, name, floors, durable));
+            }
+            raised.put(name, floors);
+        } finally {
+            raising.unlock();
+        }
+    }
+
+    private void lock(String name, boolean durable) {
+        try {
+            if (!raising.tryLock(durable ? Long.MAX_VALUE : LOCK_WAIT_SECONDS, TimeUnit.SECONDS)) {
+                throw notRaised(name, null);
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw notRaised(name, e);
+        }
+    }
+
+    private static FenceBlockedException notRaised(String name, @Nullable Throwable cause) {
+        return new FenceBlockedException(
+                "Fence '" + name + "' cannot be passed yet, because this node is still raising the fences of an earlier"
+                        + " version of the application. The calling transaction writes nothing.",
+                "Try again later.",
+                cause);
+    }
+
+    private boolean raiseRows(OwnConnection own, String name, FenceFloors floors, boolean durable) throws SQLException {
+        Map<String, Long> committed = committedEpochs(own, name);
+        Map<String, Long> rows = new TreeMap<>();
+        floors.groups().forEach((group, epochs) -> {
+            for (int number = 0; number < epochs.size(); number++) {
+                rows.put(group.isEmpty() ? name : name + "/" + new Partition(group, number), epochs.get(number));
+            }
+        });
+        for (Map.Entry<String, Long> row : rows.entrySet()) {
+            long floor = row.getValue();
+            if (row.getKey().length() <= JdbcFence.MAX_NAME_LENGTH
+                    && committed.getOrDefault(row.getKey(), -1L) < floor) {
+                raiseRow(own, row.getKey(), floor, durable);
+            }
+        }
+        return true;
+    }
+
+    /** Also creates a missing row, which a frozen node could otherwise create with its old epoch. */
+    private void raiseRow(OwnConnection own, String name, long floor, boolean durable) throws SQLException {
+        FenceLock lock = new FenceLock(own.jdbc(), own.database(), table, name);
+        Waiter waiter = watch.enter(name, floor, durable);
+        try {
+            own.inTransaction(same -> {
+                lock.create(waiter, floor);
+                return lock.raise(waiter, floor);
+            });
+        } finally {
+            waiter.leave();
+        }
+    }
+
+    /** Wildcards in the name do no harm: a row that this query does not find is raised again. */
+    private Map<String, Long> committedEpochs(OwnConnection own, String name) throws SQLException {
+        return own.inTransaction(same -> {
+            Map<String, Long> epochs = new HashMap<>();
+            try (PreparedStatement select =
+                    own.jdbc().prepareStatement("SELECT name, epoch FROM " + table + " WHERE name LIKE ?")) {
+                select.setString(1, name + "%");
+                try (ResultSet rows = select.executeQuery()) {
+                    while (rows.next()) {
+                        epochs.put(rows.getString(1), rows.getLong(2));
+                    }
+                }
+            }
+            return epochs;
+        });
+    }
+}

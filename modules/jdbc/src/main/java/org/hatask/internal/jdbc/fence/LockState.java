@@ -1,0 +1,38 @@
+package org.hatask.internal.jdbc.fence;
+
+import java.util.List;
+
+/** The result of one inspection of a fence's row lock. */
+sealed interface LockState {
+
+    /** No transaction holds the lock. */
+    record Free() implements LockState {}
+
+    /**
+     * The database was asked to end the transactions of former masters.
+     *
+     * @param writers not empty
+     */
+    record Ended(List<Writer> writers) implements LockState {}
+
+    /**
+     * A transaction holds the lock and was not ended.
+     *
+     * @param passes the committed value of the column, which changes when a writer commits; {@link #UNKNOWN} if there is none
+     * @param reason why the transaction was not ended, as a clause
+     * @param remedy a sentence for the operator
+     */
+    record Held(long passes, String reason, String remedy) implements LockState {
+
+        static final long UNKNOWN = -1;
+
+        static final String END_IT = "End the transaction that locks the row, or stop its process.";
+    }
+
+    /**
+     * An open transaction that has entered the fence.
+     *
+     * @param session the database's id of the session
+     */
+    record Writer(long session, long epoch) {}
+}

@@ -1,0 +1,184 @@
+package org.hatask.internal.jdbc.tasks;
+
+import java.sql.Connection;
+import java.sql.DatabaseMetaData;
+import java.sql.SQLException;
+import java.util.Map;
+import java.util.Objects;
+import javax.sql.DataSource;
+import org.hatask.TaskStoreException;
+import org.hatask.internal.durable.TransactionScope;
+import org.hatask.internal.jdbc.Database;
+import org.jspecify.annotations.Nullable;
+import org.springframework.jdbc.datasource.ConnectionHolder;
+import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.jdbc.datasource.DelegatingDataSource;
+import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
+import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
+import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+/**
+ * Runs statements in the application's transaction on the calling thread. Uses only the connection that a transaction manager has
+ * bound to the thread: it never borrows a connection, and never commits, rolls back or configures one. Thread-safe.
+ */
+final class ApplicationTransaction {
+
+    private final DataSource dataSource;
+    private final Connections connections;
+    private final JdbcStoreSettings settings;
+
+    /** Where the nodes poll for tasks. Read when first needed, always with the same result. */
+    private volatile @Nullable Location polled;
+
+    ApplicationTransaction(DataSource dataSource, Connections connections, JdbcStoreSettings settings) {
+        this.dataSource = withoutProxies(dataSource);
+        this.connections = connections;
+        this.settings = settings;
+    }
+
+    /** The transaction manager and the store may have been given different proxies of the same data source. */
+    private static DataSource withoutProxies(DataSource given) {
+        DataSource target =
+                given instanceof TransactionAwareDataSourceProxy || given instanceof LazyConnectionDataSourceProxy
+                        ? ((DelegatingDataSource) given).getTargetDataSource()
+                        : null;
+        return target == null ? given : withoutProxies(target);
+    }
+
+    /** Returns the open, writable transaction over the store's data source; null if the calling thread is in none. */
+    @Nullable
+    Joinable current() {
+        for (Map.Entry<Object, Object> bound :
+                TransactionSynchronizationManager.getResourceMap().entrySet()) {
+            if (bound.getKey() instanceof DataSource key
+                    && bound.getValue() instanceof ConnectionHolder holder
+                    && isOfStore(key, holder)
+                    && isOfTransaction(key, holder)
+                    && TransactionScope.isWritable(key)) {
+                return new Joinable(key, holder);
+            }
+        }
+        return null;
+    }
+
+    private boolean isOfStore(DataSource key, ConnectionHolder holder) {
+        // The second lookup resolves scoped and infrastructure proxies in the way that transaction managers do.
+        return withoutProxies(key) == dataSource || TransactionSynchronizationManager.getResource(dataSource) == holder;
+    }
+
+    /**
+     * {@code JdbcTemplate} also binds a connection, for example during a transaction over another data source, and nothing commits
+     * that connection. Such a holder is synchronized but has no active transaction. A holder of JPA or Hibernate is neither.
+     */
+    private static boolean isOfTransaction(DataSource key, ConnectionHolder holder) {
+        return !holder.isSynchronizedWithTransaction() || new ActiveTransactionProbe(key).isActive();
+    }
+
+    /** Reads the flag for an active transaction, which a holder exposes only to transaction managers. */
+    @SuppressWarnings("serial")
+    private static final class ActiveTransactionProbe extends DataSourceTransactionManager {
+
+        ActiveTransactionProbe(DataSource dataSource) {
+            super(dataSource);
+        }
+
+        boolean isActive() {
+            return isExistingTransaction(doGetTransaction());
+        }
+    }
+
+    /** A transaction that a submission can join. For the thread of the transaction. */
+    final class Joinable {
+
+        private final DataSource key;
+        private final ConnectionHolder holder;
+
+        private Joinable(DataSource key, ConnectionHolder holder) {
+            this.key = key;
+            this.holder = holder;
+        }
+
+        /** Runs the work in the transaction. After a failure the transaction cannot commit, even if the exception is caught. */
+        <T> T write(String task, Connections.Work<T> work) {
+            holder.requested();
+            try {
+                Statements statements = connections.statements(holder.getConnection());
+                if (isRouted()) {
+                    requirePolled(task, statements);
+                }
+                T result = work.in(statements);
+                TransactionScope.joined(key);
+                return result;
+            } catch (SQLException e) {
+                RuntimeException failure = connections.translate(e);
+                TransactionScope.preventCommit(failure);
+                throw failure;
+            } catch (RuntimeException e) {
+                TransactionScope.preventCommit(e);
+                throw e;
+            } finally {
+                holder.released();
+            }
+        }
+    }
+
+    private boolean isRouted() {
+        try {
+            return dataSource.isWrapperFor(AbstractRoutingDataSource.class);
+        } catch (SQLException e) {
+            return false; // Some data sources do not implement the method. A router does.
+        }
+    }
+
+    /** Checks the connection and not the routing key, which may have changed since the transaction got its connection. */
+    private void requirePolled(String task, Statements statements) throws SQLException {
+        Location expected = polled;
+        if (expected == null) {
+            expected = connections.once(this::locate);
+            polled = expected.schema() == null && connections.database() == Database.POSTGRESQL ? null : expected;
+        }
+        Location actual = locate(statements);
+        if (!actual.equals(expected)) {
+            throw new TaskStoreException(
+                    "Refused the submission of task " + task + ": the routing data source " + settings.dataSourceName()
+                            + " sends this transaction to " + actual + ", but the nodes poll only " + expected
+                            + ", so the task would never run. Submit it outside of this transaction, or set"
+                            + " ha.task-store.data-source to a data source that does not route; the task is then stored"
+                            + " after the commit.",
+                    null);
+        }
+    }
+
+    private Location locate(Statements statements) throws SQLException {
+        Connection connection = statements.connection();
+        DatabaseMetaData metaData = connection.getMetaData();
+        // Parameters and credentials do not identify a database, and must not appear in a message.
+        String url =
+                Objects.toString(metaData.getURL()).replaceFirst("[?;].*", "").replaceFirst("//.*@", "//");
+        if (statements.sql().database != Database.POSTGRESQL) {
+            return new Location(
+                    url, connection.getCatalog(), settings.table().contains(".") ? null : connection.getSchema());
+        }
+        // Different search paths can lead to the same table.
+        String schema = statements
+                .query(
+                        "SELECT relnamespace::regnamespace::text FROM pg_class WHERE oid = to_regclass(?)",
+                        parameters -> parameters.text(settings.table()),
+                        row -> row.getString(1))
+                .stream()
+                .findFirst()
+                .orElse(null);
+        return new Location(url, connection.getCatalog(), schema);
+    }
+
+    /** Identifies the task table that a connection writes to. */
+    private record Location(
+            String url, @Nullable String catalog, @Nullable String schema) {
+
+        @Override
+        public String toString() {
+            return url + " (database " + catalog + (schema == null ? "" : ", schema " + schema) + ")";
+        }
+    }
+}

@@ -1,0 +1,193 @@
+package org.hatask.internal.jdbc.tasks;
+
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.LongSupplier;
+import org.hatask.internal.durable.TaskCounts;
+import org.hatask.internal.jdbc.tasks.Encryption.Mode;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Walks through the tables in the order of their ids, one limited batch at a time. Counts the open tasks for which this node has no key,
+ * and encrypts rows with the current key if they have an older key or none.
+ *
+ * <p>During a transition, when the node accepts more than it writes, a pass covers both tables without a pause between batches. Otherwise
+ * no row needs rewriting, and the scan reads one batch of open tasks after each pause. The monitor guards the state of the pass.
+ */
+final class KeyScan {
+
+    private static final Logger log = LoggerFactory.getLogger(KeyScan.class);
+
+    private static final Duration PAUSE = Duration.ofSeconds(10);
+    private static final int READ_PER_BATCH = 500;
+    private static final int REWRITTEN_PER_BATCH = 50;
+
+    /** The pause after a pass is at least this multiple of the time spent reading, which limits the load from large tables. */
+    private static final int PAUSE_FACTOR = 100;
+
+    private final Connections connections;
+    private final JdbcStoreSettings settings;
+    private final LongSupplier nanoTime;
+    private final boolean inTransition;
+
+    private long dueNanos;
+    private long readingNanos;
+    private boolean inHistory;
+    private String lastId = "";
+    private long withoutKeyInPass;
+    private long outdatedInPass;
+    private boolean completionLogged;
+    private volatile long withoutKey;
+
+    private record Keys(
+            String cluster,
+            String id,
+            @Nullable String arguments,
+            @Nullable String update) {}
+
+    private record Sealed(long version, List<@Nullable String> values) {}
+
+    KeyScan(Connections connections, LongSupplier nanoTime) {
+        this.connections = connections;
+        this.settings = connections.settings();
+        this.nanoTime = nanoTime;
+        inTransition =
+                settings.encryption().keys().size() > 1 || settings.encryption().mode() == Mode.ACCEPT_UNENCRYPTED;
+        dueNanos = nanoTime.getAsLong();
+    }
+
+    /** Returns how many open tasks this node cannot read, as far as the scan has found. */
+    long withoutKey() {
+        return withoutKey;
+    }
+
+    /** Handles the next batch if it is due. Returns whether another batch is due at once. */
+    synchronized boolean runBatch() {
+        long start = nanoTime.getAsLong();
+        if (start - dueNanos < 0) {
+            return false;
+        }
+        dueNanos = start + PAUSE.toNanos();
+        List<Keys> rows = connections.once(statements -> statements.query(
+                statements.sql().keysAfter(inHistory, READ_PER_BATCH),
+                parameters -> parameters.text(lastId),
+                row -> new Keys(row.getString(1), row.getString(2), row.getString(3), row.getString(4))));
+        readingNanos += nanoTime.getAsLong() - start;
+        boolean endOfTable = handle(rows) && rows.size() < READ_PER_BATCH;
+        report(Math.max(withoutKey, withoutKeyInPass));
+        if (endOfTable) {
+            lastId = "";
+            inHistory = inTransition && !inHistory;
+            if (!inHistory) {
+                finishPass();
+                return false;
+            }
+        }
+        if (inTransition) {
+            dueNanos = start;
+        }
+        return inTransition;
+    }
+
+    /** Returns whether all rows were handled. */
+    private boolean handle(List<Keys> rows) {
+        SealedColumns columns = connections.columns();
+        int rewritten = 0;
+        for (Keys row : rows) {
+            if (rewritten == REWRITTEN_PER_BATCH) {
+                return false;
+            }
+            // Set first, so that a row whose update fails does not block the rows after it.
+            lastId = row.id();
+            if (!row.cluster().equals(settings.cluster())) {
+                continue;
+            }
+            if (!columns.accepts(row.arguments()) || !columns.accepts(row.update())) {
+                withoutKeyInPass += inHistory ? 0 : 1;
+            } else if (columns.isOutdated(row.arguments()) || columns.isOutdated(row.update())) {
+                rewritten++;
+                outdatedInPass++;
+                if (!connections.once(statements -> rewrite(statements, row.id()))) {
+                    outdatedInPass--;
+                }
+            }
+        }
+        return true;
+    }
+
+    /**
+     * Keeps the version of the row, because the task does not change. A row that changed meanwhile waits for the next pass.
+     *
+     * @return false if the row is not authentic, so that no pass can rewrite it
+     */
+    private boolean rewrite(Statements statements, String id) throws SQLException {
+        SealedColumns columns = connections.columns();
+        List<Sealed> found;
+        try {
+            found = statements.query(
+                    statements.sql().sealedValues(inHistory), parameters -> parameters.text(id), row -> {
+                        List<@Nullable String> values = new ArrayList<>();
+                        for (String column : SealedColumns.NAMES) {
+                            values.add(
+                                    columns.seal(SealedColumns.Owner.of(row), column, columns.read(row, column, true)));
+                        }
+                        return new Sealed(row.getLong("version"), values);
+                    });
+        } catch (IllegalArgumentException e) {
+            return false;
+        }
+        for (Sealed sealed : found) {
+            statements.update(statements.sql().reseal(inHistory), parameters -> {
+                for (String value : sealed.values()) {
+                    parameters.text(value);
+                }
+                parameters
+                        .text(columns.currentKey())
+                        .text(columns.currentKey())
+                        .text(id)
+                        .number(sealed.version());
+            });
+        }
+        return true;
+    }
+
+    private void finishPass() {
+        report(withoutKeyInPass);
+        boolean complete = outdatedInPass == 0 && withoutKeyInPass == 0;
+        if (inTransition
+                && complete
+                && !completionLogged
+                && settings.encryption().mode() != Mode.OFF) {
+            log.info(
+                    "All tasks in table {} and its history are encrypted with ha.security.key, whose id is {}",
+                    settings.table(),
+                    connections.columns().currentKey());
+        }
+        completionLogged = complete;
+        if (inTransition && outdatedInPass == 0) {
+            dueNanos += PAUSE_FACTOR * readingNanos;
+        }
+        readingNanos = 0;
+        outdatedInPass = 0;
+        withoutKeyInPass = 0;
+    }
+
+    private void report(long count) {
+        if (count > 0 && withoutKey == 0) {
+            log.warn(
+                    "At least {} tasks in table {} are {}encrypted with a key that this node does not have. They are kept, but this"
+                            + " node does not run them. Add their key to ha.security.accepted-keys{}.",
+                    TaskCounts.format(count),
+                    settings.table(),
+                    settings.encryption().mode() == Mode.ON ? "unencrypted, or " : "",
+                    settings.encryption().mode() == Mode.ON
+                            ? ", or set ha.task-store.accept-unencrypted=true if your application stored them unencrypted"
+                            : "");
+        }
+        withoutKey = count;
+    }
+}

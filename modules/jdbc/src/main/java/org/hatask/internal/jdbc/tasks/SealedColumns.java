@@ -1,0 +1,170 @@
+package org.hatask.internal.jdbc.tasks;
+
+import java.nio.charset.StandardCharsets;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.Base64;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.hatask.internal.durable.Sealer;
+import org.hatask.internal.durable.TaskJson;
+import org.hatask.internal.durable.TaskRecord;
+import org.hatask.internal.jdbc.tasks.Encryption.Mode;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Encrypts and decrypts the columns that hold the application's data. Each value is bound to its cluster, its {@link Owner} and its column,
+ * and is stored in Base64. Thread-safe.
+ *
+ * <p>Two columns name the keys of a row, or are null for unencrypted values: one for the arguments, which are written once, and one for
+ * the values that every update writes. With these columns, a statement can skip rows that this node cannot read. Such rows stay unchanged
+ * for a node that has the key.
+ */
+final class SealedColumns {
+
+    static final String ARGUMENTS_KEY = "arguments_key";
+    static final String UPDATE_KEY = "update_key";
+
+    /** The columns that are encrypted. */
+    static final List<String> NAMES =
+            List.of("arguments", "attempts", "progress", "checkpoint", "result", "failure", "recurrence");
+
+    /** Follows the separately sealed summary of a failure or recurrence, so that a prefix of the column is enough for lists. */
+    private static final char SUMMARY_END = ':';
+
+    private static final String SUMMARY = " summary";
+
+    /** The columns of a row that never change and that say which task a value belongs to. */
+    record Owner(String id, String task, @Nullable String idempotencyKey) {
+
+        static Owner of(ResultSet row) throws SQLException {
+            return new Owner(row.getString("id"), row.getString("task"), row.getString("idempotency_key"));
+        }
+
+        /** The lengths keep the parts apart, whatever characters they contain. */
+        String place(String column) {
+            return column + "/" + id.length() + "/" + task.length() + "/" + id + task
+                    + (idempotencyKey == null ? "" : "/" + idempotencyKey);
+        }
+    }
+
+    private final Mode mode;
+    private final Sealer sealer;
+
+    SealedColumns(JdbcStoreSettings settings) {
+        mode = settings.encryption().mode();
+        sealer = new Sealer(settings.encryption().keys(), settings.cluster());
+    }
+
+    /** Returns the id of the key with which this node encrypts. The node must have a key. */
+    String currentKey() {
+        return sealer.keyIds().get(0);
+    }
+
+    /** Returns whether this node reads values with this key id. Null stands for unencrypted values. */
+    boolean accepts(@Nullable String keyId) {
+        return keyId == null ? mode != Mode.ON : sealer.keyIds().contains(keyId);
+    }
+
+    /** Returns whether this node can read the row. */
+    boolean accepts(ResultSet row) throws SQLException {
+        return accepts(row.getString(ARGUMENTS_KEY)) && accepts(row.getString(UPDATE_KEY));
+    }
+
+    /** Returns the SQL condition that is equivalent to {@link #accepts(ResultSet)}. */
+    String condition() {
+        String ids = Stream.concat(sealer.keyIds().stream(), mode == Mode.ON ? Stream.of() : Stream.of("none"))
+                .collect(Collectors.joining("', '", "('", "')"));
+        return "COALESCE(" + ARGUMENTS_KEY + ", 'none') IN " + ids + " AND COALESCE(" + UPDATE_KEY + ", 'none') IN "
+                + ids;
+    }
+
+    /** Returns whether accepted values with this key id must be encrypted with the current key. */
+    boolean isOutdated(@Nullable String keyId) {
+        return keyId == null ? mode != Mode.OFF : !keyId.equals(currentKey());
+    }
+
+    /** Returns the value to store in a column of the task. */
+    @Nullable
+    Object write(Column column, TaskRecord task) {
+        Object value = column.value().apply(task);
+        if (mode == Mode.OFF) {
+            return value;
+        } else if (column.name().equals(ARGUMENTS_KEY) || column.name().equals(UPDATE_KEY)) {
+            return currentKey();
+        }
+        return NAMES.contains(column.name())
+                ? seal(new Owner(task.id(), task.task(), task.key()), column.name(), (String) value)
+                : value;
+    }
+
+    /** Encrypts the value of one of the columns in {@link #NAMES} with the current key. */
+    @Nullable
+    String seal(Owner owner, String column, @Nullable String value) {
+        if (value == null || column.equals("attempts") && value.equals(TaskRows.NO_ATTEMPTS)) {
+            return value;
+        }
+        String whole = seal(owner.place(column), value);
+        return hasSummary(column)
+                ? seal(owner.place(column + SUMMARY), summary(column, value)) + SUMMARY_END + whole
+                : whole;
+    }
+
+    private String seal(String place, String value) {
+        return Base64.getEncoder().encodeToString(sealer.seal(place, value.getBytes(StandardCharsets.UTF_8)));
+    }
+
+    /**
+     * Returns the decrypted value of one of the columns in {@link #NAMES}, from a row that this node accepts.
+     *
+     * @param whole false if the statement selected the columns of a summary
+     * @throws IllegalArgumentException if the value is not authentic
+     */
+    @Nullable
+    String read(ResultSet row, String column, boolean whole) throws SQLException {
+        String stored = row.getString(column);
+        String keyId = row.getString(column.equals("arguments") ? ARGUMENTS_KEY : UPDATE_KEY);
+        if (stored == null || !whole && (column.equals("arguments") || column.equals("checkpoint"))) {
+            return stored;
+        } else if (keyId == null) {
+            return whole || !hasSummary(column) ? stored : summary(column, stored);
+        } else if (column.equals("attempts") && hasNoMessages(stored)) {
+            return stored; // The claim statement of PostgreSQL writes the first attempt, and cannot encrypt.
+        }
+        int split = hasSummary(column) ? stored.indexOf(SUMMARY_END) : -1;
+        boolean summary = !whole && split >= 0;
+        String place = Owner.of(row).place(summary ? column + SUMMARY : column);
+        byte[] sealed = decode(summary ? stored.substring(0, split) : stored.substring(split + 1));
+        return sealer.open(keyId, place, sealed)
+                .map(value -> new String(value, StandardCharsets.UTF_8))
+                .orElseThrow(() -> new IllegalArgumentException(
+                        "its column " + column + " was changed or copied without the encryption key"));
+    }
+
+    private static byte[] decode(String base64) {
+        try {
+            return Base64.getDecoder().decode(base64);
+        } catch (IllegalArgumentException e) {
+            return new byte[0]; // Fails the authentication, like any other change.
+        }
+    }
+
+    private static boolean hasNoMessages(String attempts) {
+        return attempts.equals(TaskRows.NO_ATTEMPTS)
+                || attempts.startsWith("[")
+                        && TaskJson.readAttempts(attempts)
+                                .filter(all -> all.stream().allMatch(attempt -> attempt.error() == null))
+                                .isPresent();
+    }
+
+    private static boolean hasSummary(String column) {
+        return column.equals("failure") || column.equals("recurrence");
+    }
+
+    private static String summary(String column, String json) {
+        return column.equals("failure")
+                ? TaskJson.failureWithoutError(json)
+                : TaskJson.recurrenceWithoutArguments(json);
+    }
+}

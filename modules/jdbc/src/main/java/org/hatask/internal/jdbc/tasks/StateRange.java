@@ -1,0 +1,63 @@
+package org.hatask.internal.jdbc.tasks;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.hatask.TaskState;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The rows of one task name that have the same value in the generated column {@code state_group}: one range of the index for lists
+ * and counts. Schedules have groups of their own, so that they are found without reading other tasks. LEASED and RUNNING share a
+ * group, so that starting a claimed task changes no index.
+ *
+ * @param inHistory whether the range is in the history table
+ * @param group the value of {@code state_group}
+ * @param state the state of all rows in the range; null if they differ
+ * @param filter a further SQL condition, or null. Only for the group HELD, whose size is limited by the slots of the nodes
+ */
+record StateRange(
+        boolean inHistory,
+        String group,
+        @Nullable TaskState state,
+        @Nullable String filter) {
+
+    private static final String HELD = "HELD";
+    private static final StateRange SCHEDULE_PENDING =
+            new StateRange(false, "SCHEDULE_PENDING", TaskState.PENDING, null);
+    private static final StateRange SCHEDULE_RETRY_WAIT =
+            new StateRange(false, "SCHEDULE_RETRY_WAIT", TaskState.RETRY_WAIT, null);
+
+    /** All schedules. */
+    static final List<StateRange> SCHEDULES =
+            List.of(SCHEDULE_PENDING, SCHEDULE_RETRY_WAIT, new StateRange(false, HELD, null, "recurrence IS NOT NULL"));
+
+    /** All rows, corrupt ones included, except schedules between two runs. */
+    static final List<StateRange> COUNTED = Stream.concat(
+                    of(Set.of()).stream().filter(range -> !range.equals(SCHEDULE_PENDING)),
+                    Stream.of(false, true).map(inHistory -> new StateRange(inHistory, "UNKNOWN", null, null)))
+            .toList();
+
+    /** Returns the ranges of the tasks in these states, or in any valid state if the set is empty. */
+    static List<StateRange> of(Set<TaskState> states) {
+        List<StateRange> ranges = new ArrayList<>();
+        for (TaskState state : TaskState.values()) {
+            if (!states.isEmpty() && !states.contains(state)) {
+                continue;
+            }
+            ranges.add(
+                    state.isHeld()
+                            ? new StateRange(false, HELD, state, "state = '" + state + "'")
+                            : new StateRange(false, state.name(), state, null));
+            if (state.isFinal()) {
+                ranges.add(new StateRange(true, state.name(), state, null));
+            } else if (state == TaskState.PENDING) {
+                ranges.add(SCHEDULE_PENDING);
+            } else if (state == TaskState.RETRY_WAIT) {
+                ranges.add(SCHEDULE_RETRY_WAIT);
+            }
+        }
+        return ranges;
+    }
+}

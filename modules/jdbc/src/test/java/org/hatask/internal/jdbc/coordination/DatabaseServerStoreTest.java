@@ -1,0 +1,71 @@
+package org.hatask.internal.jdbc.coordination;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import javax.sql.DataSource;
+import org.hatask.internal.coordination.Answer;
+import org.hatask.internal.coordination.StoreSession;
+import org.hatask.internal.coordination.Write;
+import org.hatask.support.jdbc.DatabaseServer;
+import org.hatask.support.jdbc.LossyRelay;
+import org.junit.jupiter.api.Test;
+
+/** What else holds where the database is a process of its own. */
+abstract class DatabaseServerStoreTest extends JdbcStoreConformanceTest {
+
+    final DatabaseServer server;
+
+    DatabaseServerStoreTest(DatabaseServer server) {
+        this.server = server;
+    }
+
+    @Override
+    DataSource dataSource() {
+        return server.dataSource("");
+    }
+
+    @Test
+    void aServerThatHangsEndsWhatIsHeldAndIsFoundAgain() throws Exception {
+        sessionTimeout = SHORT_SESSION;
+        JdbcStore a = (JdbcStore) connect("a");
+        StoreSession session = await().until(a::session, current -> current != null && current.holds());
+        AutoCloseable frozen = server.freeze();
+        try {
+            await().pollDelay(SHORT_SESSION).until(() -> true);
+            assertThat(session.holds()).isFalse();
+            await().untilAsserted(() -> assertThat(a.status().problem()).contains("ledger"));
+        } finally {
+            frozen.close();
+        }
+        await().until(a::session, current -> current != null && current.holds());
+        await().until(() -> a.status().problem() == null);
+    }
+
+    @Test
+    void aWriteWhoseAnswerIsLostIsUnknownAndDoneOnce() throws Exception {
+        try (LossyRelay relay = new LossyRelay(server)) {
+            JdbcStore a = newStore("a", newPool(relay.dataSource()));
+            await().until(() -> a.session() != null);
+            session(a).createMissing(a.paths().persistent()).get(60, TimeUnit.SECONDS);
+            StoreSession session = session(a);
+            String path = a.paths().epoch();
+            CompletableFuture<Void> lost = relay.loseAnswerTo("this is lost");
+
+            Answer answer = write(a, Write.set(path, text("this is lost"), 0));
+
+            lost.get(60, TimeUnit.SECONDS);
+            assertThat(answer.result()).isEqualTo(Answer.Result.UNKNOWN);
+            await().until(() -> a.session() == session);
+            assertThat(session.read(List.of(path))
+                            .get(60, TimeUnit.SECONDS)
+                            .entry(0)
+                            .version())
+                    .isEqualTo(1);
+            close(a);
+        }
+    }
+}

@@ -1,0 +1,112 @@
+package org.hatask.internal.jdbc.coordination;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.zaxxer.hikari.HikariDataSource;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicInteger;
+import javax.sql.DataSource;
+import org.hatask.internal.cluster.Node;
+import org.hatask.internal.cluster.OperatorAction.Kind;
+import org.hatask.internal.cluster.OperatorAction.Result;
+import org.hatask.internal.coordination.ElectionNode;
+import org.hatask.internal.coordination.MasterElectionConformanceTest;
+import org.hatask.support.Proof;
+import org.hatask.support.jdbc.InterceptedDataSource;
+import org.junit.jupiter.api.BeforeEach;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
+
+/**
+ * What an election promises over a database. Each test has tables of its own. What differs from database to database
+ * {@link JdbcStoreConformanceTest} shows.
+ */
+@Proof
+class JdbcElectionTest extends MasterElectionConformanceTest<ElectionNode> {
+
+    private static final AtomicInteger TABLES = new AtomicInteger();
+
+    private final String table = "ha_election_" + TABLES.incrementAndGet();
+    private volatile boolean down;
+    private volatile String keptAway;
+    private HikariDataSource pool;
+    private JdbcTemplate jdbc;
+
+    @BeforeEach
+    void openPool() {
+        pool = new HikariDataSource();
+        pool.setJdbcUrl("jdbc:h2:mem:election;DB_CLOSE_DELAY=-1;LOCK_TIMEOUT=10000");
+        pool.setMinimumIdle(0);
+        jdbc = new JdbcTemplate(pool);
+    }
+
+    /** Returns the database as a node sees it: unreachable while the test says so. */
+    private DataSource reachedBy(String nodeId) {
+        return new InterceptedDataSource(new DriverManagerDataSource(pool.getJdbcUrl()), () -> {
+            if (down || nodeId.equals(keptAway)) {
+                throw new SQLException("connection refused");
+            }
+        });
+    }
+
+    @Override
+    protected ElectionNode.Strategy strategy() {
+        return ElectionNode.LOWEST;
+    }
+
+    @Override
+    protected ElectionNode newNode(Node node, Duration session, ElectionNode.Strategy strategy) {
+        JdbcStore store = JdbcStore.over(
+                reachedBy(node.id()),
+                new JdbcCoordinationSettings("test", node.id(), "test", "test", table, session, true));
+        return new ElectionNode(node, store, strategy, false);
+    }
+
+    @Override
+    protected Duration session() {
+        return Duration.ofSeconds(4);
+    }
+
+    @Override
+    protected void stopStore() {
+        down = true;
+    }
+
+    @Override
+    protected void restartStore() {
+        down = false;
+    }
+
+    @Override
+    protected void emptyStore() {
+        down = true;
+        jdbc.execute("DELETE FROM " + table);
+        jdbc.execute("DELETE FROM " + table + "_session");
+        down = false;
+    }
+
+    @Override
+    protected void closeStore() {
+        jdbc.execute("DROP TABLE IF EXISTS " + table);
+        jdbc.execute("DROP TABLE IF EXISTS " + table + "_session");
+        pool.close();
+    }
+
+    @Override
+    protected void letBack() {
+        keptAway = null;
+    }
+
+    @Override
+    protected void endSession(ElectionNode node) {
+        keptAway = node.node.id();
+        jdbc.update("DELETE FROM " + table + "_session WHERE node_id = ?", node.node.id());
+    }
+
+    /** A record that a stranger has deleted is missed at the next sign of life only. */
+    @Override
+    protected void unseat(ElectionNode master, ElectionNode other) {
+        assertThat(other.order(Kind.PROMOTE, other.node.id()).result()).isEqualTo(Result.DONE);
+    }
+}

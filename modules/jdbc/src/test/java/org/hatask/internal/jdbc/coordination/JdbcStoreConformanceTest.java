@@ -1,0 +1,215 @@
+package org.hatask.internal.jdbc.coordination;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.awaitility.Awaitility.await;
+
+import com.zaxxer.hikari.HikariDataSource;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import javax.sql.DataSource;
+import org.hatask.internal.cluster.Coordination.State;
+import org.hatask.internal.coordination.Entry;
+import org.hatask.internal.coordination.Store;
+import org.hatask.internal.coordination.StoreConformanceTest;
+import org.hatask.internal.coordination.StoreSession;
+import org.hatask.internal.coordination.Write;
+import org.hatask.internal.jdbc.Database;
+import org.hatask.support.jdbc.InterceptedDataSource;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.springframework.jdbc.core.JdbcTemplate;
+
+/** What a store in a database promises beyond what every store does. */
+abstract class JdbcStoreConformanceTest extends StoreConformanceTest {
+
+    /** Where its end is waited for. */
+    static final Duration SHORT_SESSION = Duration.ofSeconds(4);
+
+    final String cluster = "c" + UUID.randomUUID();
+    private final List<HikariDataSource> pools = new ArrayList<>();
+    JdbcTemplate jdbc;
+
+    abstract Database database();
+
+    /** Of the database that the class has started. */
+    abstract DataSource dataSource();
+
+    /** One connection must be enough. */
+    HikariDataSource newPool(DataSource of) {
+        HikariDataSource pool = new HikariDataSource();
+        pool.setDataSource(of);
+        pool.setMaximumPoolSize(1);
+        pool.setMinimumIdle(0);
+        pool.setConnectionTimeout(10_000);
+        pools.add(pool);
+        return pool;
+    }
+
+    @BeforeEach
+    void makeTables() throws SQLException {
+        jdbc = new JdbcTemplate(dataSource());
+        createTables("ha_coordination");
+    }
+
+    private void createTables(String table) throws SQLException {
+        try (JdbcTables tables = new JdbcTables(dataSource(), settings("a", table))) {
+            tables.require();
+        }
+    }
+
+    @AfterEach
+    void closePools() {
+        pools.forEach(HikariDataSource::close);
+    }
+
+    @Override
+    protected Store newStore(String nodeId) {
+        return newStore(nodeId, newPool(dataSource()));
+    }
+
+    JdbcStore newStore(String nodeId, DataSource pool) {
+        JdbcStore store = JdbcStore.over(pool, settings(nodeId, "ha_coordination"));
+        store.start();
+        return store;
+    }
+
+    private JdbcCoordinationSettings settings(String nodeId, String table) {
+        return new JdbcCoordinationSettings(cluster, nodeId, "ledger", "db:1", table, sessionTimeout, true);
+    }
+
+    @Override
+    protected void close(Store store) {
+        ((JdbcStore) store).close();
+    }
+
+    @Override
+    protected void endSession(Store store) {
+        jdbc.update(
+                "DELETE FROM ha_coordination_session WHERE id = ?",
+                session(store).id());
+    }
+
+    @Test
+    void aSessionIsRenewedWhileTheApplicationHoldsEveryConnectionOfItsPool() throws Exception {
+        HikariDataSource pool = newPool(dataSource());
+        sessionTimeout = SHORT_SESSION;
+        try (Connection taken = pool.getConnection()) {
+            JdbcStore a = newStore("a", pool);
+            long id = await().until(a::session, Objects::nonNull).id();
+            String expiry = "SELECT expires_at FROM ha_coordination_session WHERE id = " + id;
+            long first = jdbc.queryForObject(expiry, Long.class);
+
+            await().until(() -> jdbc.queryForObject(expiry, Long.class) > first);
+
+            assertThat(taken.isValid(10)).isTrue();
+            close(a);
+        }
+    }
+
+    @Test
+    void aNodeWhoseStatementsHangLosesItsSessionBeforeOthersExpireItAndReportsWhy() throws Exception {
+        Store b = connect("b");
+        sessionTimeout = SHORT_SESSION;
+        AtomicReference<CompletableFuture<Void>> gate = new AtomicReference<>(CompletableFuture.completedFuture(null));
+        JdbcStore a = newStore("a", newPool(new InterceptedDataSource(dataSource(), () -> gate.get()
+                .join())));
+        String own = a.paths().members() + "/a";
+        // In so short a session a statement has one second, which a busy machine may miss.
+        StoreSession session = await().until(a::session, current -> current != null && takes(current, own));
+        CompletableFuture<Boolean> heldAtItsEnd = new CompletableFuture<>();
+        session(b).watchEnd(own, () -> heldAtItsEnd.complete(session.holds()));
+
+        gate.set(new CompletableFuture<>());
+
+        assertThat(heldAtItsEnd.get(60, TimeUnit.SECONDS)).isFalse();
+        await().untilAsserted(() ->
+                assertThat(a.status().problem()).contains("ledger").contains("hangs"));
+        gate.get().complete(null);
+        await().until(a::session, next -> next != null && next != session);
+        await().until(() -> a.status().problem() == null);
+        await().until(() -> a.status().state() == State.CONNECTED);
+        close(a);
+    }
+
+    private static boolean takes(StoreSession session, String path) {
+        session.write(List.of(Write.createOwned(path, text("")))).join();
+        Entry found = session.read(List.of(path)).join().entry(0);
+        return found != null && found.owner() == session.id() && session.holds();
+    }
+
+    @Test
+    void connectionsThatDoNotCommitByThemselvesAreGivenBackAsTheyWere() throws Exception {
+        HikariDataSource pool = newPool(dataSource());
+        pool.setAutoCommit(false);
+        pool.setTransactionIsolation("TRANSACTION_SERIALIZABLE");
+        JdbcStore a = newStore("a", pool);
+        await().until(() -> a.session() != null);
+        Store b = connect("b");
+        assertThat(write(a, Write.create(a.paths().members() + "/x", text(""))).isDone())
+                .isTrue();
+        assertThat(read(b, a.paths().members() + "/x")).isNotNull();
+        close(a);
+        try (Connection connection = pool.getConnection()) {
+            assertThat(connection.getAutoCommit()).isFalse();
+        }
+    }
+
+    @Test
+    void severalNodesCanMakeTheTablesAtOnce() throws Exception {
+        for (int round = 0; round < 5; round++) {
+            String table = "made" + round;
+            CompletableFuture<?>[] nodes = new CompletableFuture<?>[3];
+            for (int i = 0; i < nodes.length; i++) {
+                nodes[i] = CompletableFuture.runAsync(() -> {
+                    try {
+                        createTables(table);
+                    } catch (SQLException e) {
+                        throw new IllegalStateException(e);
+                    }
+                });
+            }
+            CompletableFuture.allOf(nodes).get(60, TimeUnit.SECONDS);
+            jdbc.execute("DROP TABLE " + table);
+            jdbc.execute("DROP TABLE " + table + "_session");
+            jdbc.execute("DROP TABLE " + table + "_schema");
+        }
+    }
+
+    @Test
+    void tablesThatAreNotWhatTheyMustBeAreToldWithTheirScript() {
+        jdbc.execute("CREATE TABLE other (name INTEGER)");
+        try {
+            assertThatExceptionOfType(CoordinationTablesException.class)
+                    .isThrownBy(() -> JdbcStore.over(dataSource(), settings("a", "other")))
+                    .withMessageContaining("other_session")
+                    .withMessageContaining("org/hatask/coordination/jdbc/schema-");
+        } finally {
+            jdbc.execute("DROP TABLE other");
+            jdbc.execute("DROP TABLE IF EXISTS other_session");
+            jdbc.execute("DROP TABLE IF EXISTS other_schema");
+        }
+    }
+
+    @Test
+    void recordsThatCannotBeReadAreWrittenAnew() throws Exception {
+        Store a = connect("a");
+        jdbc.update("UPDATE ha_coordination SET revision = 7, records = 'junk' WHERE cluster = ?", cluster);
+        assertThat(read(a, a.paths().root())).isNull();
+        assertThat(session(a)
+                        .createMissing(a.paths().persistent())
+                        .get(60, TimeUnit.SECONDS)
+                        .isDone())
+                .isTrue();
+        assertThat(read(a, a.paths().root())).isNotNull();
+    }
+}

@@ -1,0 +1,13 @@
+package org.hatask.internal.jdbc.coordination;
+
+import org.hatask.support.jdbc.DatabaseKind;
+import org.hatask.support.jdbc.DatabaseServer;
+import org.hatask.support.jdbc.NeedsDatabase;
+
+@NeedsDatabase(DatabaseKind.MYSQL)
+class MySqlStoreTest extends MariaDbStoreTest {
+
+    MySqlStoreTest(DatabaseServer server) {
+        super(server);
+    }
+}

@@ -1,0 +1,68 @@
+package org.hatask.internal.jdbc.coordination;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import javax.sql.DataSource;
+import org.hatask.internal.coordination.Store;
+import org.hatask.internal.coordination.StoreSession;
+import org.hatask.support.jdbc.InterceptedDataSource;
+import org.junit.jupiter.api.Test;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
+
+class StatementErrorTest {
+
+    private final AtomicInteger errors = new AtomicInteger();
+
+    private final DataSource database = new InterceptedDataSource(
+            new DriverManagerDataSource("jdbc:h2:mem:" + UUID.randomUUID() + ";DB_CLOSE_DELAY=-1"), () -> {
+                if (errors.getAndDecrement() > 0) {
+                    throw new OutOfMemoryError("injected");
+                }
+            });
+
+    private JdbcStore newStore() {
+        return JdbcStore.over(
+                database,
+                new JdbcCoordinationSettings(
+                        "test", "n1", "ledger", "db:1", "ha_coordination", Duration.ofSeconds(6), true));
+    }
+
+    @Test
+    void storeRecoversFromAnErrorInTheDriver() throws Exception {
+        try (JdbcStore store = newStore()) {
+            store.start();
+            await().until(() -> store.session() != null);
+
+            errors.set(3);
+
+            await().until(() -> errors.get() < 0 && store.session() != null);
+            assertThat(store.session()
+                            .read(List.of("/"))
+                            .get(30, TimeUnit.SECONDS)
+                            .isDone())
+                    .isTrue();
+            assertThat(store.loop().check()).isNull();
+        }
+    }
+
+    @Test
+    void errorInAStepOnTheLoopFailsTheCheck() throws Exception {
+        try (JdbcStore store = newStore()) {
+            store.addListener(new Store.Listener() {
+                @Override
+                public void connected(StoreSession session) {
+                    throw new OutOfMemoryError("injected");
+                }
+            });
+            store.start();
+
+            await().untilAsserted(() -> assertThat(store.loop().check()).contains("injected"));
+        }
+    }
+}

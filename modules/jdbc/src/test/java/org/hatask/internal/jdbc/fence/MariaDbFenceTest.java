@@ -1,0 +1,61 @@
+package org.hatask.internal.jdbc.fence;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.sql.Connection;
+import javax.sql.DataSource;
+import org.hatask.internal.jdbc.Database;
+import org.hatask.support.Proof;
+import org.hatask.support.jdbc.DatabaseKind;
+import org.hatask.support.jdbc.DatabaseServer;
+import org.hatask.support.jdbc.NeedsDatabase;
+import org.junit.jupiter.api.Test;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.transaction.support.TransactionTemplate;
+
+@NeedsDatabase(DatabaseKind.MARIADB)
+@Proof
+class MariaDbFenceTest extends FenceConformanceTest {
+
+    private final DatabaseServer server;
+
+    MariaDbFenceTest(DatabaseServer server) {
+        this.server = server;
+    }
+
+    @Override
+    DataSource dataSource() {
+        return server.dataSource("");
+    }
+
+    @Override
+    Database database() {
+        return Database.MYSQL;
+    }
+
+    @Override
+    boolean refusesTheOneThatWaited(int isolation) {
+        return false;
+    }
+
+    /** The trap at repeatable read: a snapshot that is older than the queue. */
+    @Override
+    String afterAReadBefore(int isolation) {
+        return isolation == Connection.TRANSACTION_REPEATABLE_READ ? "old" : "fresh";
+    }
+
+    @Test
+    void theSameEpochPassesAgainWhereTheDriverCountsOnlyChangedRows() {
+        DataSource counting = server.dataSource("useAffectedRows=true");
+        JdbcFence node = new JdbcFence(counting, "ha_fence", "desk");
+        TransactionTemplate inTransaction = new TransactionTemplate(new DataSourceTransactionManager(counting));
+        for (int i = 0; i < 3; i++) {
+            inTransaction.executeWithoutResult(status -> node.pass("desk", 3));
+        }
+        JdbcTemplate countingJdbc = new JdbcTemplate(counting);
+        assertThat(countingJdbc.update("UPDATE ha_fence SET epoch = epoch")).isZero();
+        assertThat(countingJdbc.queryForObject("SELECT passes FROM ha_fence", Long.class))
+                .isEqualTo(3);
+    }
+}

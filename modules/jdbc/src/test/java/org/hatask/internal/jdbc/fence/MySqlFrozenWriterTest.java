@@ -1,0 +1,13 @@
+package org.hatask.internal.jdbc.fence;
+
+import org.hatask.support.jdbc.DatabaseKind;
+import org.hatask.support.jdbc.DatabaseServer;
+import org.hatask.support.jdbc.NeedsDatabase;
+
+@NeedsDatabase(DatabaseKind.MYSQL)
+class MySqlFrozenWriterTest extends MariaDbFrozenWriterTest {
+
+    MySqlFrozenWriterTest(DatabaseServer server) {
+        super(server);
+    }
+}

@@ -1,0 +1,89 @@
+package org.hatask.internal.jdbc.fence;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import javax.sql.DataSource;
+import org.hatask.internal.jdbc.Database;
+import org.hatask.support.Proof;
+import org.hatask.support.jdbc.DatabaseKind;
+import org.hatask.support.jdbc.DatabaseServer;
+import org.hatask.support.jdbc.NeedsDatabase;
+import org.junit.jupiter.api.Test;
+import org.springframework.jdbc.datasource.DelegatingDataSource;
+
+@NeedsDatabase(DatabaseKind.POSTGRESQL)
+class PostgreSqlFrozenWriterTest extends FrozenWriterConformanceTest {
+
+    private final DatabaseServer server;
+
+    PostgreSqlFrozenWriterTest(DatabaseServer server) {
+        this.server = server;
+    }
+
+    @Override
+    String url() {
+        return server.url();
+    }
+
+    @Override
+    String user() {
+        return server.user();
+    }
+
+    @Override
+    Database database() {
+        return Database.POSTGRESQL;
+    }
+
+    @Override
+    void createGuest() {
+        admin.execute("DO $$ BEGIN CREATE USER guest; EXCEPTION WHEN duplicate_object THEN END $$");
+        admin.execute("GRANT ALL ON ha_fence, entry TO guest");
+    }
+
+    @Test
+    @Proof
+    void aPoolThatCannotBeBypassedIsFreedSoThatTheFormerMasterCanBeEnded() {
+        former.freeze("a", 1);
+        DataSource opaque = new DelegatingDataSource(pool()) {
+            @Override
+            public boolean isWrapperFor(Class<?> type) {
+                return false;
+            }
+        };
+        Node node = new Node(opaque);
+
+        List<CompletableFuture<Void>> callers = node.writers(12, "a", 2);
+
+        await().atMost(SOON).until(() -> callers.stream().allMatch(CompletableFuture::isDone));
+        assertThat(callers).anyMatch(caller -> !isBlocked(caller));
+    }
+
+    @Test
+    @Proof
+    void aPauseOfTheDatabaseFailsNoWriter() throws Exception {
+        CompletableFuture<Void> paused = new CompletableFuture<>();
+        CompletableFuture<Void> begun = new CompletableFuture<>();
+        CompletableFuture<Void> writer =
+                CompletableFuture.runAsync(() -> survivor.transaction.executeWithoutResult(status -> {
+                    begun.complete(null);
+                    paused.join();
+                    survivor.fence.pass("b", 1);
+                }));
+        begun.join();
+
+        AutoCloseable pause = server.freeze();
+        try {
+            paused.complete(null);
+            await().during(Duration.ofSeconds(3)).until(() -> !writer.isDone());
+        } finally {
+            pause.close();
+        }
+
+        assertThat(writer).succeedsWithin(SOON);
+    }
+}

@@ -1,0 +1,43 @@
+package org.hatask.test;
+
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneId;
+import java.time.ZoneOffset;
+import java.util.ArrayList;
+import java.util.List;
+import org.hatask.internal.jdbc.tasks.JdbcTaskStore;
+
+/** The system clock plus an offset that a test can increase. Thread-safe. */
+final class MovableClock extends Clock {
+
+    private final List<JdbcTaskStore> stores = new ArrayList<>();
+    private volatile Duration ahead = Duration.ZERO;
+
+    synchronized void move(Duration further) {
+        ahead = ahead.plus(further);
+        stores.forEach(store -> store.setClockOffset(ahead));
+    }
+
+    /** Applies the offset, now and after each move, to a store that reads the clock of its database. */
+    synchronized void attach(JdbcTaskStore store) {
+        stores.add(store);
+        store.setClockOffset(ahead);
+    }
+
+    @Override
+    public Instant instant() {
+        return Instant.now().plus(ahead);
+    }
+
+    @Override
+    public ZoneId getZone() {
+        return ZoneOffset.UTC;
+    }
+
+    @Override
+    public Clock withZone(ZoneId zone) {
+        throw new UnsupportedOperationException("This clock only provides instants");
+    }
+}

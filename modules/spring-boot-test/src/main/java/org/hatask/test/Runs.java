@@ -1,0 +1,137 @@
+package org.hatask.test;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+import org.hatask.internal.cluster.Node;
+import org.hatask.internal.execute.Attempt;
+import org.hatask.internal.execute.Outcome;
+import org.hatask.internal.execute.TaskDefinition;
+import org.hatask.internal.execute.TaskObserver;
+import org.jspecify.annotations.Nullable;
+
+/** What was executed where, in the order in which it began. Thread-safe. */
+final class Runs {
+
+    private final List<HaTestCluster.Run> all = new CopyOnWriteArrayList<>();
+
+    /** Tasks whose next node dies when the method has returned. */
+    private final Set<String> deadly = ConcurrentHashMap.newKeySet();
+
+    /** What has begun of those. */
+    private final List<LastRun> lastRuns = new CopyOnWriteArrayList<>();
+
+    /** Completed when an execution begins that a test has called for, by its id. */
+    private final Map<String, CompletableFuture<?>> awaited = new ConcurrentHashMap<>();
+
+    /** What the caller on this thread waits for. */
+    private final ThreadLocal<@Nullable CompletableFuture<?>> caller = new ThreadLocal<>();
+
+    /** Of all nodes that there ever were. */
+    private final Set<String> names = new ConcurrentSkipListSet<>();
+
+    /** A node with hundreds of tasks does not tell their names. */
+    private volatile boolean knowsAllNames = true;
+
+    void learn(Node started) {
+        Map<String, Integer> tasks = started.tasks();
+        if (tasks == null) {
+            knowsAllNames = false;
+        } else {
+            names.addAll(tasks.keySet());
+        }
+    }
+
+    /** With a wrong name nobody would die and nothing would have run, and the test would pass for that. */
+    private void requireKnown(String task) {
+        if (knowsAllNames && !names.contains(task)) {
+            throw new IllegalArgumentException("There is no task " + task + ", but " + names);
+        }
+    }
+
+    List<HaTestCluster.Run> of(String task) {
+        requireKnown(task);
+        return all.stream().filter(run -> run.task().equals(task)).toList();
+    }
+
+    void killAfter(String task) {
+        requireKnown(task);
+        deadly.add(task);
+    }
+
+    void verifyKills() {
+        if (!deadly.isEmpty()) {
+            throw new AssertionError("No node has died, as none has begun " + deadly
+                    + " since killAfter: call the task through its bean, and wait for it");
+        }
+        for (LastRun last : lastRuns) {
+            if (last.nodeRuns()) {
+                throw new AssertionError("Node " + last.run().node() + " has not died, as "
+                        + last.run().task()
+                        + " has not ended there: wait for it, or kill the node in the middle of it");
+            }
+        }
+    }
+
+    /** From now on this completes when a task begins that this thread calls. */
+    void awaitBegin(CompletableFuture<?> begun) {
+        caller.set(begun);
+    }
+
+    /** @param process completes when the node has started */
+    TaskObserver observer(String nodeId, CompletableFuture<NodeProcess> process) {
+        return new TaskObserver() {
+            @Override
+            public Call called(TaskDefinition task, String taskId) {
+                CompletableFuture<?> begun = caller.get();
+                if (begun != null) {
+                    awaited.put(taskId, begun);
+                }
+                return Call.NONE;
+            }
+
+            @Override
+            public TaskObserver.Run begun(Attempt attempt, Origin origin) {
+                String task = attempt.task().name();
+                HaTestCluster.Run run = new HaTestCluster.Run(task, nodeId, attempt.taskId(), attempt.number());
+                TaskObserver.Run observed = deadly.remove(task) ? lastRun(run, process) : TaskObserver.Run.NONE;
+                all.add(run);
+                CompletableFuture<?> begun = awaited.remove(attempt.taskId());
+                if (begun != null) {
+                    begun.complete(null);
+                }
+                return observed;
+            }
+        };
+    }
+
+    private LastRun lastRun(HaTestCluster.Run run, CompletableFuture<NodeProcess> process) {
+        LastRun last = new LastRun(run, process);
+        lastRuns.add(last);
+        return last;
+    }
+
+    private record LastRun(HaTestCluster.Run run, CompletableFuture<NodeProcess> process) implements TaskObserver.Run {
+
+        boolean nodeRuns() {
+            return process.isDone() && !process.join().isDead();
+        }
+
+        /**
+         * Before anybody is answered; and not when the method returns, which may be with a future. A task may end while its node still
+         * starts. It waits for that, but not for ever: the start may be waiting for the task.
+         */
+        @Override
+        public void ended(Outcome outcome, long tookNanos) {
+            process.thenAccept(NodeProcess::kill)
+                    .copy()
+                    .completeOnTimeout(null, HaTestCluster.PATIENCE.toSeconds(), TimeUnit.SECONDS)
+                    .join();
+        }
+    }
+}

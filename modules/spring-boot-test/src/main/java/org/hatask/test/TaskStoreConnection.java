@@ -1,0 +1,92 @@
+package org.hatask.test;
+
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
+import java.time.Clock;
+import java.util.Set;
+import org.hatask.internal.durable.MemoryTaskStore;
+import org.hatask.internal.durable.ReservedAccess;
+import org.hatask.internal.durable.StoreUnavailableException;
+import org.hatask.internal.durable.TaskStore;
+import org.hatask.internal.jdbc.tasks.JdbcTaskStore;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.config.BeanPostProcessor;
+
+/** Stands between one node and its task store, so that a test can cut the node off or kill it. Thread-safe. */
+final class TaskStoreConnection implements BeanPostProcessor {
+
+    /** Methods that need no answer from the store. */
+    private static final Set<String> LOCAL =
+            Set.of("fits", "joinsTransaction", "addListener", "toString", "hashCode", "equals");
+
+    private final MovableClock clock;
+
+    /** Receives the requests of a killed node, whose threads cannot be stopped at once. Null while the node lives. */
+    private volatile @Nullable TaskStore discarded;
+
+    private volatile boolean cut;
+
+    /** Releases the node's latest registration as a worker. */
+    private volatile Runnable release = () -> {};
+
+    TaskStoreConnection(MovableClock clock) {
+        this.clock = clock;
+    }
+
+    /** Wraps a task store that the application has configured. */
+    @Override
+    public Object postProcessAfterInitialization(Object bean, String name) {
+        if (bean instanceof JdbcTaskStore store) {
+            clock.attach(store);
+        }
+        return bean instanceof TaskStore store ? to(store) : bean;
+    }
+
+    /** Returns the store as the node sees it. */
+    TaskStore to(TaskStore store) {
+        Class<?>[] types = store instanceof ReservedAccess
+                ? new Class<?>[] {TaskStore.class, ReservedAccess.class}
+                : new Class<?>[] {TaskStore.class};
+        return (TaskStore) Proxy.newProxyInstance(
+                TaskStore.class.getClassLoader(),
+                types,
+                (proxy, method, arguments) -> invoke(store, method, arguments));
+    }
+
+    void setCut(boolean now) {
+        cut = now;
+    }
+
+    /** Discards all later writes of the node. */
+    void kill() {
+        discarded = new MemoryTaskStore(Clock.systemUTC(), Integer.MAX_VALUE);
+    }
+
+    /** Ends the lease of a killed node, which would otherwise have to expire. */
+    void releaseWorker() {
+        release.run();
+    }
+
+    private @Nullable Object invoke(TaskStore store, Method method, @Nullable Object @Nullable [] arguments)
+            throws Throwable {
+        if (method.getDeclaringClass() == ReservedAccess.class) {
+            return to(((ReservedAccess) store).reserved());
+        }
+        if (method.getName().equals("isShared")) {
+            return true; // The nodes of a test share even a memory store.
+        }
+        TaskStore afterKill = discarded;
+        if (afterKill == null && cut && !LOCAL.contains(method.getName())) {
+            throw new StoreUnavailableException("This node is cut off from the task store.", null);
+        }
+        if (afterKill == null && method.getName().equals("register") && arguments != null) {
+            release = () -> store.release(String.valueOf(arguments[0]));
+        }
+        try {
+            return method.invoke(afterKill != null ? afterKill : store, arguments);
+        } catch (InvocationTargetException e) {
+            throw e.getTargetException();
+        }
+    }
+}

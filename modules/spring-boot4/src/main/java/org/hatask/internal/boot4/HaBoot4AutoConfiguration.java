@@ -1,0 +1,54 @@
+package org.hatask.internal.boot4;
+
+import org.hatask.internal.actuator.HaHealth;
+import org.hatask.internal.autoconfigure.EmbeddedServer;
+import org.hatask.internal.autoconfigure.HaEndpointAutoConfiguration;
+import org.jspecify.annotations.Nullable;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.health.autoconfigure.contributor.ConditionalOnEnabledHealthIndicator;
+import org.springframework.boot.health.contributor.AbstractHealthIndicator;
+import org.springframework.boot.health.contributor.Health;
+import org.springframework.boot.health.contributor.Status;
+import org.springframework.boot.web.server.context.WebServerApplicationContext;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+
+/** Web server and health, as Spring Boot 4 knows them. */
+@AutoConfiguration(after = HaEndpointAutoConfiguration.class)
+public class HaBoot4AutoConfiguration {
+
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnClass(WebServerApplicationContext.class)
+    static class Server {
+
+        /** None where the server is another's, as in tests and in a container that the application is deployed in. */
+        @Bean
+        @Nullable
+        EmbeddedServer haEmbeddedServer(ApplicationContext context) {
+            return context instanceof WebServerApplicationContext web
+                    ? () -> EmbeddedServer.Listening.of(web.getWebServer())
+                    : null;
+        }
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnClass(ConditionalOnEnabledHealthIndicator.class)
+    @ConditionalOnBean(HaHealth.class)
+    static class Indicator {
+
+        @Bean
+        @ConditionalOnEnabledHealthIndicator("ha")
+        AbstractHealthIndicator haHealthIndicator(HaHealth ha) {
+            return new AbstractHealthIndicator("HA health check failed") {
+                @Override
+                protected void doHealthCheck(Health.Builder builder) {
+                    HaHealth.Report report = ha.report();
+                    builder.status(new Status(report.status())).withDetails(report.details());
+                }
+            };
+        }
+    }
+}

@@ -1,0 +1,78 @@
+package org.hatask.internal.zookeeper;
+
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import org.apache.curator.framework.CuratorFramework;
+import org.apache.curator.framework.recipes.cache.ChildData;
+import org.apache.curator.framework.recipes.cache.CuratorCache;
+import org.apache.curator.framework.recipes.cache.CuratorCacheListener;
+import org.apache.zookeeper.data.Stat;
+import org.hatask.internal.coordination.Entry;
+import org.hatask.internal.coordination.Loop;
+import org.hatask.internal.coordination.Store.Copy;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Curator's cache. */
+final class CachedCopy implements Copy {
+
+    private static final Logger log = LoggerFactory.getLogger(CachedCopy.class);
+    private static final byte[] NOTHING = {};
+
+    private final String path;
+    private final CuratorCache cache;
+
+    CachedCopy(CuratorFramework client, String path, boolean below, Loop loop, Runnable filled, Runnable changed) {
+        this.path = path;
+        this.cache = CuratorCache.builder(client, path)
+                .withOptions(
+                        below
+                                ? new CuratorCache.Options[0]
+                                : new CuratorCache.Options[] {CuratorCache.Options.SINGLE_NODE_CACHE})
+                .withExceptionHandler(e -> log.debug("reading {} failed", path, e))
+                .build();
+        cache.listenable()
+                .addListener(CuratorCacheListener.builder()
+                        .forInitialized(() -> loop.execute(filled))
+                        .forAll((type, before, after) -> loop.execute(changed))
+                        .build());
+    }
+
+    static Entry entry(String path, byte[] data, Stat stat) {
+        return new Entry(
+                path,
+                data == null ? NOTHING : data,
+                stat.getVersion(),
+                stat.getEphemeralOwner(),
+                stat.getMzxid(),
+                Instant.ofEpochMilli(stat.getMtime()));
+    }
+
+    private static Entry entry(ChildData data) {
+        return entry(data.getPath(), data.getData(), data.getStat());
+    }
+
+    @Override
+    public void start() {
+        cache.start();
+    }
+
+    @Override
+    public Optional<Entry> get(String wanted) {
+        return cache.get(wanted).map(CachedCopy::entry);
+    }
+
+    @Override
+    public List<Entry> all() {
+        return cache.stream()
+                .filter(data -> !data.getPath().equals(path))
+                .map(CachedCopy::entry)
+                .toList();
+    }
+
+    @Override
+    public void close() {
+        cache.close();
+    }
+}

@@ -1,0 +1,111 @@
+package org.hatask.internal.zookeeper;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
+import org.apache.curator.framework.CuratorFramework;
+import org.apache.curator.framework.state.ConnectionState;
+import org.apache.zookeeper.ZooKeeper;
+import org.apache.zookeeper.data.ACL;
+import org.hatask.internal.cluster.Coordination.State;
+import org.hatask.internal.coordination.Store;
+import org.hatask.internal.supervision.Heap;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Curator's client and what is known of its session. Its state is written by Curator's connection thread alone, which
+ * also tells the listeners and must not be held up by them.
+ */
+final class Connection {
+
+    private static final Logger log = LoggerFactory.getLogger(Connection.class);
+
+    private final CuratorFramework client;
+    private final Duration tickTime;
+    private final Function<String, List<ACL>> acl;
+    private final List<Store.Listener> listeners = new CopyOnWriteArrayList<>();
+    private final AtomicInteger interruptions = new AtomicInteger(1);
+    private final OpenRequests requests = new OpenRequests();
+
+    private volatile State state = State.CONNECTING;
+
+    /** The last session, connected or not. Belongs to the connection thread. */
+    private @Nullable Session last;
+
+    private volatile @Nullable Session session;
+
+    Connection(CuratorFramework client, Duration tickTime, Function<String, List<ACL>> acl) {
+        this.client = client;
+        this.tickTime = tickTime;
+        this.acl = acl;
+        client.getConnectionStateListenable().addListener((ignored, newState) -> stateChanged(newState));
+    }
+
+    void addListener(Store.Listener listener) {
+        listeners.add(listener);
+    }
+
+    CuratorFramework client() {
+        return client;
+    }
+
+    OpenRequests requests() {
+        return requests;
+    }
+
+    State state() {
+        return state;
+    }
+
+    /** The session while connected, else null. */
+    @Nullable
+    Session session() {
+        return session;
+    }
+
+    private void stateChanged(ConnectionState newState) {
+        Heap.awaitRoom();
+        switch (newState) {
+            case CONNECTED, RECONNECTED -> connected();
+            case SUSPENDED -> {
+                interrupted(State.SUSPENDED);
+                listeners.forEach(Store.Listener::interrupted);
+            }
+            case LOST -> {
+                interrupted(State.LOST);
+                last = null;
+                listeners.forEach(Store.Listener::interrupted);
+                listeners.forEach(Store.Listener::lost);
+            }
+            case READ_ONLY -> log.trace("read-only connections are never asked for");
+        }
+    }
+
+    private void interrupted(State now) {
+        interruptions.incrementAndGet();
+        session = null;
+        state = now;
+    }
+
+    private void connected() {
+        Session current;
+        try {
+            ZooKeeper zooKeeper = client.getZookeeperClient().getZooKeeper();
+            current = last != null && last.id() == zooKeeper.getSessionId()
+                    ? last
+                    : new Session(zooKeeper, tickTime, acl, interruptions, requests);
+        } catch (Exception e) {
+            // Gone again already: Curator tells of the next state soon.
+            log.debug("connection was lost as soon as it was made", e);
+            return;
+        }
+        last = current;
+        session = current;
+        state = State.CONNECTED;
+        listeners.forEach(listener -> listener.connected(current));
+    }
+}

@@ -1,0 +1,178 @@
+package org.hatask.internal.zookeeper;
+
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.util.Properties;
+import java.util.concurrent.CompletableFuture;
+import javax.security.sasl.SaslException;
+import org.apache.zookeeper.server.DatadirCleanupManager;
+import org.apache.zookeeper.server.ServerCnxnFactory;
+import org.apache.zookeeper.server.ZooKeeperServer;
+import org.apache.zookeeper.server.persistence.FileTxnSnapLog;
+import org.apache.zookeeper.server.quorum.QuorumPeer;
+import org.apache.zookeeper.server.quorum.QuorumPeerConfig;
+import org.apache.zookeeper.server.quorum.QuorumPeerMain;
+import org.apache.zookeeper.util.ServiceUtils;
+import org.hatask.internal.supervision.EngineThreads;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** One ZooKeeper server inside this process, and the configuration that all of ours share. */
+final class EmbeddedZooKeeper implements AutoCloseable {
+
+    private static final Duration INIT_LIMIT = Duration.ofSeconds(10);
+    private static final Duration SYNC_LIMIT = Duration.ofSeconds(5);
+    private static final Duration MAX_SESSION = Duration.ofMinutes(2);
+    private static final Duration MIN_TICK = Duration.ofMillis(50);
+
+    /** Sessions end only at multiples of the tick, and leases wait for it: several fit into a session. */
+    private static final int TICKS_PER_SESSION = 10;
+
+    private static final Logger log = LoggerFactory.getLogger(EmbeddedZooKeeper.class);
+
+    private final Runnable stop;
+
+    private EmbeddedZooKeeper(Runnable stop) {
+        this.stop = stop;
+    }
+
+    /**
+     * The tick of embedded servers, which is also that of {@link ZooKeeperSettings#tickTime()} then.
+     *
+     * @param configured what the user set or the default: never exceeded
+     */
+    static Duration tickTime(Duration configured, Duration sessionTimeout) {
+        Duration fitting = sessionTimeout.dividedBy(TICKS_PER_SESSION);
+        Duration tick = configured.compareTo(fitting) < 0 ? configured : fitting;
+        return tick.compareTo(MIN_TICK) < 0 ? MIN_TICK : tick;
+    }
+
+    /** What every embedded server is configured with. */
+    static Properties configuration(Path dataDir, Duration tick) {
+        Properties properties = new Properties();
+        properties.setProperty("dataDir", dataDir.toAbsolutePath().toString());
+        properties.setProperty("tickTime", Long.toString(tick.toMillis()));
+        properties.setProperty("initLimit", Long.toString(ticks(INIT_LIMIT, tick)));
+        properties.setProperty("syncLimit", Long.toString(ticks(SYNC_LIMIT, tick)));
+        properties.setProperty("minSessionTimeout", Long.toString(2 * tick.toMillis()));
+        properties.setProperty("maxSessionTimeout", Long.toString(MAX_SESSION.toMillis()));
+        // Static in ZooKeeper, so every server of a process has to say it; an ensemble overwrites it.
+        properties.setProperty("standaloneEnabled", "true");
+        properties.setProperty("admin.enableServer", "false");
+        properties.setProperty("autopurge.snapRetainCount", "3");
+        properties.setProperty("autopurge.purgeInterval", "1");
+        return properties;
+    }
+
+    private static long ticks(Duration limit, Duration tick) {
+        return Math.max(2, limit.dividedBy(tick));
+    }
+
+    /**
+     * Starts a server and waits until it listens, not until it has a quorum. ZooKeeper's own {@code ZooKeeperServerEmbedded} is not used,
+     * because it can take a connection factory only from a system property, which would apply to every server in the process.
+     *
+     * @param configuration without a client port
+     * @param clients serves the client port; not yet configured
+     */
+    static EmbeddedZooKeeper start(Properties configuration, InetSocketAddress address, ServerCnxnFactory clients)
+            throws Exception {
+        createPrivate(Path.of(configuration.getProperty("dataDir")));
+        QuorumPeerConfig config = new QuorumPeerConfig();
+        config.parseProperties(configuration);
+        ServiceUtils.setSystemExitProcedure(ServiceUtils.LOG_ONLY);
+        DatadirCleanupManager purge = new DatadirCleanupManager(
+                config.getDataDir(), config.getDataLogDir(), config.getSnapRetainCount(), config.getPurgeInterval());
+        try {
+            // No limit per address: on loopback, a stranger has the same address as the node.
+            clients.configure(address, 0);
+            Runnable stop = config.isDistributed() ? startPeer(config, clients) : startStandalone(config, clients);
+            purge.start();
+            return new EmbeddedZooKeeper(() -> {
+                purge.shutdown();
+                stop.run();
+            });
+        } catch (Exception e) {
+            clients.shutdown();
+            throw e;
+        }
+    }
+
+    private static Runnable startStandalone(QuorumPeerConfig config, ServerCnxnFactory clients) throws Exception {
+        FileTxnSnapLog files = new FileTxnSnapLog(config.getDataLogDir(), config.getDataDir());
+        ZooKeeperServer server = new ZooKeeperServer(
+                files,
+                config.getTickTime(),
+                config.getMinSessionTimeout(),
+                config.getMaxSessionTimeout(),
+                -1,
+                null,
+                "");
+        clients.startup(server);
+        return () -> {
+            clients.shutdown();
+            try {
+                files.close();
+            } catch (IOException e) {
+                log.warn("Could not close the files of the embedded ZooKeeper server in {}", config.getDataDir(), e);
+            }
+        };
+    }
+
+    private static Runnable startPeer(QuorumPeerConfig config, ServerCnxnFactory clients) throws Exception {
+        CompletableFuture<Boolean> started = new CompletableFuture<>();
+        QuorumPeerMain main = new QuorumPeerMain() {
+            @Override
+            protected QuorumPeer getQuorumPeer() throws SaslException {
+                return new QuorumPeer() {
+                    @Override
+                    public synchronized void start() {
+                        setCnxnFactory(clients);
+                        super.start();
+                        started.complete(true);
+                    }
+                };
+            }
+        };
+        Runnable run = () -> {
+            try {
+                main.runFromConfig(config); // Returns when the peer has stopped.
+            } catch (Throwable e) {
+                started.completeExceptionally(e);
+            } finally {
+                main.close();
+            }
+        };
+        EngineThreads.create("ha-zookeeper-peer", run).start();
+        started.get();
+        return main::close;
+    }
+
+    /** What ZooKeeper writes there, everybody could read whom the directory lets in: no ACL of the data counts on the disk. */
+    static void createPrivate(Path directory) throws IOException {
+        if (directory.getFileSystem().supportedFileAttributeViews().contains("posix")) {
+            Files.createDirectories(
+                    directory, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+        } else {
+            Files.createDirectories(directory); // On Windows the home directory is its user's alone.
+        }
+    }
+
+    /** Returns the root cause. */
+    static String reason(Throwable e) {
+        Throwable root = e;
+        while (root.getCause() != null && root.getCause() != root) {
+            root = root.getCause();
+        }
+        return root.toString();
+    }
+
+    @Override
+    public void close() {
+        stop.run();
+    }
+}

@@ -1,0 +1,24 @@
+package org.hatask.internal.zookeeper;
+
+import org.hatask.internal.supervision.Heap;
+
+/**
+ * Decides when to repair ZooKeeper's threads after the heap was exhausted. A repair interrupts the connection, so it waits until the
+ * leases were renewed; otherwise the pause and the repair together would outlast them. Owned by the supervisor's thread.
+ */
+final class RepairTimer {
+
+    private static final int QUIET_CHECKS = 3;
+
+    private int exhaustions = Heap.exhaustions();
+    private int remaining;
+
+    /** Counts one check, and returns true once after each series of exhaustions. */
+    boolean isDue() {
+        if (!Heap.hasRoom() || exhaustions != Heap.exhaustions()) {
+            exhaustions = Heap.exhaustions();
+            remaining = QUIET_CHECKS;
+        }
+        return remaining > 0 && --remaining == 0;
+    }
+}

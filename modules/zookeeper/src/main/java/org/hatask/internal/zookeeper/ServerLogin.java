@@ -1,0 +1,146 @@
+package org.hatask.internal.zookeeper;
+
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.security.GeneralSecurityException;
+import java.security.MessageDigest;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Properties;
+import javax.crypto.Mac;
+import javax.crypto.spec.SecretKeySpec;
+import javax.security.auth.login.AppConfigurationEntry;
+import javax.security.auth.login.AppConfigurationEntry.LoginModuleControlFlag;
+import org.apache.zookeeper.server.auth.DigestLoginModule;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The credentials that embedded servers require: from clients at the {@link ClientPort}, and from each other through ZooKeeper's SASL.
+ * They are derived from the cluster's keys and do not reveal the keys.
+ */
+public final class ServerLogin {
+
+    private static final String FIPS = "fips-mode";
+
+    /** The length of the password that ZooKeeper itself gives a session. */
+    static final int SESSION_PASSWORD_BYTES = 16;
+
+    private static final int PROOF_BYTES = 32;
+    private static final String NODE = "ha-task node login";
+    private static final String GUEST = "ha-task guest session ";
+
+    private final List<byte[]> keys;
+    private final byte @Nullable [] auth;
+    private final String section;
+    private final Map<String, String> options;
+
+    /**
+     * @param keys not empty. A peer logs in with the first key; peers and clients are accepted with any of the keys
+     * @param auth {@code user:password} that admits a client without a key, or null
+     */
+    public ServerLogin(List<byte[]> keys, @Nullable String auth) {
+        this.keys = List.copyOf(keys);
+        this.auth = auth == null ? null : auth.getBytes(StandardCharsets.UTF_8);
+        Map<String, String> accounts = new HashMap<>();
+        for (byte[] key : keys) {
+            accounts.put("user_" + name(key), password(key));
+        }
+        byte[] own = keys.get(0);
+        accounts.put("username", name(own));
+        accounts.put("password", password(own));
+        this.options = Map.copyOf(accounts);
+        this.section = "HaTaskQuorum-" + name(own) + "-"
+                + Integer.toHexString(accounts.keySet().hashCode());
+    }
+
+    private static String name(byte[] key) {
+        return HexFormat.of().formatHex(derive(key, "ha-task quorum name")).substring(0, 16);
+    }
+
+    private static String password(byte[] key) {
+        return HexFormat.of().formatHex(derive(key, "ha-task quorum password"));
+    }
+
+    private static byte[] derive(byte[] key, String label) {
+        try {
+            Mac mac = Mac.getInstance("HmacSHA256");
+            mac.init(new SecretKeySpec(key, "HmacSHA256"));
+            return mac.doFinal(label.getBytes(StandardCharsets.US_ASCII));
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException("every Java has HmacSHA256", e);
+        }
+    }
+
+    /** Returns the password with which a node opens a new session. */
+    byte[] nodePassword() {
+        byte[] proof = nodeProof();
+        return ByteBuffer.allocate(SESSION_PASSWORD_BYTES + proof.length)
+                .put(SESSION_PASSWORD_BYTES, proof)
+                .array();
+    }
+
+    byte[] nodeProof() {
+        return proof(NODE);
+    }
+
+    byte[] guestProof(long sessionId) {
+        return proof(GUEST + sessionId);
+    }
+
+    boolean isOfNode(byte[] password) {
+        return hasProof(password, NODE);
+    }
+
+    boolean isOfGuest(byte[] password, long sessionId) {
+        return hasProof(password, GUEST + sessionId);
+    }
+
+    boolean isAuth(byte[] presented) {
+        return auth != null && MessageDigest.isEqual(presented, auth);
+    }
+
+    /** Returns one part per key, so that one common key is enough during a key rotation. */
+    private byte[] proof(String label) {
+        ByteBuffer proof = ByteBuffer.allocate(keys.size() * PROOF_BYTES);
+        keys.forEach(key -> proof.put(derive(key, label)));
+        return proof.array();
+    }
+
+    private boolean hasProof(byte[] password, String label) {
+        for (byte[] key : keys) {
+            byte[] expected = derive(key, label);
+            for (int i = SESSION_PASSWORD_BYTES; i + PROOF_BYTES <= password.length; i += PROOF_BYTES) {
+                if (MessageDigest.isEqual(expected, Arrays.copyOfRange(password, i, i + PROOF_BYTES))) {
+                    return true;
+                }
+            }
+        }
+        return false;
+    }
+
+    /**
+     * Configures the login between peers. Call it before each start, because the application may have replaced the JAAS configuration.
+     *
+     * @throws IllegalStateException where the application forbids what ZooKeeper needs for it
+     */
+    void addTo(Properties configuration) {
+        if (Boolean.getBoolean("zookeeper." + FIPS)) {
+            throw new IllegalStateException(
+                    "zookeeper.fips-mode is true, and then ZooKeeper has no login by password for the peers"
+                            + " of ha.zookeeper.embedded.ensemble: use an ensemble of its own with ha.zookeeper.connect-string");
+        }
+        // ZooKeeper's own default, which forbids MD5 (3.9.6). What is hashed here is a key that nobody can guess.
+        configuration.setProperty(FIPS, "false");
+        JaasSections.add(
+                section,
+                new AppConfigurationEntry(DigestLoginModule.class.getName(), LoginModuleControlFlag.REQUIRED, options));
+        configuration.setProperty("quorum.auth.enableSasl", "true");
+        configuration.setProperty("quorum.auth.learnerRequireSasl", "true");
+        configuration.setProperty("quorum.auth.serverRequireSasl", "true");
+        configuration.setProperty("quorum.auth.learner.saslLoginContext", section);
+        configuration.setProperty("quorum.auth.server.saslLoginContext", section);
+    }
+}

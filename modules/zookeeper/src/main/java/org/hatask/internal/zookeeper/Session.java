@@ -1,0 +1,245 @@
+package org.hatask.internal.zookeeper;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
+import org.apache.zookeeper.AsyncCallback.ACLCallback;
+import org.apache.zookeeper.AsyncCallback.ChildrenCallback;
+import org.apache.zookeeper.AsyncCallback.MultiCallback;
+import org.apache.zookeeper.AsyncCallback.StatCallback;
+import org.apache.zookeeper.AsyncCallback.StringCallback;
+import org.apache.zookeeper.CreateMode;
+import org.apache.zookeeper.KeeperException.Code;
+import org.apache.zookeeper.Op;
+import org.apache.zookeeper.OpResult;
+import org.apache.zookeeper.OpResult.GetDataResult;
+import org.apache.zookeeper.OpResult.SetDataResult;
+import org.apache.zookeeper.WatchedEvent;
+import org.apache.zookeeper.Watcher;
+import org.apache.zookeeper.ZooKeeper;
+import org.apache.zookeeper.data.ACL;
+import org.hatask.internal.coordination.Answer;
+import org.hatask.internal.coordination.Answer.Result;
+import org.hatask.internal.coordination.Entry;
+import org.hatask.internal.coordination.StoreSession;
+import org.hatask.internal.coordination.Write;
+import org.hatask.internal.zookeeper.OpenRequests.Request;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A ZooKeeper session and the raw handle it belongs to, which never gets another one. Writes go past Curator on purpose: it would
+ * repeat them after a lost connection, and here every write must be known to have been sent once, at a known time.
+ */
+final class Session implements StoreSession {
+
+    private final ZooKeeper zooKeeper;
+    private final long id;
+    private final Duration timeout;
+    private final Function<String, List<ACL>> acl;
+    private final SessionLease lease;
+    private final OpenRequests requests;
+
+    /** How often the connection was interrupted; written by Curator's connection thread. */
+    private final AtomicInteger interruptions;
+
+    /** That number when the newest write was sent that has moved the lease on; written by ZooKeeper's event thread. */
+    private volatile int provedInterruptions;
+
+    /**
+     * @param tickTime of the servers
+     * @param acl for what is created, by its path
+     */
+    Session(
+            ZooKeeper zooKeeper,
+            Duration tickTime,
+            Function<String, List<ACL>> acl,
+            AtomicInteger interruptions,
+            OpenRequests requests) {
+        this.zooKeeper = zooKeeper;
+        this.id = zooKeeper.getSessionId();
+        this.timeout = Duration.ofMillis(zooKeeper.getSessionTimeout());
+        this.acl = acl;
+        this.interruptions = interruptions;
+        this.requests = requests;
+        this.lease = new SessionLease(System::nanoTime, tickTime, timeout);
+    }
+
+    @Override
+    public long id() {
+        return id;
+    }
+
+    @Override
+    public Duration timeout() {
+        return timeout;
+    }
+
+    @Override
+    public Duration certain() {
+        return lease.remaining();
+    }
+
+    @Override
+    public boolean isProved() {
+        return provedInterruptions == interruptions.get();
+    }
+
+    @Override
+    public CompletableFuture<Answer> write(List<Write> writes) {
+        int interruption = interruptions.get();
+        List<Op> operations = writes.stream().map(this::operation).toList();
+        return multi(operations).thenApply(reply -> {
+            if (reply.isOk() && lease.acknowledged(reply.sentNanos(), reply.ackedNanos())) {
+                provedInterruptions = Math.max(provedInterruptions, interruption);
+            }
+            return reply.isOk()
+                    ? Answer.done(timeOf(reply.results()))
+                    : Answer.not(
+                            resultOf(reply.code()),
+                            reply.failedIndex(),
+                            reply.code().name());
+        });
+    }
+
+    private Op operation(Write write) {
+        String path = write.path();
+        return switch (write.kind()) {
+            case CHECK -> Op.check(path, write.version());
+            case CREATE -> Op.create(path, write.value(), acl.apply(path), CreateMode.PERSISTENT);
+            case CREATE_OWNED -> Op.create(path, write.value(), acl.apply(path), CreateMode.EPHEMERAL);
+            case SET -> Op.setData(path, write.value(), write.version());
+            case DELETE -> Op.delete(path, write.version());
+        };
+    }
+
+    private static @Nullable Instant timeOf(List<OpResult> results) {
+        for (OpResult result : results) {
+            if (result instanceof SetDataResult written) {
+                return Instant.ofEpochMilli(written.getStat().getMtime());
+            }
+        }
+        return null;
+    }
+
+    private static Result resultOf(Code code) {
+        if (Reply.isSessionLoss(code)) {
+            return Result.SESSION_ENDED;
+        } else if (Reply.isConnectionLoss(code)) {
+            return Result.UNKNOWN;
+        }
+        return switch (code) {
+            case OK -> Result.DONE;
+            case NONODE -> Result.MISSING;
+            case NODEEXISTS -> Result.EXISTS;
+            case BADVERSION -> Result.CHANGED;
+            default -> Result.REFUSED;
+        };
+    }
+
+    @Override
+    public CompletableFuture<Answer> read(List<String> paths) {
+        return multi(paths.stream().map(Op::getData).toList()).thenApply(reply -> {
+            if (reply.results().isEmpty()) {
+                return Answer.not(resultOf(reply.code()), -1, reply.code().name());
+            }
+            List<@Nullable Entry> entries = new ArrayList<>();
+            Set<Integer> unreadable = new HashSet<>();
+            for (int i = 0; i < paths.size(); i++) {
+                GetDataResult found = reply.data(i);
+                entries.add(found == null ? null : CachedCopy.entry(paths.get(i), found.getData(), found.getStat()));
+                if (found == null && reply.errorOf(i) != Code.NONODE) {
+                    unreadable.add(i);
+                }
+            }
+            return Answer.read(entries, unreadable);
+        });
+    }
+
+    /** What ZooKeeper's client keeps once for each object that is equal, over all interruptions of a session. */
+    private record Told(Runnable changed) implements Watcher {
+
+        /** Watches outlive an interruption, and fire after it when they have to. */
+        @Override
+        public void process(WatchedEvent event) {
+            if (event.getType() != Event.EventType.None) {
+                changed.run();
+            }
+        }
+    }
+
+    @Override
+    @SuppressWarnings("NullAway") // It does not see the nullable type argument inside the lambda.
+    public CompletableFuture<@Nullable List<String>> names(String path, @Nullable Runnable changed) {
+        Request<@Nullable List<String>> request = requests.<@Nullable List<String>>add(() -> null);
+        ChildrenCallback callback =
+                (rc, requested, context, names) -> request.complete(Code.get(rc) == Code.OK ? names : null);
+        zooKeeper.getChildren(path, changed == null ? null : new Told(changed), callback, null);
+        return request.answer;
+    }
+
+    @Override
+    public void watchEnd(String path, Runnable ended) {
+        StatCallback ignore = (rc, requested, context, stat) -> {};
+        Watcher watcher = event -> {
+            if (event.getType() == Watcher.Event.EventType.NodeDeleted) {
+                ended.run();
+            }
+        };
+        zooKeeper.exists(path, watcher, ignore, null);
+    }
+
+    @Override
+    public CompletableFuture<Answer> createMissing(List<String> paths) {
+        CompletableFuture<Code> all = CompletableFuture.completedFuture(Code.OK);
+        for (String path : paths) {
+            // Sent at once, answered in order: one round trip for all.
+            CompletableFuture<Code> one = createPersistent(path);
+            all = all.thenCombine(
+                    one, (before, code) -> before != Code.OK ? before : code == Code.NODEEXISTS ? Code.OK : code);
+        }
+        // Without the right to create below a parent ZooKeeper does not say that the node exists already.
+        return all.thenCompose(code -> code != Code.NOAUTH
+                        ? CompletableFuture.completedFuture(code)
+                        : multi(paths.stream().map(path -> Op.check(path, -1)).toList())
+                                .thenApply(reply -> reply.isOk() ? Code.OK : Code.NOAUTH))
+                .thenApply(code -> code == Code.OK ? Answer.done(null) : Answer.not(resultOf(code), -1, code.name()));
+    }
+
+    private CompletableFuture<Code> createPersistent(String path) {
+        Request<Code> request = requests.add(() -> Code.CONNECTIONLOSS);
+        StringCallback callback = (rc, requested, context, name) -> request.complete(Code.get(rc));
+        zooKeeper.create(path, new byte[0], acl.apply(path), CreateMode.PERSISTENT, callback, null);
+        return request.answer;
+    }
+
+    /** All of them, all at once or none: writes only, or reads only. Completes on ZooKeeper's event thread. */
+    CompletableFuture<Reply> multi(List<Op> operations) {
+        long sent = System.nanoTime();
+        Request<Reply> request = requests.add(() -> new Reply(Code.CONNECTIONLOSS, List.of(), sent, System.nanoTime()));
+        MultiCallback callback = (rc, path, context, results) -> request.complete(
+                new Reply(Code.get(rc), results == null ? List.of() : results, sent, System.nanoTime()));
+        zooKeeper.multi(operations, callback, null);
+        return request.answer;
+    }
+
+    /** Gives an existing node the ACL of new nodes. A failure is ignored: the next connection tries again. */
+    void restrict(String path) {
+        zooKeeper.setACL(path, acl.apply(path), -1, (rc, requested, context, stat) -> {}, null);
+    }
+
+    /** Who may do what with the node; completes with null when that cannot be read. */
+    @SuppressWarnings("NullAway") // It does not see the nullable type argument inside the lambda.
+    CompletableFuture<@Nullable List<ACL>> acl(String path) {
+        Request<@Nullable List<ACL>> request = requests.<@Nullable List<ACL>>add(() -> null);
+        ACLCallback callback =
+                (rc, requested, context, found, stat) -> request.complete(Code.get(rc) == Code.OK ? found : null);
+        zooKeeper.getACL(path, null, callback, null);
+        return request.answer;
+    }
+}

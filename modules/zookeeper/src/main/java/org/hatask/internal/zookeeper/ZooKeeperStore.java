@@ -1,0 +1,345 @@
+package org.hatask.internal.zookeeper;
+
+import java.nio.charset.StandardCharsets;
+import java.security.NoSuchAlgorithmException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import javax.net.ssl.SSLContext;
+import org.apache.curator.framework.CuratorFramework;
+import org.apache.curator.framework.CuratorFrameworkFactory;
+import org.apache.curator.framework.api.ACLProvider;
+import org.apache.curator.framework.state.SessionConnectionStateErrorPolicy;
+import org.apache.curator.retry.BoundedExponentialBackoffRetry;
+import org.apache.zookeeper.ZooDefs;
+import org.apache.zookeeper.data.ACL;
+import org.hatask.internal.cluster.ClusterState;
+import org.hatask.internal.cluster.Coordination;
+import org.hatask.internal.coordination.CandidateQueue;
+import org.hatask.internal.coordination.Loop;
+import org.hatask.internal.coordination.OwnThread;
+import org.hatask.internal.coordination.Paths;
+import org.hatask.internal.coordination.Problems;
+import org.hatask.internal.coordination.Store;
+import org.hatask.internal.coordination.StoreSession;
+import org.hatask.internal.supervision.Heap;
+import org.hatask.internal.supervision.Supervised;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * ZooKeeper as the {@link Store} of coordination: one client, with the one session of this node. What else is kept in ZooKeeper has a
+ * client of its own, so that it cannot hold up what the mastership rests on. {@link #start()} never waits for ZooKeeper; connections
+ * are tried for ever.
+ *
+ * <p>Construct everything that listens before {@link #start()}; close it all before {@link #close()}. The status is written
+ * under this object's lock by Curator's connection thread.
+ */
+public final class ZooKeeperStore implements Store, Coordination, Supervised {
+
+    private static final Logger log = LoggerFactory.getLogger(ZooKeeperStore.class);
+    private static final Duration REMINDER = Duration.ofSeconds(60);
+
+    private static final List<ACL> SHARED_ACL = List.of(
+            new ACL(ZooDefs.Perms.ALL, ZooDefs.Ids.AUTH_IDS),
+            new ACL(ZooDefs.Perms.CREATE | ZooDefs.Perms.READ, ZooDefs.Ids.ANYONE_ID_UNSAFE));
+
+    private final ZooKeeperSettings settings;
+    private final Paths paths;
+    private final List<ACL> acl;
+    private final OwnThread loop = new OwnThread("ha-coordination");
+    private final OwnThread callbacks = new OwnThread("ha-zookeeper-callback");
+    private final Problems problems;
+    private final List<Supervised> clients = new CopyOnWriteArrayList<>();
+    private final Connection connection;
+
+    private State state = State.CONNECTING;
+    private Instant since;
+    private boolean started;
+    private boolean closed;
+
+    /** For whoever keeps something else there, if anybody does. */
+    private @Nullable CuratorFramework other;
+
+    public ZooKeeperStore(ZooKeeperSettings settings) {
+        this.settings = settings;
+        this.since = loop.now();
+        this.paths = new Paths(settings.cluster());
+        this.acl = settings.auth() == null ? ZooDefs.Ids.OPEN_ACL_UNSAFE : ZooDefs.Ids.CREATOR_ALL_ACL;
+        this.problems = new Problems(settings.cluster(), System::nanoTime);
+        this.connection = new Connection(newClient(), settings.tickTime(), this::acl);
+        loop.execute(ZooKeeperStore::loadTls);
+        connection.addListener(new Store.Listener() {
+            @Override
+            public void connected(StoreSession session) {
+                checkTimeout(session);
+                stateChanged();
+            }
+
+            @Override
+            public void interrupted() {
+                stateChanged();
+            }
+        });
+        OpenNodes openNodes = new OpenNodes(this);
+        connection.addListener(openNodes);
+    }
+
+    /**
+     * ZooKeeper's client needs these classes before it connects, with TLS or without: meanwhile the application can go on
+     * starting. Not the platform's default context, which may still be configured.
+     */
+    private static void loadTls() {
+        try {
+            SSLContext.getInstance("TLS");
+        } catch (NoSuchAlgorithmException e) {
+            log.debug("there is no TLS here", e);
+        }
+    }
+
+    private CuratorFramework newClient() {
+        CuratorFrameworkFactory.Builder builder = CuratorFrameworkFactory.builder()
+                .connectString(settings.connectString())
+                .sessionTimeoutMs(Math.toIntExact(settings.sessionTimeout().toMillis()))
+                .connectionTimeoutMs(
+                        Math.toIntExact(settings.connectionTimeout().toMillis()))
+                .retryPolicy(new BoundedExponentialBackoffRetry(100, 2_000, 29))
+                // The ensemble's own list may hold addresses that are of no use here, such as 0.0.0.0.
+                .ensembleTracker(false)
+                // Curator does not end a thread of its own for them when it is closed (5.9.0).
+                .runSafeService(callbacks)
+                // A short interruption must not make the latch give up its node.
+                .connectionStateErrorPolicy(new SessionConnectionStateErrorPolicy())
+                .aclProvider(new ACLProvider() {
+                    @Override
+                    public List<ACL> getDefaultAcl() {
+                        return acl;
+                    }
+
+                    @Override
+                    public List<ACL> getAclForPath(String path) {
+                        return acl(path);
+                    }
+                });
+        String own = settings.ownServer();
+        HostLookup lookup = new HostLookup(settings.cluster(), problems);
+        ClientSupervision supervision = new ClientSupervision(
+                (servers, sessionTimeout) -> own == null
+                        ? lookup.servers(servers)
+                        : OwnServerFirst.of(own, lookup.servers(servers), sessionTimeout),
+                settings.login());
+        builder.zookeeperFactory(supervision);
+        String auth = settings.auth();
+        if (auth != null) {
+            builder.authorization("digest", auth.getBytes(StandardCharsets.UTF_8));
+        }
+        CuratorFramework client = builder.build();
+        client.getConnectionStateListenable().addListener(supervision);
+        clients.add(supervision);
+        return client;
+    }
+
+    /** Checks the threads of the clients. The {@link #loop()} has a check of its own. */
+    @Override
+    public @Nullable String check() {
+        if (!Heap.hasRoom()) {
+            return null; // A repair that is interrupted halfway would do harm.
+        }
+        connection.requests().expire();
+        for (Supervised client : clients) {
+            String failure = client.check();
+            if (failure != null) {
+                return failure;
+            }
+        }
+        return callbacks.check();
+    }
+
+    /** Starts to connect. Returns at once, whether or not ZooKeeper can be reached. */
+    public void start() {
+        synchronized (this) {
+            started = true;
+            if (other != null) {
+                other.start();
+            }
+        }
+        connection.client().start();
+        remindLater();
+    }
+
+    ZooKeeperSettings settings() {
+        return settings;
+    }
+
+    // ---- the store
+
+    @Override
+    public String name() {
+        return "ZooKeeper";
+    }
+
+    @Override
+    public String cluster() {
+        return settings.cluster();
+    }
+
+    @Override
+    public Paths paths() {
+        return paths;
+    }
+
+    @Override
+    public Loop loop() {
+        return loop;
+    }
+
+    @Override
+    public Duration sessionTimeout() {
+        return settings.sessionTimeout();
+    }
+
+    /** See {@link SessionLease}. */
+    @Override
+    public Duration proofDelay() {
+        return settings.tickTime().plusMillis(1);
+    }
+
+    @Override
+    public @Nullable Session session() {
+        return connection.session();
+    }
+
+    @Override
+    public void addListener(Store.Listener listener) {
+        connection.addListener(listener);
+    }
+
+    @Override
+    public Copy copy(String path, boolean below, Runnable filled, Runnable changed) {
+        return new CachedCopy(connection.client(), path, below, loop, filled, changed);
+    }
+
+    @Override
+    public CandidateQueue queue(ClusterState cluster, Runnable changed) {
+        return new LatchQueue(this, cluster, changed);
+    }
+
+    @Override
+    public Problems problems() {
+        return problems;
+    }
+
+    // ---- for those who know that it is ZooKeeper
+
+    CuratorFramework client() {
+        return connection.client();
+    }
+
+    /** For every node we create: ACLs are not inherited. */
+    List<ACL> acl() {
+        return acl;
+    }
+
+    /** The same for what is made by its path: below the one that all clusters share, others may make theirs. */
+    List<ACL> acl(String path) {
+        return settings.auth() != null && path.equals(Paths.SHARED) ? SHARED_ACL : acl;
+    }
+
+    /** For whoever keeps something of the cluster in ZooKeeper, too: a client of its own, from the first call on. */
+    public synchronized ZooKeeperAccess access() {
+        CuratorFramework client = other;
+        if (client == null) {
+            client = newClient();
+            other = client;
+            if (started) {
+                client.start();
+            }
+        }
+        return new ZooKeeperAccess(client, paths.root(), this::acl);
+    }
+
+    // ---- how it is
+
+    @Override
+    public synchronized Status status() {
+        Session session = connection.session();
+        Duration timeout = session == null ? settings.sessionTimeout() : session.timeout();
+        return new Status(state, since, settings.connectString(), timeout, problems.summary());
+    }
+
+    private void checkTimeout(StoreSession session) {
+        Duration asked = settings.sessionTimeout();
+        if (session.timeout().equals(asked)) {
+            problems.clear("session");
+            return;
+        }
+        String text = "ZooKeeper granted a session timeout of "
+                + session.timeout().toMillis() + " ms instead of " + asked.toMillis() + " ms";
+        if (session.timeout().compareTo(settings.tickTime().multipliedBy(ZooKeeperSettings.MIN_TICKS)) < 0) {
+            text += ", which is less than three ticks of "
+                    + settings.tickTime().toMillis()
+                    + " ms: no node can hold the mastership safely; raise maxSessionTimeout of the servers or correct"
+                    + " ha.zookeeper.tick-time";
+            problems.show("session", text);
+        }
+        log.warn("[{}] {}", settings.cluster(), text);
+    }
+
+    private synchronized void stateChanged() {
+        State now = connection.state();
+        if (now == state || closed) {
+            return;
+        }
+        State before = state;
+        Duration lasted = Duration.between(since, loop.now());
+        state = now;
+        since = loop.now();
+        switch (now) {
+            case CONNECTED ->
+                log.info(
+                        "[{}] connected to ZooKeeper at {} after {} ms",
+                        settings.cluster(),
+                        settings.connectString(),
+                        lasted.toMillis());
+            case SUSPENDED ->
+                log.warn(
+                        "[{}] lost the connection to ZooKeeper at {}; trying again",
+                        settings.cluster(),
+                        settings.connectString());
+            case LOST -> log.warn("[{}] the session with ZooKeeper is lost; trying again", settings.cluster());
+            case CONNECTING -> log.trace("never entered again, was {}", before);
+        }
+    }
+
+    private void remindLater() {
+        loop.schedule(REMINDER, () -> {
+            Status status = status();
+            if (status.state() != State.CONNECTED) {
+                log.warn(
+                        "[{}] no connection to ZooKeeper at {} since {}; trying again",
+                        settings.cluster(),
+                        settings.connectString(),
+                        status.since());
+            }
+            remindLater();
+        });
+    }
+
+    /** Ends the session, and with it whatever was left of this node. */
+    @Override
+    public void close() {
+        CuratorFramework second;
+        synchronized (this) {
+            closed = true;
+            second = other;
+        }
+        loop.close();
+        if (second != null) {
+            second.close();
+        }
+        connection.client().close();
+        callbacks.close();
+    }
+}

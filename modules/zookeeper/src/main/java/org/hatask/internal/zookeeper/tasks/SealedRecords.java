@@ -1,0 +1,40 @@
+package org.hatask.internal.zookeeper.tasks;
+
+import java.util.List;
+import java.util.Optional;
+import org.hatask.internal.durable.Sealer;
+import org.hatask.internal.durable.TaskJson;
+import org.hatask.internal.durable.TaskRecord;
+
+/**
+ * Converts records to the content of znodes: JSON, sealed for the id of the task. Write access to ZooKeeper is enough to delete a
+ * record or to restore an earlier state, but not to submit a task. Thread-safe.
+ */
+final class SealedRecords {
+
+    private final Sealer sealer;
+
+    /**
+     * @param clusterKeys the first key seals, and every key opens
+     * @param root the root path of the cluster
+     */
+    SealedRecords(List<byte[]> clusterKeys, String root) {
+        sealer = new Sealer(clusterKeys, root);
+    }
+
+    byte[] write(TaskRecord task) {
+        return seal(task.id(), TaskJson.write(task));
+    }
+
+    byte[] seal(String id, byte[] json) {
+        return sealer.seal(id, json);
+    }
+
+    /** Returns empty unless the record was written for this id with a key of the cluster. */
+    Optional<TaskRecord> read(String id, byte[] sealed, long version) {
+        return sealer.keyIds().stream()
+                .flatMap(keyId -> sealer.open(keyId, id, sealed).stream())
+                .findFirst()
+                .flatMap(json -> TaskJson.read(json, version));
+    }
+}

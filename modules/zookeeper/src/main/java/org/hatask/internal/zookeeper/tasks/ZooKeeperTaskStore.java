@@ -1,0 +1,565 @@
+package org.hatask.internal.zookeeper.tasks;
+
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.LongSupplier;
+import org.apache.zookeeper.CreateMode;
+import org.apache.zookeeper.KeeperException.Code;
+import org.apache.zookeeper.Op;
+import org.hatask.TaskStoreException;
+import org.hatask.internal.durable.ClaimRequest;
+import org.hatask.internal.durable.FailedRun;
+import org.hatask.internal.durable.StoreUnavailableException;
+import org.hatask.internal.durable.TaskCounts;
+import org.hatask.internal.durable.TaskJson;
+import org.hatask.internal.durable.TaskQuery;
+import org.hatask.internal.durable.TaskRecord;
+import org.hatask.internal.durable.TaskStore;
+import org.hatask.internal.durable.WaitingTasks;
+import org.hatask.internal.zookeeper.Reply;
+import org.hatask.internal.zookeeper.ZooKeeperAccess;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps durable tasks in ZooKeeper, where the cluster is kept anyway: for small numbers, see {@code
+ * docs/durable-tasks-zookeeper.md}. Reads come from memory, which one watch keeps true; every write is compared and set in
+ * ZooKeeper.
+ *
+ * <p>Workers take what is due from that memory, each first what a hash says is its own, see {@link Claim}.
+ */
+public final class ZooKeeperTaskStore implements TaskStore {
+
+    private static final Logger log = LoggerFactory.getLogger(ZooKeeperTaskStore.class);
+
+    private static final long MAX_CLOCK_AGE_NANOS = TimeUnit.SECONDS.toNanos(60);
+    private static final String OTHER_STORE = "Choose ha.task-store.type=jdbc for more.";
+
+    private final ZooKeeperAccess access;
+    private final Layout layout;
+    private final SealedRecords records;
+    private final StoreLimits limits;
+    private final LongSupplier nanoTime;
+    private final StoreClock clock;
+    private final SubmissionRate rate;
+    private final TaskMirror mirror = new TaskMirror();
+    private final MirrorKeeper keeper;
+
+    /** @param clusterKeys with the first one records are encrypted, with each they are read; not empty */
+    public ZooKeeperTaskStore(ZooKeeperAccess access, List<byte[]> clusterKeys) {
+        this(access, clusterKeys, StoreLimits.DEFAULT, System::nanoTime);
+    }
+
+    /** @param nanoTime by which leases and rates are judged */
+    ZooKeeperTaskStore(ZooKeeperAccess access, List<byte[]> clusterKeys, StoreLimits limits, LongSupplier nanoTime) {
+        this.access = access;
+        this.layout = new Layout(access.root());
+        this.records = new SealedRecords(clusterKeys, access.root());
+        this.limits = limits;
+        this.nanoTime = nanoTime;
+        this.clock = new StoreClock(System::nanoTime);
+        this.rate = new SubmissionRate(limits.perSecond(), limits.atOnce(), nanoTime);
+        this.keeper = new MirrorKeeper(access, layout, records, mirror, clock, nanoTime);
+        keeper.start();
+    }
+
+    @Override
+    public Instant now() {
+        if (!clock.isKnown()) {
+            awaitTruth("ask the time");
+        } else if (clock.ageNanos() > MAX_CLOCK_AGE_NANOS) {
+            keeper.write(List.of(Op.setData(layout.clock(), new byte[0], -1)), () -> {});
+        }
+        return clock.now();
+    }
+
+    // Submitting and finding
+
+    @Override
+    public boolean encrypts() {
+        return true;
+    }
+
+    /**
+     * Its attempts do not count: their number is bounded, and it must always be possible to write down what became of one. Nor does,
+     * once it is submitted, what the engine adds.
+     */
+    @Override
+    public boolean fits(TaskRecord task) {
+        return sizeOf(task) <= limits.recordBytes() + (task.version() == 0 ? 0 : StoreLimits.ADDED_BYTES);
+    }
+
+    private static int sizeOf(TaskRecord task) {
+        return TaskJson.write(task).length
+                - TaskJson.writeAttempts(task.attempts()).getBytes(StandardCharsets.UTF_8).length;
+    }
+
+    @Override
+    public List<TaskRecord> submit(List<TaskRecord> tasks) {
+        if (tasks.isEmpty()) {
+            return List.of();
+        }
+        Deadline deadline = new Deadline("record " + named(tasks));
+        deadline.awaitTruth();
+        requireRoom(tasks);
+        Map<String, TaskRecord> byKey = new HashMap<>();
+        List<TaskRecord> fresh = new ArrayList<>();
+        for (TaskRecord task : tasks) {
+            String key = layout.key(task);
+            if (key == null || byKey.putIfAbsent(key, task) == null) {
+                fresh.add(task);
+            }
+        }
+        Map<String, TaskRecord> kept = new HashMap<>();
+        new Creation(layout, records, access, keeper, mirror, deadline).submit(fresh, kept);
+        return tasks.stream()
+                .map(task -> {
+                    String key = layout.key(task);
+                    return kept(kept, key == null ? task : byKey.getOrDefault(key, task));
+                })
+                .toList();
+    }
+
+    private static TaskRecord kept(Map<String, TaskRecord> kept, TaskRecord task) {
+        TaskRecord record = kept.get(task.id());
+        if (record == null) {
+            throw new IllegalStateException("Task " + task + " was submitted and is not among what is kept");
+        }
+        return record;
+    }
+
+    /** Nothing is kept when one of them cannot be. */
+    private void requireRoom(List<TaskRecord> tasks) {
+        for (TaskRecord task : tasks) {
+            if (!Layout.isId(task.id())) {
+                throw new IllegalArgumentException("'" + task.id() + "' cannot be the id of a task");
+            }
+            if (!fits(task)) {
+                throw new TaskStoreException(
+                        "Task " + task.task() + " was not recorded: with its arguments it has " + sizeOf(task)
+                                + " bytes, and the task store in ZooKeeper takes " + limits.recordBytes()
+                                + ". Keep what is large elsewhere and submit where it is. " + OTHER_STORE,
+                        null);
+            }
+        }
+        String what = tasks.size() == 1 ? "Task " + tasks.get(0).task() + " was" : tasks.size() + " tasks were";
+        if (mirror.open() + tasks.size() > limits.open()) {
+            throw new TaskStoreException(
+                    what + " not recorded: the task store in ZooKeeper has " + mirror.open()
+                            + " tasks that have not ended, and takes " + limits.open() + ". " + OTHER_STORE,
+                    null);
+        }
+        if (mirror.size() + tasks.size() > limits.open() + 2 * limits.ended()) {
+            throw new TaskStoreException(
+                    what + " not recorded: the task store in ZooKeeper has " + mirror.size()
+                            + " tasks, most of which have ended and wait to be forgotten. "
+                            + OTHER_STORE,
+                    null);
+        }
+        if (!rate.take(tasks.size())) {
+            throw new TaskStoreException(
+                    what + " not recorded: the task store in ZooKeeper takes " + limits.perSecond()
+                            + " submissions a second from a node, and " + limits.atOnce()
+                            + " at once. Submit them later. " + OTHER_STORE,
+                    null);
+        }
+    }
+
+    private static String named(List<TaskRecord> tasks) {
+        TaskRecord first = tasks.get(0);
+        return tasks.size() == 1
+                ? "task " + first.task() + " " + first.id()
+                : tasks.size() + " tasks, the first " + first.task() + " " + first.id();
+    }
+
+    /** From memory; those that are not there are looked for in ZooKeeper, since they may be new. */
+    @Override
+    public List<TaskRecord> find(Collection<String> ids) {
+        Deadline deadline = new Deadline("find tasks");
+        deadline.awaitTruth();
+        Set<String> wanted = Set.copyOf(ids);
+        List<CompletableFuture<Code>> fetched = wanted.stream()
+                .filter(id -> Layout.isId(id) && mirror.get(id) == null)
+                .map(keeper::fetch)
+                .toList();
+        for (CompletableFuture<Code> answer : fetched) {
+            deadline.requireOk(deadline.get(answer));
+        }
+        return mirror.get(wanted);
+    }
+
+    /** From memory; what is not there is looked for in ZooKeeper, since it may be new. */
+    @Override
+    public Optional<TaskRecord> find(String task, String key) {
+        Deadline deadline = new Deadline("find a task by its idempotency key");
+        deadline.awaitTruth();
+        Optional<TaskRecord> known = mirror.find(task, key);
+        if (known.isPresent()) {
+            return known;
+        }
+        String id = deadline.get(keeper.fetchText(layout.key(task, key)));
+        if (id != null) {
+            // The znode of a key is not authenticated, so it may point to another task.
+            return find(List.of(id)).stream()
+                    .filter(found -> task.equals(found.task()) && key.equals(found.key()))
+                    .findFirst();
+        }
+        // There is none, or the connection got lost: when it is back, memory knows.
+        deadline.awaitTruth();
+        return mirror.find(task, key);
+    }
+
+    // Changing
+
+    @Override
+    public List<Boolean> replace(List<TaskRecord> changed) {
+        if (changed.isEmpty()) {
+            return List.of();
+        }
+        Deadline deadline = new Deadline("change " + named(changed));
+        List<Replacement> all = changed.stream().map(this::replacement).toList();
+        List<Replacement> open = all;
+        while (!open.isEmpty()) {
+            deadline.awaitTruth();
+            List<CompletableFuture<Void>> steps =
+                    open.stream().map(Replacement::attempt).toList();
+            steps.forEach(deadline::get);
+            open = open.stream().filter(each -> each.done() == null).toList();
+            if (!open.isEmpty()) {
+                deadline.mayHaveBeenDone();
+            }
+        }
+        return all.stream().map(each -> Boolean.TRUE.equals(each.done())).toList();
+    }
+
+    private Replacement replacement(TaskRecord changed) {
+        byte[] sealed = records.write(changed);
+        if (sealed.length > StoreLimits.MAX_ZNODE_BYTES) {
+            throw new TaskStoreException(
+                    "Task " + changed + " was not changed: its record would have " + sealed.length
+                            + " bytes, and the task store in ZooKeeper takes " + StoreLimits.MAX_ZNODE_BYTES + ". "
+                            + OTHER_STORE,
+                    null);
+        }
+        return new Replacement(changed, sealed, layout, keeper, mirror);
+    }
+
+    // Workers
+
+    @Override
+    public void register(String worker, Duration lease) {
+        if (!Layout.isName(worker)) {
+            throw new IllegalArgumentException("'" + worker + "' cannot be the id of a worker");
+        }
+        byte[] content = MirrorKeeper.leaseAsBytes(lease);
+        String path = layout.worker(worker);
+        Deadline deadline = new Deadline("register worker " + worker);
+        Code code = deadline.write(
+                List.of(Op.create(path, content, access.acl(path), CreateMode.PERSISTENT)),
+                () -> renewed(worker, lease));
+        if (code == Code.NODEEXISTS) {
+            code = deadline.write(List.of(Op.setData(path, content, -1)), () -> renewed(worker, lease));
+        }
+        deadline.requireOk(code);
+    }
+
+    @Override
+    public boolean renew(String worker, Duration lease) {
+        if (!Layout.isName(worker)) {
+            return false;
+        }
+        Deadline deadline = new Deadline("renew the lease of worker " + worker);
+        Op write = Op.setData(layout.worker(worker), MirrorKeeper.leaseAsBytes(lease), -1);
+        Code code = deadline.write(List.of(write), () -> renewed(worker, lease));
+        if (code == Code.NONODE) {
+            return false;
+        }
+        deadline.requireOk(code);
+        return true;
+    }
+
+    private void renewed(String worker, Duration lease) {
+        mirror.renewed(worker, nanoTime.getAsLong());
+        mirror.setLease(worker, lease);
+    }
+
+    @Override
+    public void release(String worker) {
+        if (!Layout.isName(worker)) {
+            return;
+        }
+        Deadline deadline = new Deadline("release worker " + worker);
+        Code code = deadline.write(List.of(Op.delete(layout.worker(worker), -1)), () -> mirror.removeWorker(worker));
+        if (code != Code.NONODE) {
+            deadline.requireOk(code);
+        }
+    }
+
+    /** A worker that was not heard of for the length of its lease, by this machine's clock, is gone. */
+    @Override
+    public void expire(Instant latest) {
+        Deadline deadline = new Deadline("end the leases that have run out");
+        deadline.awaitTruth();
+        for (String worker : mirror.silent(nanoTime.getAsLong())) {
+            Integer version = deadline.get(keeper.fetchLease(worker));
+            // It may be longer than was known; and whoever renews it in this moment raises its version.
+            if (version != null && mirror.silent(nanoTime.getAsLong()).contains(worker)) {
+                deadline.get(keeper.write(
+                        List.of(Op.delete(layout.worker(worker), version)), () -> mirror.removeWorker(worker)));
+            }
+        }
+    }
+
+    @Override
+    public Set<String> workers() {
+        awaitTruth("list the workers");
+        return mirror.workers();
+    }
+
+    @Override
+    public List<TaskRecord> heldBy(String worker) {
+        awaitTruth("find the tasks of worker " + worker);
+        return mirror.heldBy(worker).stream().map(TaskRecord::summary).toList();
+    }
+
+    @Override
+    public List<TaskRecord> abandoned(int atMost) {
+        awaitTruth("find tasks whose worker is gone");
+        return mirror.abandoned(atMost);
+    }
+
+    @Override
+    public List<TaskRecord> outdated(int atMost) {
+        awaitTruth("find tasks whose time to live is over");
+        return mirror.outdated(now(), atMost);
+    }
+
+    @Override
+    public List<TaskRecord> claim(ClaimRequest request) {
+        if (!Layout.isName(request.holder().worker())) {
+            return List.of();
+        }
+        return new Claim(request, layout, records, clock, keeper, mirror, new Deadline("take tasks that are due"))
+                .run();
+    }
+
+    @Override
+    public void addListener(Runnable listener) {
+        keeper.addListener(listener);
+    }
+
+    // Operators
+
+    @Override
+    public void pause(String task) {
+        Deadline deadline = new Deadline("pause task " + task);
+        String path = layout.pausedTask(task);
+        Op create = Op.create(path, new byte[0], access.acl(path), CreateMode.PERSISTENT);
+        // Who has not heard of it knows another version, and takes nothing.
+        Code code = deadline.write(List.of(create, Op.setData(layout.paused(), new byte[0], -1)), () -> {});
+        if (code != Code.NODEEXISTS) {
+            deadline.requireOk(code);
+        }
+        deadline.get(keeper.fetchPaused());
+    }
+
+    @Override
+    public void resume(String task) {
+        Deadline deadline = new Deadline("resume task " + task);
+        Op delete = Op.delete(layout.pausedTask(task), -1);
+        Code code = deadline.write(List.of(delete), () -> {});
+        if (code != Code.NONODE) {
+            deadline.requireOk(code);
+        }
+        deadline.get(keeper.fetchPaused());
+    }
+
+    @Override
+    public Set<String> paused() {
+        awaitTruth("list the tasks that are paused");
+        return mirror.paused();
+    }
+
+    @Override
+    public TaskCounts counts() {
+        awaitTruth("count the tasks");
+        return mirror.counts(now());
+    }
+
+    @Override
+    public List<WaitingTasks> waiting() {
+        awaitTruth("count the tasks that wait");
+        return mirror.waiting();
+    }
+
+    @Override
+    public List<TaskRecord> list(TaskQuery query) {
+        awaitTruth("list tasks");
+        return mirror.list(query::wants, query.atMost());
+    }
+
+    @Override
+    public List<TaskRecord> schedules(int atMost) {
+        awaitTruth("list schedules");
+        return mirror.list(task -> task.recurrence() != null, atMost);
+    }
+
+    @Override
+    public List<FailedRun> failedRuns(int atMostPerName) {
+        awaitTruth("list the failed tasks");
+        return mirror.failedRuns(atMostPerName);
+    }
+
+    /** Also deletes the oldest finished tasks that exceed the limit. */
+    @Override
+    public int prune(Instant endedBefore, int atMost) {
+        Deadline deadline = new Deadline("forget old tasks");
+        deadline.awaitTruth();
+        List<TaskRecord> old = mirror.forgettable(endedBefore, limits.ended(), atMost);
+        List<CompletableFuture<Reply>> answers =
+                old.stream().map(task -> forget(task, layout.key(task))).toList();
+        int forgotten = 0;
+        int unresolved = 0;
+        for (int i = 0; i < answers.size(); i++) {
+            Reply written = deadline.get(answers.get(i));
+            if (written.code() == Code.NONODE && layout.key(old.get(i)) != null) {
+                // Somebody has deleted its key, or both.
+                written = deadline.get(forget(old.get(i), null));
+            }
+            if (written.isOk()) {
+                forgotten++;
+                unresolved += old.get(i).failedAt() == null ? 0 : 1;
+            }
+        }
+        if (unresolved > 0) {
+            log.warn(
+                    "Deleted the {} oldest failed tasks although they were not dismissed, because the task store in ZooKeeper"
+                            + " keeps at most {} finished tasks. Retry or dismiss the others.",
+                    unresolved,
+                    limits.ended());
+        }
+        return forgotten;
+    }
+
+    private CompletableFuture<Reply> forget(TaskRecord task, @Nullable String key) {
+        List<Op> operations = new ArrayList<>();
+        operations.add(Op.delete(layout.task(task.id()), (int) (task.version() - 1)));
+        if (key != null) {
+            operations.add(Op.delete(key, -1));
+        }
+        return keeper.write(operations, () -> mirror.remove(task.id()));
+    }
+
+    private void awaitTruth(String what) {
+        new Deadline(what).awaitTruth();
+    }
+
+    @Override
+    public void close() {
+        keeper.close();
+    }
+
+    /** For how long a caller waits, and what it is told when that was in vain. Belongs to the caller's thread. */
+    final class Deadline {
+
+        private final String what;
+        private final long nanos = System.nanoTime() + limits.patience().toNanos();
+        private boolean doubtful;
+
+        /** @param what to be read after "could not" */
+        Deadline(String what) {
+            this.what = what;
+        }
+
+        /** A part of it was done, or may have been. */
+        void mayHaveBeenDone() {
+            doubtful = true;
+        }
+
+        /** What to throw when it is refused for a reason of its own. */
+        TaskStoreException refused(String why) {
+            return doubtful
+                    ? new StoreUnavailableException(
+                            why + " Others submitted with it may have been: look them up.", null)
+                    : new TaskStoreException(why, null);
+        }
+
+        void awaitTruth() {
+            if (System.nanoTime() - nanos >= 0) {
+                throw unavailable("there was no answer", null);
+            }
+            try {
+                String problem = keeper.await(nanos);
+                if (problem != null) {
+                    throw unavailable(problem, null);
+                }
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+                throw unavailable("interrupted while waiting for ZooKeeper", e);
+            }
+        }
+
+        <T extends @Nullable Object> T get(CompletableFuture<T> answer) {
+            try {
+                return answer.get(Math.max(0, nanos - System.nanoTime()), TimeUnit.NANOSECONDS);
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+                doubtful = true;
+                throw unavailable("interrupted while waiting for ZooKeeper", e);
+            } catch (TimeoutException e) {
+                doubtful = true;
+                throw unavailable("there was no answer", e);
+            } catch (ExecutionException e) {
+                doubtful = true;
+                throw e.getCause() instanceof TaskStoreException known
+                        ? known
+                        : unavailable("an unexpected error", e.getCause());
+            }
+        }
+
+        /** Writes what may be written twice, until there is an answer. */
+        Code write(List<Op> operations, Runnable applied) {
+            while (true) {
+                awaitTruth();
+                Code code = get(keeper.write(operations, applied)).code();
+                if (!Reply.isLost(code)) {
+                    return code;
+                }
+                doubtful = true;
+            }
+        }
+
+        void requireOk(Code code) {
+            if (code != Code.OK) {
+                doubtful |= Reply.isLost(code);
+                throw unavailable(
+                        "ZooKeeper refused it: " + code
+                                + (code == Code.NOAUTH ? "; check ha.zookeeper.auth against the ACLs there" : ""),
+                        null);
+            }
+        }
+
+        StoreUnavailableException unavailable(String why, @Nullable Throwable cause) {
+            return new StoreUnavailableException(
+                    "The task store in ZooKeeper could not " + what + " within "
+                            + limits.patience().toMillis() + " ms: " + why + ". "
+                            + (doubtful
+                                    ? "It is not known whether it was done: look it up when ZooKeeper is back."
+                                    : "Nothing was done; see /actuator/health for the state of ZooKeeper."),
+                    cause);
+        }
+    }
+}

@@ -1,0 +1,137 @@
+package org.hatask.internal.zookeeper;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import java.net.InetAddress;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import org.apache.curator.framework.CuratorFramework;
+import org.apache.curator.framework.CuratorFrameworkFactory;
+import org.apache.curator.retry.RetryOneTime;
+import org.apache.curator.test.TestingServer;
+import org.apache.zookeeper.ClientCnxn;
+import org.apache.zookeeper.ZooKeeper;
+import org.apache.zookeeper.client.StaticHostProvider;
+import org.hatask.internal.coordination.Answer;
+import org.hatask.internal.supervision.Supervised;
+import org.hatask.support.TestZooKeeper;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
+
+/** The test calls {@code check()} in place of the supervisor. */
+class ClientSupervisionTest {
+
+    private TestingServer server;
+    private ZooKeeperStore store;
+    private Session first;
+
+    @BeforeEach
+    void connect() throws Exception {
+        server = TestZooKeeper.start(100);
+        store = new ZooKeeperStore(new ZooKeeperSettings(
+                "test", server.getConnectString(), TestNode.SESSION, TestNode.TICK, Duration.ofSeconds(1), null));
+        store.start();
+        first = await().until(store::session, Objects::nonNull);
+    }
+
+    @AfterEach
+    void close() throws Exception {
+        store.close();
+        server.close();
+    }
+
+    private ZooKeeper handle() throws Exception {
+        return store.client().getZookeeperClient().getZooKeeper();
+    }
+
+    @Test
+    void deadEventThreadLeadsToANewSessionAndOpenRequestsAreAnswered() throws Exception {
+        CompletableFuture<Thread> events = new CompletableFuture<>();
+        handle().exists("/", false, (code, path, context, stat) -> events.complete(Thread.currentThread()), null);
+        events.join().interrupt();
+        events.join().join();
+        CompletableFuture<Answer> dropped = first.read(List.of("/"));
+
+        await().until(() -> {
+            assertThat(store.check()).isNull();
+            Session now = store.session();
+            return now != null && now.id() != first.id() && dropped.isDone();
+        });
+
+        assertThat(dropped.join().result()).isEqualTo(Answer.Result.UNKNOWN);
+        assertThat(store.session().read(List.of("/")).join().isDone()).isTrue();
+    }
+
+    /** Escapes the send thread's handler by failing again when it is logged, as any error can while the heap is full. */
+    private static final class Unloggable extends OutOfMemoryError {
+        @Override
+        public String getMessage() {
+            throw new OutOfMemoryError("injected");
+        }
+
+        @Override
+        public String toString() {
+            return getMessage();
+        }
+    }
+
+    @Test
+    void deadSendThreadLeadsToANewHandle() throws Exception {
+        CompletableFuture<Thread> sendThread = new CompletableFuture<>();
+        Logger clientLog = (Logger) LoggerFactory.getLogger(ClientCnxn.class);
+        clientLog.setLevel(Level.WARN);
+        ClientSupervision supervision = new ClientSupervision(
+                (servers, timeout) -> new StaticHostProvider(HostLookup.addresses(servers), name -> {
+                    if (sendThread.complete(Thread.currentThread())) {
+                        throw new Unloggable();
+                    }
+                    return InetAddress.getAllByName(name);
+                }),
+                null);
+        try (CuratorFramework client = CuratorFrameworkFactory.builder()
+                .connectString(server.getConnectString())
+                .retryPolicy(new RetryOneTime(1))
+                .zookeeperFactory(supervision)
+                .build()) {
+            client.start();
+            await().until(() -> !sendThread.join().isAlive());
+
+            await().until(() -> {
+                supervision.check();
+                return client.getZookeeperClient().isConnected();
+            });
+        } finally {
+            clientLog.setLevel(null);
+        }
+    }
+
+    @Test
+    void unreachableServerIsNoFailure() throws Exception {
+        server.stop();
+        await().until(() -> store.session() == null);
+
+        for (int i = 0; i < 2 * Supervised.STALL_CHECKS; i++) {
+            assertThat(store.check()).isNull();
+        }
+    }
+
+    @Test
+    void curatorThatReportsNothingAnyMoreIsAFailure() throws Exception {
+        CompletableFuture<Void> release = new CompletableFuture<>();
+        store.client().getConnectionStateListenable().addListener((client, state) -> release.join());
+        try {
+            server.restart();
+
+            await().untilAsserted(() -> assertThat(store.check()).contains("Curator"));
+        } finally {
+            release.complete(null);
+        }
+    }
+}

@@ -1,0 +1,77 @@
+package org.hatask.internal.zookeeper;
+
+import java.time.Duration;
+import java.util.List;
+import org.apache.zookeeper.KeeperException.Code;
+import org.apache.zookeeper.Op;
+import org.apache.zookeeper.ZooKeeper;
+import org.hatask.internal.cluster.Node;
+import org.hatask.internal.coordination.ElectionNode;
+
+/** A node over ZooKeeper. */
+final class TestNode extends ElectionNode {
+
+    static final Duration TICK = Duration.ofMillis(100);
+
+    /** Outlasts the halts of a busy machine, and the two seconds that a client may need to find back. */
+    static final Duration SESSION = Duration.ofSeconds(5);
+
+    final ZooKeeperStore store;
+
+    TestNode(String id, int port, String connectString, Strategy strategy) {
+        this(node(id, port, true), connectString, null, strategy);
+    }
+
+    TestNode(Node node, String connectString, String auth, Strategy strategy) {
+        this(node, connectString, auth, SESSION, strategy);
+    }
+
+    TestNode(Node node, String connectString, String auth, Duration session, Strategy strategy) {
+        this(node, connectString, auth, session, strategy, false);
+    }
+
+    /**
+     * @param operated whether the operator alone decides
+     */
+    TestNode(Node node, String connectString, String auth, Duration session, Strategy strategy, boolean operated) {
+        this(
+                node,
+                new ZooKeeperStore(
+                        new ZooKeeperSettings("test", connectString, session, TICK, Duration.ofSeconds(1), auth)),
+                strategy,
+                operated);
+    }
+
+    /** A node that logs in to embedded servers. */
+    TestNode(Node node, String connectString, String own, String auth, ServerLogin login, Duration session) {
+        this(
+                node,
+                new ZooKeeperStore(new ZooKeeperSettings(
+                        "test", connectString, session, TICK, Duration.ofSeconds(1), auth, own, login)),
+                OLDEST,
+                false);
+    }
+
+    private TestNode(Node node, ZooKeeperStore store, Strategy strategy, boolean operated) {
+        super(node, store, strategy, operated);
+        this.store = store;
+    }
+
+    @Override
+    public TestNode start() {
+        super.start();
+        return this;
+    }
+
+    ZooKeeper handle() throws Exception {
+        return store.client().getZookeeperClient().getZooKeeper();
+    }
+
+    /** Does it through this node's connection for reading. */
+    Code write(Op... operations) {
+        Session session = store.session();
+        return session == null
+                ? Code.CONNECTIONLOSS
+                : session.multi(List.of(operations)).join().code();
+    }
+}

@@ -1,0 +1,88 @@
+package org.hatask.internal.zookeeper;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.apache.curator.test.TestingServer;
+import org.apache.zookeeper.CreateMode;
+import org.apache.zookeeper.ZooDefs;
+import org.apache.zookeeper.data.ACL;
+import org.hatask.support.TestZooKeeper;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** The records of candidates in ZooKeeper. Who of them leads is the core's, and shown in the simulator. */
+@Timeout(120)
+class ZooKeeperCandidatesTest {
+
+    private TestingServer server;
+    private Scene scene;
+
+    @BeforeEach
+    void start() throws Exception {
+        server = TestZooKeeper.start((int) TestNode.TICK.toMillis());
+        scene = new Scene(server.getPort(), "/candidates", TestNode.LOWEST, false);
+    }
+
+    @AfterEach
+    void stop() throws Exception {
+        scene.close();
+        server.close();
+    }
+
+    @Test
+    void whatElseLiesBesideThemIsNone() throws Exception {
+        scene.startWhole("n1");
+        for (String name : List.of("_c_1234-latch-0000000000", "junk", "~0")) {
+            scene.stranger()
+                    .create(
+                            scene.paths().election() + "/" + name,
+                            new byte[0],
+                            ZooDefs.Ids.OPEN_ACL_UNSAFE,
+                            CreateMode.PERSISTENT);
+        }
+
+        scene.start("n2");
+
+        await().until(() -> scene.node("n2").isWarm());
+        await().untilAsserted(() -> assertThat(scene.node("n1").epoch()).isEqualTo(1));
+    }
+
+    @Test
+    void thoseThatCouldNotBeReadOnceAreReadAgain() throws Exception {
+        scene.startWhole("n1");
+        ACL allButReading = new ACL(ZooDefs.Perms.ALL & ~ZooDefs.Perms.READ, ZooDefs.Ids.ANYONE_ID_UNSAFE);
+        // A list that may be asked whether it contains null, as ZooKeeper does.
+        scene.stranger().setACL(scene.paths().election(), Collections.singletonList(allButReading), -1);
+        scene.start("n2");
+        TestNode n2 = scene.node("n2");
+        String candidate = scene.paths().election() + "/n2~" + n2.node.incarnation();
+        await().until(() -> scene.stranger().exists(candidate, false) != null);
+
+        scene.stranger().setACL(scene.paths().election(), ZooDefs.Ids.OPEN_ACL_UNSAFE, -1);
+        scene.stop("n1");
+
+        await().until(n2::isMaster);
+    }
+
+    /** ZooKeeper's client keeps every watcher that it was given and tells each of every interruption. */
+    @Test
+    void interruptionsDoNotAddUp() throws Exception {
+        scene.startWhole("n1", "n2");
+        AtomicInteger reads = scene.way("n2").countReadsBelow(scene.paths().election());
+        for (int interruption = 1; interruption <= 6; interruption++) {
+            reads.set(0);
+            int connections = scene.way("n2").connections();
+            scene.way("n2").cut();
+            // Not the state, which may be well again before anybody looks.
+            await().until(() -> scene.way("n2").connections() >= connections + 1);
+            scene.whole("n1", "n2");
+        }
+        assertThat(reads.get()).as("after the last one").isLessThan(10);
+    }
+}

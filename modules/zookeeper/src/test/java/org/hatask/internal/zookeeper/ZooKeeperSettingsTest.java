@@ -1,0 +1,32 @@
+package org.hatask.internal.zookeeper;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+
+class ZooKeeperSettingsTest {
+
+    @Test
+    void aSessionShorterThanThreeTicksIsRefusedWithTheCure() {
+        assertThatThrownBy(() -> settings("desk", Duration.ofSeconds(5), null))
+                .isInstanceOf(IllegalArgumentException.class)
+                .hasMessageContaining("ha.zookeeper.session-timeout is 5000 ms")
+                .hasMessageContaining("6000 ms")
+                .hasMessageContaining("ha.zookeeper.tick-time");
+        assertThatThrownBy(() -> settings("a/b", Duration.ofSeconds(6), null)).hasMessageContaining("ha.cluster");
+        assertThatThrownBy(() -> settings("a", Duration.ofSeconds(6), "x")).hasMessageContaining("user:password");
+    }
+
+    @Test
+    void settingsDoNotShowThePassword() {
+        assertThat(settings("desk", Duration.ofSeconds(6), "ha:geheim").toString())
+                .doesNotContain("geheim");
+    }
+
+    private static ZooKeeperSettings settings(String cluster, Duration session, String auth) {
+        return new ZooKeeperSettings(
+                cluster, "localhost:2181", session, Duration.ofSeconds(2), Duration.ofSeconds(2), auth);
+    }
+}

@@ -1,0 +1,47 @@
+package org.hatask.internal.zookeeper;
+
+import java.time.Duration;
+import org.apache.curator.test.TestingServer;
+import org.hatask.internal.coordination.Store;
+import org.hatask.internal.coordination.StoreConformanceTest;
+import org.hatask.support.TestZooKeeper;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
+
+@Execution(ExecutionMode.CONCURRENT)
+class ZooKeeperStoreTest extends StoreConformanceTest {
+
+    private TestingServer server;
+
+    @BeforeEach
+    void startServer() throws Exception {
+        server = TestZooKeeper.start(100);
+    }
+
+    @AfterEach
+    void stopServer() throws Exception {
+        closeAll(); // Without the server each would wait for it.
+        server.close();
+    }
+
+    @Override
+    protected Store newStore(String nodeId) {
+        ZooKeeperStore store = new ZooKeeperStore(new ZooKeeperSettings(
+                "test", server.getConnectString(), sessionTimeout, TestNode.TICK, Duration.ofSeconds(1), null));
+        store.start();
+        return store;
+    }
+
+    @Override
+    protected void close(Store store) {
+        ((ZooKeeperStore) store).close();
+    }
+
+    @Override
+    protected void endSession(Store store) throws Exception {
+        TestZooKeeper.endSession(
+                ((ZooKeeperStore) store).client().getZookeeperClient().getZooKeeper(), server.getConnectString());
+    }
+}

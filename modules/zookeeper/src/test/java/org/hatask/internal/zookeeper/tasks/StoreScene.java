@@ -1,0 +1,104 @@
+package org.hatask.internal.zookeeper.tasks;
+
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.apache.curator.framework.CuratorFramework;
+import org.apache.curator.framework.CuratorFrameworkFactory;
+import org.apache.curator.framework.state.SessionConnectionStateErrorPolicy;
+import org.apache.curator.retry.BoundedExponentialBackoffRetry;
+import org.apache.curator.test.TestingServer;
+import org.apache.zookeeper.ZooDefs;
+import org.hatask.internal.durable.TaskStore;
+import org.hatask.internal.zookeeper.ZooKeeperAccess;
+import org.hatask.support.TestZooKeeper;
+
+/** A ZooKeeper server, and nodes of one cluster with a connection and a store each. */
+public final class StoreScene implements AutoCloseable {
+
+    static final Duration BOUND = Duration.ofSeconds(30);
+    static final String ROOT = "/ha/test";
+    static final List<byte[]> KEYS = List.of("the cluster's key for these tests".getBytes(StandardCharsets.US_ASCII));
+    static final StoreLimits PATIENT = new StoreLimits(8 * 1024, 10_000, 10_000, 100, 1_000, BOUND);
+
+    private final TestingServer server;
+    private final List<AutoCloseable> open = new CopyOnWriteArrayList<>();
+    private final CuratorFramework eye;
+
+    public StoreScene() throws Exception {
+        server = TestZooKeeper.start(200);
+        eye = client("127.0.0.1:" + server.getPort(), Duration.ofSeconds(30));
+        open.clear();
+    }
+
+    TestingServer server() {
+        return server;
+    }
+
+    /** What a stranger does with ZooKeeper. */
+    CuratorFramework eye() {
+        return eye;
+    }
+
+    /** Ends all nodes, which would make anew what they miss, and removes everything. */
+    public void empty() throws Exception {
+        closeNodes();
+        if (eye.checkExists().forPath("/ha") != null) {
+            eye.delete().guaranteed().deletingChildrenIfNeeded().forPath("/ha");
+        }
+    }
+
+    public TaskStore patientStore() {
+        return store(server.getPort(), PATIENT);
+    }
+
+    ZooKeeperTaskStore store(int port, StoreLimits limits) {
+        // Twice the same: a client that has tried all its servers waits for a second.
+        String address = "127.0.0.1:" + port;
+        CuratorFramework client = client(address + "," + address, BOUND);
+        return store(client, limits);
+    }
+
+    ZooKeeperTaskStore store(CuratorFramework client, StoreLimits limits) {
+        ZooKeeperTaskStore store = new ZooKeeperTaskStore(access(client), KEYS, limits, System::nanoTime);
+        open.add(store);
+        return store;
+    }
+
+    static ZooKeeperAccess access(CuratorFramework client) {
+        return new ZooKeeperAccess(client, ROOT, path -> ZooDefs.Ids.OPEN_ACL_UNSAFE);
+    }
+
+    CuratorFramework client(String address, Duration session) {
+        CuratorFramework client = CuratorFrameworkFactory.builder()
+                .connectString(address)
+                .sessionTimeoutMs((int) session.toMillis())
+                .connectionTimeoutMs(1_000)
+                .retryPolicy(new BoundedExponentialBackoffRetry(100, 2_000, 29))
+                .ensembleTracker(false)
+                .connectionStateErrorPolicy(new SessionConnectionStateErrorPolicy())
+                .build();
+        client.start();
+        open.add(client);
+        return client;
+    }
+
+    void endSession(CuratorFramework client) throws Exception {
+        TestZooKeeper.endSession(client.getZookeeperClient().getZooKeeper(), "127.0.0.1:" + server.getPort());
+    }
+
+    private void closeNodes() throws Exception {
+        for (int i = open.size() - 1; i >= 0; i--) {
+            open.get(i).close();
+        }
+        open.clear();
+    }
+
+    @Override
+    public void close() throws Exception {
+        closeNodes();
+        eye.close();
+        server.close();
+    }
+}

@@ -1,0 +1,54 @@
+package org.hatask.benchmarks.masters;
+
+import org.hatask.HaTask;
+import org.hatask.MasterKey;
+import org.hatask.Retry;
+import org.hatask.Role;
+import org.hatask.internal.jdbc.fence.JdbcFence;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.stereotype.Component;
+import org.springframework.transaction.support.TransactionTemplate;
+
+/** Books on accounts, in a transaction for each. */
+@Component("ledger")
+class Ledger {
+
+    private final JdbcFence fence;
+    private final JdbcTemplate jdbc;
+    private final TransactionTemplate transactions;
+
+    Ledger(JdbcFence fence, JdbcTemplate jdbc, TransactionTemplate transactions) {
+        this.fence = fence;
+        this.jdbc = jdbc;
+        this.transactions = transactions;
+    }
+
+    @HaTask(role = Role.MASTER, retry = @Retry(maxAttempts = 5))
+    public void bookByTheMaster(int account) {
+        bookFenced(account);
+    }
+
+    @HaTask(role = Role.MASTER, group = "accounts", retry = @Retry(maxAttempts = 5))
+    public void bookByItsMaster(@MasterKey int account) {
+        bookFenced(account);
+    }
+
+    private void bookFenced(int account) {
+        transactions.executeWithoutResult(transaction -> {
+            fence.pass();
+            book(account);
+        });
+    }
+
+    /** On the node that was called, as one does it without masters. */
+    public void bookLocked(int account) {
+        transactions.executeWithoutResult(transaction -> {
+            jdbc.queryForObject("SELECT id FROM account_lock WHERE id = ? FOR UPDATE", Integer.class, account);
+            book(account);
+        });
+    }
+
+    private void book(int account) {
+        jdbc.update("UPDATE account SET bookings = bookings + 1 WHERE id = ?", account);
+    }
+}

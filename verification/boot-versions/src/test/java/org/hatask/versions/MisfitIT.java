@@ -1,0 +1,91 @@
+package org.hatask.versions;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.hatask.versions.UserApp.BOOT_3_5;
+import static org.hatask.versions.UserApp.BOOT_4_1;
+import static org.hatask.versions.UserApp.BOOT_4_2;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.hatask.support.Proof;
+import org.hatask.support.process.JavaProcess;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** An application whose versions do not fit together ends at once and says which one to take, instead of what it does not find. */
+@Timeout(300)
+@Proof
+class MisfitIT {
+
+    private static final String STARTER = "ha-spring-boot\\d?-.*|ha-spring-boot\\d";
+    private static final String SPRING_CLOUD = "spring-cloud-.*";
+
+    @TempDir
+    Path directory;
+
+    @Test
+    void theStarterForSpringBoot3NamesTheOtherOneOn4() throws Exception {
+        assertThat(start(with(BOOT_4_2, STARTER + "|" + SPRING_CLOUD, BOOT_3_5)))
+                .contains("This starter of HA Task is for another Spring Boot than 4.2.0.")
+                .contains("Replace it by org.hatask:ha-spring-boot4-starter.");
+    }
+
+    @Test
+    void theStarterForSpringBoot4NamesTheOtherOneOn3() throws Exception {
+        assertThat(start(with(BOOT_3_5, STARTER + "|" + SPRING_CLOUD, BOOT_4_2)))
+                .contains("This starter of HA Task is for another Spring Boot than 3.5.16.")
+                .contains("Replace it by org.hatask:ha-spring-boot-starter.");
+    }
+
+    @Test
+    void withoutTheBomOfItsSpringCloudAnOlderSpringBootIsToldWhichToImport() throws Exception {
+        assertThat(start(with(BOOT_4_1, SPRING_CLOUD, BOOT_4_2)))
+                .contains("does not fit Spring Boot 4.1.3.")
+                .contains("Import org.springframework.cloud:spring-cloud-dependencies:2025.1.5");
+    }
+
+    @Test
+    void aSpringBootThatIsNoLongerSupportedIsToldWhichAre() throws Exception {
+        List<Path> classPath = new ArrayList<>(BOOT_3_5.classPath());
+        classPath.removeIf(library -> isOneOf(library, "spring-boot"));
+        try (Stream<Path> jars = Files.list(Path.of("target", "unsupported").toAbsolutePath())) {
+            jars.forEach(classPath::add);
+        }
+
+        assertThat(start(classPath))
+                .contains("HA Task does not know Spring Boot 3.4.13.")
+                .contains("3.5 (with ha-spring-boot-starter)", "4.2 (with ha-spring-boot4-starter)");
+    }
+
+    /** The class path of an application with these libraries as another one has them. */
+    private static List<Path> with(UserApp app, String libraries, UserApp other) throws IOException {
+        List<Path> classPath = new ArrayList<>(app.classPath());
+        classPath.removeIf(library -> isOneOf(library, libraries));
+        other.classPath().stream()
+                .filter(library -> isOneOf(library, libraries))
+                .forEach(classPath::add);
+        return classPath;
+    }
+
+    /** @param names regular expression for what stands before the version */
+    private static boolean isOneOf(Path library, String names) {
+        return Pattern.matches(
+                "(" + names + ")-\\d+\\..*\\.jar", library.getFileName().toString());
+    }
+
+    private String start(List<Path> classPath) throws IOException, InterruptedException {
+        try (JavaProcess process =
+                new JavaProcess(directory.resolve("log"), classPath, List.of(UserApp.MAIN, "--server.port=0"))) {
+            assertThat(process.awaitEnd(Duration.ofSeconds(60))).isEqualTo(1);
+            assertThat(process.log()).contains("APPLICATION FAILED TO START").doesNotContain("\tat ");
+            return process.log();
+        }
+    }
+}

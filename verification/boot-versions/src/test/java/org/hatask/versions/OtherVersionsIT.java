@@ -1,0 +1,45 @@
+package org.hatask.versions;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.hatask.versions.UserApp.BOOT_4_0;
+import static org.hatask.versions.UserApp.BOOT_4_1;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.apache.curator.test.TestingServer;
+import org.hatask.support.Proof;
+import org.hatask.support.TestZooKeeper;
+import org.hatask.support.process.Linkage;
+import org.hatask.versions.ShopNode.Answer;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** The versions of Spring Boot that the other tests do not run on. */
+@Timeout(300)
+@Proof
+class OtherVersionsIT {
+
+    @ParameterizedTest
+    @EnumSource(names = {"BOOT_4_0", "BOOT_4_1"})
+    void whatTheProductNamesIsThere(UserApp app) throws Exception {
+        assertThat(Linkage.missing(Files.readString(app.built("classpath")))).isEmpty();
+    }
+
+    @Test
+    void nodesOnBothExecuteEachOthersTasks(@TempDir Path directory) throws Exception {
+        try (TestingServer zooKeeper = TestZooKeeper.start(500);
+                ShopNode master = new ShopNode("n1", directory, zooKeeper.getConnectString());
+                ShopNode worker = new ShopNode("n2", directory, zooKeeper.getConnectString())) {
+            master.start(BOOT_4_0);
+            worker.start(BOOT_4_1);
+            master.awaitMaster("n1", 2);
+            worker.awaitMaster("n1", 2);
+
+            assertThat(master.post("/parcels/tea")).isEqualTo(new Answer(200, "tea by n2"));
+            assertThat(worker.post("/orders/tea?pieces=2")).isEqualTo(new Answer(200, "2 tea by n1"));
+        }
+    }
+}

@@ -1,0 +1,155 @@
+package org.hatask.versions;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+import static org.hatask.versions.UserApp.BOOT_3_5;
+import static org.hatask.versions.UserApp.BOOT_4_2;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.apache.curator.test.TestingServer;
+import org.hatask.support.Proof;
+import org.hatask.support.TestZooKeeper;
+import org.hatask.versions.ShopNode.Answer;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Three nodes go from Spring Boot 3.5 to 4.2 one by one, while customers call all that run. The node with the smallest id leads
+ * whenever it is there, so that each step is known beforehand.
+ */
+@Timeout(900)
+@Proof
+class RollingUpgradeIT {
+
+    private static final int SECONDS_BETWEEN_DELIVERIES = 10;
+
+    @TempDir
+    Path directory;
+
+    private TestingServer zooKeeper;
+    private ShopNode n1;
+    private ShopNode n2;
+    private ShopNode n3;
+    private final Map<ShopNode, Customer> customers = new TreeMap<>((a, b) -> a.id().compareTo(b.id()));
+    private final List<Customer> all = new ArrayList<>();
+    private volatile boolean oneStarts;
+
+    @BeforeEach
+    void startOnSpringBoot3() throws Exception {
+        zooKeeper = TestZooKeeper.start(500);
+        n1 = new ShopNode("n1", directory, zooKeeper.getConnectString());
+        n2 = new ShopNode("n2", directory, zooKeeper.getConnectString());
+        n3 = new ShopNode("n3", directory, zooKeeper.getConnectString());
+        for (ShopNode node : List.of(n1, n2, n3)) {
+            node.start(BOOT_3_5);
+        }
+        awaitMaster("n1", n1, n2, n3);
+        for (ShopNode node : List.of(n1, n2, n3)) {
+            welcome(node);
+        }
+    }
+
+    @AfterEach
+    void end() throws Exception {
+        for (ShopNode node : List.of(n1, n2, n3)) {
+            node.close();
+        }
+        for (Customer customer : all) {
+            customer.close();
+        }
+        zooKeeper.close();
+    }
+
+    @Test
+    void noCallFailsAndEveryDurableTaskIsExecuted() throws Exception {
+        List<String> waiting = new ArrayList<>();
+        long begin = System.nanoTime();
+        for (int i = 1; i <= 90; i++) {
+            waiting.add(order(n2, "/deliveries/rice?in=PT" + i * SECONDS_BETWEEN_DELIVERIES + "S"));
+        }
+
+        killTheMaster();
+        startOnSpringBoot4(n1);
+
+        assertThat(order(n2, "/orders/tea?pieces=2")).isEqualTo("2 tea by n1");
+        assertThat(order(n1, "/parcels/tea")).containsPattern("tea by n[23]");
+        assertThat(n2.post("/orders/tea?pieces=100")).isEqualTo(new Answer(409, "no 100 tea at n1"));
+        assertThat(n1.post("/parcels/air").body()).containsPattern("no air at n[23]");
+        awaitDelivery(n2, "n1");
+        awaitDelivery(n1, "n[23]");
+
+        killTheMaster();
+        startOnSpringBoot4(n1);
+
+        for (ShopNode node : List.of(n2, n3)) {
+            sendAway(node);
+            node.stop();
+            startOnSpringBoot4(node);
+        }
+
+        // Up to the first that was still waiting when the last old node had gone.
+        int next = (int) ((System.nanoTime() - begin) / 1_000_000_000 / SECONDS_BETWEEN_DELIVERIES) + 1;
+        for (String delivery : waiting.subList(0, next)) {
+            assertThat(n3.get("/deliveries/" + delivery).body()).startsWith("1 rice delivered by ");
+        }
+        for (ShopNode node : List.of(n1, n2, n3)) {
+            sendAway(node);
+        }
+        assertThat(all).flatExtracting(Customer::failures).isEmpty();
+        assertThat(all).allSatisfy(customer -> assertThat(customer.served()).isPositive());
+    }
+
+    /** The customers leave it the processors until it answers. */
+    private void startOnSpringBoot4(ShopNode node) throws Exception {
+        oneStarts = true;
+        node.start(BOOT_4_2);
+        node.awaitAnswer();
+        oneStarts = false;
+        awaitMaster("n1", n1, n2, n3);
+        welcome(node);
+    }
+
+    private void killTheMaster() throws Exception {
+        sendAway(n1);
+        n1.kill9();
+        awaitMaster("n2", n2, n3);
+        assertThat(order(n3, "/orders/tea?pieces=2")).isEqualTo("2 tea by n2");
+    }
+
+    private void awaitMaster(String master, ShopNode... nodes) throws Exception {
+        for (ShopNode node : nodes) {
+            node.awaitMaster(master, nodes.length);
+        }
+    }
+
+    private void welcome(ShopNode node) {
+        Customer customer = new Customer(node, () -> Duration.ofMillis(oneStarts ? 300 : 10));
+        customers.put(node, customer);
+        all.add(customer);
+    }
+
+    private void sendAway(ShopNode node) throws InterruptedException {
+        customers.remove(node).close();
+    }
+
+    private static String order(ShopNode node, String path) {
+        Answer answer = node.post(path);
+        assertThat(answer.status()).as(answer.body()).isEqualTo(200);
+        return answer.body();
+    }
+
+    /** Whoever is free takes a durable task, so that it may need some until one is executed there. */
+    private static void awaitDelivery(ShopNode from, String executedBy) {
+        await().atMost(ShopNode.PATIENCE).until(() -> from.get("/deliveries/" + order(from, "/deliveries/tea"))
+                .body()
+                .matches("1 tea delivered by " + executedBy));
+    }
+}

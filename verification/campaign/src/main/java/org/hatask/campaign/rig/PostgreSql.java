@@ -1,0 +1,62 @@
+package org.hatask.campaign.rig;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import org.hatask.support.jdbc.DatabaseServer;
+
+/** A PostgreSQL of the campaign's own. Its monitor guards the state. */
+final class PostgreSql implements Server {
+
+    private final DatabaseServer server;
+    private boolean alive = true;
+
+    /** Returns when it answers. */
+    PostgreSql() {
+        try {
+            server = DatabaseServer.postgreSql();
+        } catch (Exception e) {
+            throw new IllegalStateException("PostgreSQL does not start: " + e.getMessage(), e);
+        }
+    }
+
+    int port() {
+        return server.port();
+    }
+
+    @Override
+    public synchronized void start() {
+        if (alive) {
+            return;
+        }
+        try {
+            server.restart();
+            alive = true;
+        } catch (IOException e) {
+            throw new UncheckedIOException("PostgreSQL cannot be restarted", e);
+        }
+    }
+
+    @Override
+    public synchronized void kill9() {
+        try {
+            server.kill();
+            alive = false;
+        } catch (Exception e) {
+            throw new IllegalStateException("PostgreSQL cannot be killed", e);
+        }
+    }
+
+    @Override
+    public synchronized boolean isAlive() {
+        return alive;
+    }
+
+    @Override
+    public void close() {
+        try {
+            server.close();
+        } catch (Exception e) {
+            throw new IllegalStateException("PostgreSQL does not end", e);
+        }
+    }
+}

@@ -1,0 +1,80 @@
+package org.hatask.campaign;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.ByteArrayOutputStream;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.hatask.campaign.app.CampaignNode;
+import org.hatask.campaign.check.Checker;
+import org.hatask.support.Proof;
+import org.hatask.support.jdbc.DatabaseKind;
+import org.hatask.support.jdbc.NeedsDatabase;
+import org.hatask.support.process.UnpackedJar;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
+
+/**
+ * Three minutes of faults, one for each cluster. Always the same schedule, so that a build that fails can be repeated, and one that
+ * has nearly every kind of fault within a minute; {@code -Dcampaign.seed} gives another.
+ */
+@Proof
+class CampaignIT {
+
+    @BeforeAll
+    static void unpack() throws Exception {
+        Path notes = Files.createTempDirectory("campaign");
+        UnpackedJar.prepare(
+                "campaign",
+                CampaignNode.class.getName(),
+                "--campaign.events=" + notes,
+                "--campaign.unfenced=" + notes.resolve("unfenced.log"));
+    }
+
+    private static Checker.Verdict run(String... args) {
+        List<String> all = new ArrayList<>(List.of(args));
+        all.add("--seed=" + System.getProperty("campaign.seed", "97497"));
+        Options given = Options.parse(all.toArray(String[]::new));
+        Path directory =
+                RunDirectory.of("run-" + given.seed() + "-of-" + given.setup().nodes());
+        Options options =
+                new Options(given.setup(), given.length(), given.seed(), given.profile(), directory, given.keep());
+        ByteArrayOutputStream report = new ByteArrayOutputStream();
+        try {
+            return new Campaign(options, new PrintStream(report, true, StandardCharsets.UTF_8)).judge();
+        } finally {
+            System.out.print(report.toString(StandardCharsets.UTF_8));
+        }
+    }
+
+    @Test
+    void fiveNodesKeepTheirPromisesUnderFaults() {
+        assertThat(run("--nodes=5", "--seconds=60").findings()).isEmpty();
+    }
+
+    /** Together they have as many nodes as the large one has alone. */
+    @Nested
+    class SmallClusters {
+
+        @Test
+        @Execution(ExecutionMode.CONCURRENT)
+        void threeNodesKeepTheirPromisesUnderFaults() {
+            assertThat(run("--nodes=3", "--seconds=60").findings()).isEmpty();
+        }
+
+        @Test
+        @Execution(ExecutionMode.CONCURRENT)
+        @NeedsDatabase(DatabaseKind.POSTGRESQL)
+        void twoNodesThatCoordinateByADatabaseKeepThemToo() {
+            assertThat(run("--nodes=2", "--seconds=60", "--ensemble=database").findings())
+                    .isEmpty();
+        }
+    }
+}

@@ -1,0 +1,325 @@
+package com.example.rows;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import java.io.IOException;
+import java.lang.reflect.Field;
+import java.lang.reflect.Modifier;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import org.hatask.Delivery;
+import org.hatask.DurableTask;
+import org.hatask.HaTask;
+import org.hatask.HaTasks;
+import org.hatask.Retry;
+import org.hatask.TaskContext;
+import org.hatask.TaskState;
+import org.hatask.TestNodes;
+import org.hatask.WithoutLogin;
+import org.hatask.internal.execute.ArgumentCodec;
+import org.hatask.internal.execute.CodecException;
+import org.hatask.internal.execute.TaskDefinition;
+import org.hatask.internal.execute.Tasks;
+import org.hatask.support.Proof;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.core.io.Resource;
+import org.springframework.core.io.support.PathMatchingResourcePatternResolver;
+import org.springframework.http.HttpStatus;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.util.ClassUtils;
+import org.springframework.web.server.ResponseStatusException;
+
+/**
+ * Attacks an application through its task table, with Tomcat, Spring Security, Hibernate and JDBC drivers on the class path. The
+ * application is outside <code>org.hatask</code>, so that only its own package is allowed.
+ */
+@Timeout(300)
+class HostileRowsTest {
+
+    static class Gateway {
+        private final String apiKey = String.join("-", "api", "key");
+    }
+
+    static class Declined extends ResponseStatusException {
+        private final Object source;
+
+        Declined(Object source) {
+            super(HttpStatus.PAYMENT_REQUIRED, "declined");
+            this.source = source;
+        }
+    }
+
+    static class Orders {
+        private final Gateway gateway;
+
+        Orders(Gateway gateway) {
+            this.gateway = gateway;
+        }
+
+        @HaTask(delivery = Delivery.DURABLE)
+        public void place(Map<String, Object> order) {
+            throw new Declined(gateway);
+        }
+
+        @HaTask(delivery = Delivery.DURABLE, retry = @Retry(maxAttempts = 2))
+        public void resume() {
+            TaskContext.current().checkpoint(Object.class);
+        }
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @WithoutLogin
+    static class Application {
+
+        @Bean
+        Gateway gateway() {
+            return new Gateway();
+        }
+
+        @Bean
+        Orders orders(Gateway gateway) {
+            return new Orders(gateway);
+        }
+    }
+
+    private static final TaskDefinition PLACE = Tasks.of(Orders.class, "place");
+
+    private static TestNodes nodes;
+    private static ArgumentCodec codec;
+    private static HaTasks tasks;
+    private static JdbcTemplate jdbc;
+
+    @BeforeAll
+    static void start() throws Exception {
+        nodes = new TestNodes(
+                        Application.class,
+                        "spring.autoconfigure.exclude=",
+                        "spring.datasource.url=jdbc:h2:mem:hostile-rows;DB_CLOSE_DELAY=-1",
+                        "ha.task-store.type=jdbc")
+                .startAll("n1");
+        codec = nodes.bean("n1", ArgumentCodec.class);
+        tasks = nodes.bean("n1", HaTasks.class);
+        jdbc = nodes.bean("n1", JdbcTemplate.class);
+    }
+
+    @AfterAll
+    static void stop() throws IOException {
+        nodes.close();
+    }
+
+    @Test
+    void aRowThatNamesAForeignClassParksItsTask() {
+        String opener = error("{'.type':'org.apache.catalina.connector.ClientAbortException','.with':['m']}");
+        String tree =
+                "{'.type':'tools.jackson.databind.JsonNode','.value':[{'.type':'org.apache.catalina.connector.Connector'}]}";
+
+        assertParked("[" + opener + "," + tree + "]", "neither the signature");
+    }
+
+    @Test
+    void aRowWithSharedListsInASetParksItsTask() {
+        assertParked(sharedListsInASet(2), "too long to hash");
+    }
+
+    @Test
+    void aCheckpointWithSharedListsInASetFailsItsTaskAfterTheConfiguredAttempts() {
+        String id = tasks.prepare("orders.resume")
+                .startAfter(Duration.ofDays(1))
+                .submit()
+                .id();
+        String checkpoint = "[" + sharedListsInASet(1).replace('\'', '"') + "]";
+        jdbc.update("UPDATE ha_task SET checkpoint = ?, due_at = 1 WHERE id = ?", checkpoint, id);
+
+        DurableTask failed = await().atMost(TestNodes.PATIENCE)
+                .until(() -> tasks.find(id).orElseThrow(), task -> task.state() == TaskState.FAILED);
+
+        assertThat(failed.attempts()).isEqualTo(2);
+        assertThat(failed.error()).contains("too long to hash");
+    }
+
+    /** @param depth the number of JSON arrays that enclose the set, on which the numbers of references depend */
+    private static String sharedListsInASet(int depth) {
+        String lists = "[]";
+        for (int level = 60; level > 0; level--) {
+            lists = "[" + lists + ",{'.ref':" + (depth + 2 + level) + "}]";
+        }
+        return "{'.type':'java.util.HashSet','.value':[" + lists + "]}";
+    }
+
+    private static void assertParked(String value, String reason) {
+        String id = tasks.prepare("orders.place", Map.of())
+                .startAfter(Duration.ofDays(1))
+                .submit()
+                .id();
+        jdbc.update("UPDATE ha_task SET arguments = ?, due_at = 1 WHERE id = ?", arguments(value), id);
+
+        await().atMost(TestNodes.PATIENCE)
+                .until(() -> tasks.find(id).orElseThrow().state() == TaskState.PARKED);
+        assertThat(jdbc.queryForObject("SELECT failure FROM ha_task WHERE id = ?", String.class, id))
+                .contains(reason);
+    }
+
+    @Test
+    void aStoredFailureHoldsNoBean() {
+        String id = tasks.submit("orders.place", Map.of()).id();
+
+        assertThatThrownBy(() -> tasks.result(id, Void.class).get(30, TimeUnit.SECONDS))
+                .cause()
+                .isInstanceOfSatisfying(Declined.class, declined -> {
+                    assertThat(declined.getStatusCode()).isEqualTo(HttpStatus.PAYMENT_REQUIRED);
+                    assertThat(declined.source).isNull();
+                });
+        assertThat(jdbc.queryForList(
+                        "SELECT failure FROM ha_task WHERE id = ? UNION ALL SELECT failure FROM ha_task_history WHERE id = ?",
+                        String.class,
+                        id,
+                        id))
+                .singleElement()
+                .asString()
+                .contains("declined")
+                .doesNotContain("api-key");
+    }
+
+    @Proof
+    @Test
+    void inputAddsNoClassToThoseThatCanBeCreated() throws IOException {
+        List<String> classes = classPath();
+        Map<String, List<String>> errorsByPackage = classes.stream()
+                .filter(HostileRowsTest::isException)
+                .collect(Collectors.groupingBy(ClassUtils::getPackageName));
+        Set<String> alone = new TreeSet<>();
+        Set<String> afterExceptions = new TreeSet<>();
+        Set<String> insideException = new TreeSet<>();
+
+        for (String name : classes) {
+            List<String> errors = errorsByPackage.getOrDefault(ClassUtils.getPackageName(name), List.of());
+            String opener = errors.isEmpty() || !isAccepted(error(exception(errors.get(0))))
+                    ? "null"
+                    : error(exception(errors.get(0)));
+            String value = "{'.type':'" + name + "'}";
+            if (!isRefusedForItsClass(value)) {
+                alone.add(name);
+            }
+            if (!isRefusedForItsClass("[" + opener + "," + value + "]")) {
+                afterExceptions.add(name);
+            }
+            // This exception has a field of the type Object.
+            if (!isRefusedForItsClass(
+                    error("{'.type':'org.hibernate.UnresolvableObjectException','.with':['m'],'identifier':" + value
+                            + "}"))) {
+                insideException.add(name);
+            }
+        }
+
+        assertThat(classes).hasSizeGreaterThan(20_000);
+        assertThat(alone)
+                .containsExactly(
+                        "com.fasterxml.jackson.databind.JsonNode",
+                        "org.springframework.util.LinkedCaseInsensitiveMap",
+                        "tools.jackson.databind.JsonNode");
+        assertThat(afterExceptions).isEqualTo(alone);
+        assertThat(insideException)
+                .contains("org.springframework.http.ProblemDetail")
+                .hasSizeLessThan(50);
+    }
+
+    @Proof
+    @Test
+    void noForeignExceptionAcceptsAnObjectOfTheClassThatItsFieldDeclares() throws Exception {
+        Set<String> created = new TreeSet<>();
+        int tried = 0;
+        for (String name :
+                classPath().stream().filter(HostileRowsTest::isException).toList()) {
+            for (Field field : ClassUtils.forName(name, null).getDeclaredFields()) {
+                Class<?> type = field.getType();
+                boolean isForeignObject = type.getClassLoader() == getClass().getClassLoader()
+                        && !Throwable.class.isAssignableFrom(type)
+                        && (field.getModifiers() & (Modifier.STATIC | Modifier.TRANSIENT)) == 0;
+                if (isForeignObject && isAccepted(error(exception(name)))) {
+                    tried++;
+                    if (isAccepted(error("{'.type':'" + name + "','.with':['m'],'" + field.getName() + "':{}}"))) {
+                        created.add(type.getName());
+                    }
+                }
+            }
+        }
+
+        assertThat(tried).isGreaterThan(50);
+        assertThat(created)
+                .isSubsetOf(
+                        "org.springframework.http.HttpHeaders",
+                        "org.springframework.http.HttpMethod",
+                        "org.springframework.http.MediaType",
+                        "org.springframework.http.ProblemDetail",
+                        "org.springframework.util.MultiValueMap");
+    }
+
+    /** Returns the names of all classes in the jars of libraries. */
+    private static List<String> classPath() throws IOException {
+        List<String> names = new ArrayList<>();
+        for (String root : List.of("org", "com", "io", "jakarta", "net", "tools", "reactor", "ch")) {
+            for (Resource each :
+                    new PathMatchingResourcePatternResolver().getResources("classpath*:" + root + "/**/*.class")) {
+                String url = each.getURL().toString();
+                if (url.contains("!/") && !url.endsWith("-info.class")) {
+                    names.add(url.substring(url.indexOf("!/") + 2, url.length() - ".class".length())
+                            .replace('/', '.'));
+                }
+            }
+        }
+        return names;
+    }
+
+    private static boolean isException(String name) {
+        try {
+            return name.endsWith("Exception") && ClassUtils.forName(name, null).getDeclaredFields() != null;
+        } catch (ClassNotFoundException | LinkageError e) {
+            return false;
+        }
+    }
+
+    private static boolean isAccepted(String value) {
+        return refusal(value).isEmpty();
+    }
+
+    private static boolean isRefusedForItsClass(String value) {
+        String refusal = refusal(value);
+        return refusal.contains("neither the signature") || refusal.contains("this node does not have");
+    }
+
+    private static String refusal(String value) {
+        try {
+            codec.readArguments(PLACE, arguments(value).getBytes(UTF_8));
+            return "";
+        } catch (CodecException e) {
+            return e.getMessage();
+        }
+    }
+
+    private static String exception(String name) {
+        return "{'.type':'" + name + "','.with':['m']}";
+    }
+
+    /** Any exception may be named as the cause of one of the JDK. */
+    private static String error(String cause) {
+        return "{'.type':'java.lang.Error','.with':['m'],'.cause':" + cause + "}";
+    }
+
+    private static String arguments(String value) {
+        return ("[['key'," + value + "]]").replace('\'', '"');
+    }
+}

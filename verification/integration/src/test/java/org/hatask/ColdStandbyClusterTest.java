@@ -1,0 +1,208 @@
+package org.hatask;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.awaitility.Awaitility.await;
+
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArraySet;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.hatask.internal.autoconfigure.HaStandbyAutoConfiguration;
+import org.hatask.internal.cluster.OperatorAction;
+import org.hatask.internal.cluster.OperatorAction.Kind;
+import org.hatask.internal.cluster.OperatorAction.Result;
+import org.hatask.internal.standby.ColdStandby;
+import org.hatask.internal.standby.StandbyStatus;
+import org.hatask.internal.standby.StandbyStatus.State;
+import org.hatask.support.Proof;
+import org.hatask.test.HaClusterTest;
+import org.hatask.test.HaTestCluster;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
+import org.springframework.boot.availability.ApplicationAvailability;
+import org.springframework.boot.availability.ReadinessState;
+import org.springframework.context.SmartLifecycle;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.scheduling.annotation.EnableScheduling;
+import org.springframework.scheduling.annotation.Scheduled;
+import org.springframework.web.context.annotation.ApplicationScope;
+
+/** Two nodes, one of them on cold standby: its business moves with the role, or stays where it was. */
+@HaClusterTest(
+        nodes = 1,
+        classes = ColdStandbyClusterTest.Application.class,
+        properties = {"ha.topology=primary-backup", "ha.standby=cold"})
+@Timeout(180)
+@Proof
+class ColdStandbyClusterTest {
+
+    /** Nodes whose feed has no line. */
+    private static final Set<String> WITHOUT_LINE = new CopyOnWriteArraySet<>();
+
+    /** Running feeds by node, and ticks by node and epoch. */
+    private static final Map<String, AtomicInteger> RUNNING = new ConcurrentHashMap<>();
+
+    private static final Set<String> TICKS = ConcurrentHashMap.newKeySet();
+
+    private static int running(String node) {
+        return RUNNING.computeIfAbsent(node, id -> new AtomicInteger()).get();
+    }
+
+    @PrimaryOnly
+    static class Feed implements SmartLifecycle {
+
+        private final String node;
+        private volatile boolean running;
+
+        Feed(HaCluster cluster) {
+            this.node = cluster.self().id();
+        }
+
+        @Override
+        public void start() {
+            if (WITHOUT_LINE.contains(node)) {
+                throw new IllegalStateException("no line to the exchange");
+            }
+            running(node);
+            RUNNING.get(node).incrementAndGet();
+            running = true;
+        }
+
+        @Override
+        public void stop() {
+            RUNNING.get(node).decrementAndGet();
+            running = false;
+        }
+
+        @Override
+        public boolean isRunning() {
+            return running;
+        }
+    }
+
+    @PrimaryOnly
+    static class Desk {
+
+        private final Feed feed;
+        private final HaCluster cluster;
+
+        Desk(Feed feed, HaCluster cluster) {
+            this.feed = feed;
+            this.cluster = cluster;
+        }
+
+        @HaTask
+        public String trade() {
+            return cluster.self().id() + " " + feed.isRunning() + " "
+                    + TaskContext.current().epoch().orElseThrow();
+        }
+
+        @HaTask
+        @Scheduled(fixedRate = 20)
+        public void tick() {
+            TICKS.add(cluster.self().id() + " " + TaskContext.current().epoch().orElseThrow());
+        }
+
+        public String plain() {
+            return cluster.self().id();
+        }
+    }
+
+    /** Of a scope of its own, on every node. */
+    static class Everywhere {
+
+        private final HaCluster cluster;
+
+        Everywhere(HaCluster cluster) {
+            this.cluster = cluster;
+        }
+
+        @HaTask
+        public String where() {
+            return cluster.self().id() + " " + TaskContext.current().epoch().orElseThrow();
+        }
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @EngineAlone
+    @ImportAutoConfiguration(HaStandbyAutoConfiguration.class)
+    @EnableScheduling
+    static class Application {
+
+        @Bean
+        Desk desk(Feed feed, HaCluster cluster) {
+            return new Desk(feed, cluster);
+        }
+
+        @Bean
+        @ApplicationScope
+        Everywhere everywhere(HaCluster cluster) {
+            return new Everywhere(cluster);
+        }
+
+        @Bean
+        Feed feed(HaCluster cluster) {
+            return new Feed(cluster);
+        }
+    }
+
+    private static StandbyStatus status(HaTestCluster nodes, String id) {
+        return nodes.node(id).bean(ColdStandby.class).status();
+    }
+
+    private static void awaitPrimary(HaTestCluster nodes, String id, String other) {
+        await().until(() -> status(nodes, id).state() == State.ACTIVE
+                && nodes.node(id).bean(ApplicationAvailability.class).getReadinessState()
+                        == ReadinessState.ACCEPTING_TRAFFIC
+                && nodes.node(other).bean(ApplicationAvailability.class).getReadinessState()
+                        == ReadinessState.REFUSING_TRAFFIC);
+        assertThat(running(id)).isEqualTo(1);
+        assertThat(running(other)).isZero();
+        assertThat(nodes.node(id).bean(Desk.class).plain()).isEqualTo(id);
+        assertThatExceptionOfType(StandbyException.class)
+                .isThrownBy(() -> nodes.node(other).bean(Desk.class).plain());
+        long epoch = nodes.node(id).bean(HaCluster.class).epoch().orElseThrow();
+        for (String caller : new String[] {id, other}) {
+            assertThat(nodes.node(caller).bean(Desk.class).trade()).isEqualTo(id + " true " + epoch);
+            assertThat(nodes.node(caller).bean(Everywhere.class).where()).isEqualTo(id + " " + epoch);
+        }
+        await().until(() -> TICKS.contains(id + " " + epoch));
+    }
+
+    @Test
+    void theBusinessMovesWithTheRoleAndABeanThatFailsBringsThePrimaryBack(HaTestCluster nodes) {
+        nodes.add("n2");
+        awaitPrimary(nodes, "n1", "n2");
+        assertThat(status(nodes, "n2").state()).isEqualTo(State.STANDBY);
+
+        assertThat(Operator.order(nodes.node("n1").context(), Kind.PROMOTE, "n2")
+                        .result())
+                .isEqualTo(Result.DONE);
+        awaitPrimary(nodes, "n2", "n1");
+
+        WITHOUT_LINE.add("n1");
+        OperatorAction failed = Operator.order(nodes.node("n2").context(), Kind.PROMOTE, "n1");
+        assertThat(failed.result()).isEqualTo(Result.FAILED);
+        assertThat(failed.message()).contains("'feed'", "no line to the exchange");
+        awaitPrimary(nodes, "n2", "n1");
+        assertThat(status(nodes, "n1")).satisfies(status -> {
+            assertThat(status.state()).isEqualTo(State.FAILED);
+            assertThat(status.problem()).contains("'feed'", "no line to the exchange");
+        });
+
+        WITHOUT_LINE.clear();
+        assertThat(Operator.order(nodes.node("n2").context(), Kind.PROMOTE, "n1")
+                        .result())
+                .isEqualTo(Result.DONE);
+        awaitPrimary(nodes, "n1", "n2");
+
+        nodes.stop("n1");
+        assertThat(running("n1")).isZero();
+        nodes.stop("n2");
+        assertThat(TICKS).allMatch(tick -> tick.matches("n1 1|n2 2|n2 4|n1 5"));
+    }
+}

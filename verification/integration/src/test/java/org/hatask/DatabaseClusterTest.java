@@ -1,0 +1,76 @@
+package org.hatask;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import java.time.Duration;
+import org.hatask.internal.cluster.Coordination;
+import org.hatask.internal.jdbc.coordination.JdbcStore;
+import org.hatask.internal.zookeeper.ZooKeeperStore;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.springframework.boot.SpringBootConfiguration;
+import org.springframework.context.annotation.Bean;
+
+/** Two nodes that know each other by the database that they have. */
+class DatabaseClusterTest {
+
+    private TestNodes nodes;
+
+    @SpringBootConfiguration
+    @WithoutLogin
+    static class Application {
+        @Bean
+        Desk desk(HaCluster cluster) {
+            return new Desk(cluster);
+        }
+    }
+
+    static class Desk {
+
+        private final HaCluster cluster;
+
+        Desk(HaCluster cluster) {
+            this.cluster = cluster;
+        }
+
+        @HaTask(role = Role.MASTER)
+        public String master() {
+            return cluster.self().id();
+        }
+    }
+
+    @BeforeEach
+    void start() throws Exception {
+        nodes = new TestNodes(
+                Application.class,
+                "spring.autoconfigure.exclude=",
+                "spring.datasource.url=jdbc:h2:mem:two;DB_CLOSE_DELAY=-1",
+                "spring.datasource.username=sa",
+                "ha.coordination.type=jdbc",
+                "ha.coordination.session-timeout=6s");
+        nodes.startAll("n1").startAll("n2");
+    }
+
+    @AfterEach
+    void stop() throws Exception {
+        nodes.close();
+    }
+
+    @Test
+    void oneLeadsBothReachItAndTheOtherFollowsWhenItStops() {
+        assertThat(nodes.node("n1").getBeansOfType(ZooKeeperStore.class)).isEmpty();
+        assertThat(nodes.bean("n1", Coordination.class)).isInstanceOf(JdbcStore.class);
+        assertThat(nodes.bean("n1", Desk.class).master()).isEqualTo("n1");
+        assertThat(nodes.bean("n2", Desk.class).master()).isEqualTo("n1");
+
+        long begin = System.nanoTime();
+        nodes.node("n1").close();
+
+        assertThat(nodes.bean("n2", Desk.class).master()).isEqualTo("n2");
+        System.out.println("FIGURE master call after an orderly stop over a database: "
+                + Duration.ofNanos(System.nanoTime() - begin).toMillis() + " ms");
+        await().until(() -> nodes.bean("n2", HaCluster.class).members().size() == 1);
+    }
+}

@@ -1,0 +1,82 @@
+package org.hatask;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import java.time.Clock;
+import java.time.Duration;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+import org.hatask.internal.durable.FlakyStore;
+import org.hatask.internal.durable.FlakyStore.Line;
+import org.hatask.internal.durable.MemoryTaskStore;
+import org.hatask.internal.durable.TaskQuery;
+import org.hatask.internal.durable.TaskStore;
+import org.hatask.test.HaClusterTest;
+import org.hatask.test.HaTestCluster;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Import;
+import org.springframework.context.annotation.Primary;
+import org.springframework.stereotype.Component;
+
+/** A node that ends tasks faster than the store takes their ends. */
+@HaClusterTest(
+        nodes = 1,
+        classes = DurableBacklogTest.Application.class,
+        // So seldom that only the ends themselves can make it look for more in time.
+        properties = {
+            "ha.durable.lease=2m",
+            "ha.durable.poll-interval=1m",
+            "ha.durable.concurrency=" + DurableBacklogTest.CONCURRENCY
+        })
+@Timeout(120)
+class DurableBacklogTest {
+
+    static final int CONCURRENCY = 2;
+    private static final AtomicInteger RUNS = new AtomicInteger();
+    private static final TaskStore STORE = new MemoryTaskStore(Clock.systemUTC(), 10_000);
+    private static final FlakyStore LINE = new FlakyStore(STORE).withoutNews();
+
+    @Configuration(proxyBeanMethods = false)
+    @EngineAlone
+    @Import(Desk.class)
+    static class Application {
+
+        @Bean(destroyMethod = "")
+        @Primary
+        TaskStore store() {
+            return LINE.store();
+        }
+    }
+
+    @Component("desk")
+    static class Desk {
+
+        @HaTask(delivery = Delivery.DURABLE, retry = @Retry(maxAttempts = 2))
+        public void quick() {
+            RUNS.incrementAndGet();
+        }
+    }
+
+    @Test
+    void startsAreHeldUpByEndsThatCannotBeWrittenAndGoOnWithThemAtOnce(HaTestCluster cluster) {
+        LINE.set(Line.CUT, "replace"::equals);
+        HaTasks tasks = cluster.node("n1").bean(HaTasks.class);
+        int submitted = 60;
+        IntStream.range(0, submitted).forEach(i -> tasks.submit("desk.quick"));
+
+        int unwritten = 4 * CONCURRENCY; // Hand.MAX_ENDING
+        await().until(() -> RUNS.get() >= unwritten);
+        await().during(Duration.ofMillis(300)).until(() -> RUNS.get() <= unwritten + CONCURRENCY);
+
+        LINE.set(Line.WHOLE);
+        await().until(() -> STORE.list(new TaskQuery(null, Set.of(TaskState.SUCCEEDED), null, 100))
+                        .size()
+                == submitted);
+        assertThat(RUNS).hasValue(submitted);
+    }
+}

@@ -1,0 +1,102 @@
+package org.hatask;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import java.time.Clock;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.hatask.internal.durable.FlakyStore;
+import org.hatask.internal.durable.FlakyStore.Line;
+import org.hatask.internal.durable.MemoryTaskStore;
+import org.hatask.internal.durable.TaskRecord;
+import org.hatask.internal.durable.TaskStore;
+import org.hatask.test.HaClusterTest;
+import org.hatask.test.HaTestCluster;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.EnumSource.Mode;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Import;
+import org.springframework.context.annotation.Primary;
+import org.springframework.core.env.Environment;
+import org.springframework.stereotype.Component;
+
+/** A node that has taken tasks and cannot write that they begin. */
+@HaClusterTest(
+        nodes = 2,
+        classes = DurableStartTest.Application.class,
+        properties = {"ha.durable.poll-interval=50ms", "ha.durable.lease=30s", "ha.durable.concurrency=1"})
+@Timeout(120)
+class DurableStartTest {
+
+    private static final TaskStore STORE = new MemoryTaskStore(Clock.systemUTC(), 10_000);
+    private static final Map<String, FlakyStore> LINES = new ConcurrentHashMap<>();
+    private static final Map<String, AtomicInteger> RUNS = new ConcurrentHashMap<>();
+    private static HaTestCluster nodes;
+
+    @Configuration(proxyBeanMethods = false)
+    @EngineAlone
+    @Import(Desk.class)
+    static class Application {
+
+        @Bean(destroyMethod = "")
+        @Primary
+        TaskStore store(Environment environment) {
+            FlakyStore line = new FlakyStore(STORE).withoutBeginning();
+            LINES.put(environment.getRequiredProperty("ha.node.id"), line);
+            return line.store();
+        }
+    }
+
+    @Component("desk")
+    static class Desk {
+
+        @HaTask(delivery = Delivery.DURABLE, role = Role.WORKER, onNodeLoss = NodeLoss.FAIL)
+        public void note(String trade) {
+            RUNS.computeIfAbsent(trade, id -> new AtomicInteger()).incrementAndGet();
+        }
+    }
+
+    @BeforeAll
+    static void start(HaTestCluster cluster) {
+        nodes = cluster;
+    }
+
+    @AfterEach
+    void mend() {
+        LINES.values().forEach(line -> line.set(Line.WHOLE));
+    }
+
+    private static TaskRecord task(String id) {
+        return STORE.find(List.of(id)).get(0);
+    }
+
+    @ParameterizedTest
+    @EnumSource(mode = Mode.EXCLUDE, names = "WHOLE")
+    void methodIsNotCalledBeforeItsStartIsKnownToBeWrittenAndThenOnce(Line trouble) {
+        String trade = "t " + trouble;
+        FlakyStore line = LINES.get(nodes.workers().get(0).id());
+        AtomicInteger tries = new AtomicInteger();
+        line.set(trouble, method -> method.equals("replace") && tries.incrementAndGet() > 0);
+
+        String id =
+                nodes.master().bean(HaTasks.class).submit("desk.note", trade).id();
+        await().until(() -> tries.get() >= 3);
+
+        assertThat(task(id).state()).isEqualTo(trouble == Line.CUT ? TaskState.LEASED : TaskState.RUNNING);
+        assertThat(RUNS).doesNotContainKey(trade);
+
+        line.set(Line.WHOLE);
+
+        await().until(() -> task(id).state() == TaskState.SUCCEEDED);
+        assertThat(RUNS.get(trade)).hasValue(1);
+        assertThat(task(id).attempts()).hasSize(1);
+    }
+}

@@ -1,0 +1,141 @@
+package org.hatask;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
+import com.fasterxml.jackson.databind.JsonNode;
+import java.time.Clock;
+import java.util.List;
+import org.hatask.internal.autoconfigure.HaEndpointAutoConfiguration;
+import org.hatask.internal.durable.MemoryTaskStore;
+import org.hatask.internal.durable.TaskStore;
+import org.hatask.support.Proof;
+import org.hatask.test.HaClusterTest;
+import org.hatask.test.HaTestCluster;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.slf4j.LoggerFactory;
+import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Primary;
+import org.springframework.context.annotation.Profile;
+
+/** Durable tasks that wait while the application is replaced by another version of it. */
+@HaClusterTest(
+        nodes = 0,
+        classes = DurableUpgradeTest.Application.class,
+        properties = {"ha.durable.poll-interval=50ms", "management.endpoints.web.exposure.include=ha"})
+@Timeout(120)
+@Proof
+class DurableUpgradeTest {
+
+    private static final String OLD = "spring.profiles.active=old";
+    private static final TaskStore STORE = new MemoryTaskStore(Clock.systemUTC(), 10_000);
+    private static final Logger WATCH = (Logger) LoggerFactory.getLogger("org.hatask.internal.durable.WaitingWatch");
+
+    private final ListAppender<ILoggingEvent> warnings = new ListAppender<>();
+    private HaTestCluster nodes;
+
+    static class OldDesk {
+
+        @HaTask(delivery = Delivery.DURABLE)
+        public void print(int number) {}
+
+        @HaTask(delivery = Delivery.DURABLE)
+        public void removed() {}
+    }
+
+    static class NewDesk {
+
+        @HaTask(delivery = Delivery.DURABLE)
+        public void print(String word) {}
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @EngineAlone
+    @ImportAutoConfiguration(HaEndpointAutoConfiguration.class)
+    static class Application {
+
+        @Bean(destroyMethod = "")
+        @Primary
+        TaskStore store() {
+            return STORE;
+        }
+
+        @Bean("desk")
+        @Profile("old")
+        OldDesk oldDesk() {
+            return new OldDesk();
+        }
+
+        @Bean("desk")
+        @Profile("!old")
+        NewDesk newDesk() {
+            return new NewDesk();
+        }
+    }
+
+    @BeforeEach
+    void start(HaTestCluster cluster) {
+        nodes = cluster;
+    }
+
+    @AfterEach
+    void stop() {
+        WATCH.detachAppender(warnings);
+    }
+
+    private JsonNode unrunnable(String node) {
+        return Operator.read(nodes.node(node).context(), "durable").get("unrunnable");
+    }
+
+    @Test
+    void taskThatNoNodeCanExecuteIsKeptAndReportedUntilOneJoinsThatCan() throws Exception {
+        nodes.add("old1", OLD);
+        nodes.add("new1");
+        // Spring Boot sets the log up anew with every application that starts.
+        warnings.start();
+        WATCH.addAppender(warnings);
+        STORE.pause("desk.print");
+        STORE.pause("desk.removed");
+        HaTasks tasks = nodes.node("old1").bean(HaTasks.class);
+        List<String> ids = List.of(
+                tasks.submit("desk.print", 7).id(), tasks.submit("desk.removed").id());
+        assertThat(unrunnable("new1")).isEmpty();
+
+        nodes.stop("old1");
+        STORE.resume("desk.print");
+        STORE.resume("desk.removed");
+
+        JsonNode reported = unrunnable("new1");
+        assertThat(reported.findValuesAsText("task")).containsExactly("desk.print", "desk.removed");
+        assertThat(reported.findValuesAsText("why"))
+                .containsExactly(
+                        "the task of this name has other parameters or another result on every node that has it: new1",
+                        "no node has a task of this name");
+        assertThat(reported.get(0).get("waiting").asInt()).isEqualTo(1);
+        assertThat(reported.get(0).get("signature").asText()).contains("int");
+        await().until(() -> warnings.list.size() == 2);
+        assertThat(warnings.list.get(0).getFormattedMessage()).contains("desk.print", "other parameters", "new1");
+        // A task of the new version overtakes those that wait.
+        String other =
+                nodes.node("new1").bean(HaTasks.class).submit("desk.print", "x").id();
+        await().until(() -> state(other) == TaskState.SUCCEEDED);
+        assertThat(ids).extracting(DurableUpgradeTest::state).containsOnly(TaskState.PENDING);
+
+        nodes.add("old2", OLD);
+
+        await().until(() -> ids.stream().allMatch(id -> state(id) == TaskState.SUCCEEDED));
+        assertThat(unrunnable("new1")).isEmpty();
+    }
+
+    private static TaskState state(String id) {
+        return STORE.find(List.of(id)).get(0).state();
+    }
+}

@@ -1,0 +1,145 @@
+package org.hatask;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatException;
+import static org.awaitility.Awaitility.await;
+
+import java.time.Clock;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+import org.hatask.internal.actuator.HaEndpoint;
+import org.hatask.internal.durable.MemoryTaskStore;
+import org.hatask.internal.durable.TaskStore;
+import org.hatask.support.Proof;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.springframework.boot.SpringBootConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
+import org.springframework.context.annotation.Bean;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
+
+/** An application turns on {@code ha.task-store.encrypt} and changes its key while tasks wait. */
+class EncryptedTasksTest {
+
+    private static final String SECRET = "IBAN-DE02";
+    private static final String ENCRYPT = "ha.task-store.encrypt=true";
+    private static final String NEW_KEY = "ha.security.key=q0Zr8n1xT5cV7yBd3LwKf9HsUe2JmAo6PgRi4XtNvEY=";
+    private static final List<String> PAID = new CopyOnWriteArrayList<>();
+
+    private final String url = "jdbc:h2:mem:" + UUID.randomUUID() + ";DB_CLOSE_DELAY=-1";
+    private final JdbcTemplate jdbc = new JdbcTemplate(new DriverManagerDataSource(url, "sa", ""));
+    private TestNodes nodes;
+
+    @SpringBootConfiguration
+    @WithoutLogin
+    static class Application {
+
+        @Bean
+        Bank bank() {
+            return new Bank();
+        }
+
+        @Bean
+        @ConditionalOnProperty("own-store")
+        TaskStore ownStore() {
+            return new MemoryTaskStore(Clock.systemUTC(), 1000);
+        }
+    }
+
+    static class Bank {
+
+        @HaTask(delivery = Delivery.DURABLE)
+        public void pay(String account) {
+            TaskContext.current().progress("paying " + account);
+            TaskContext.current().saveCheckpoint(account);
+            PAID.add(account);
+            if (account.endsWith("closed")) {
+                throw new IllegalStateException("Account " + account);
+            }
+        }
+    }
+
+    @BeforeEach
+    void prepare() throws Exception {
+        PAID.clear();
+        nodes = new TestNodes(
+                Application.class,
+                "spring.autoconfigure.exclude=",
+                "spring.datasource.url=" + url,
+                "spring.datasource.username=sa",
+                "ha.coordination.type=jdbc");
+    }
+
+    @AfterEach
+    void stop() throws Exception {
+        nodes.close();
+    }
+
+    private HaTasks start(String... properties) {
+        return nodes.start("n1", properties).getBean(HaTasks.class);
+    }
+
+    private String tables() {
+        return jdbc.queryForList("SELECT * FROM ha_task") + "" + jdbc.queryForList("SELECT * FROM ha_task_history");
+    }
+
+    @Test
+    void aFailedTaskIsReadableOnlyThroughTheApplication() {
+        HaTasks tasks = start(ENCRYPT);
+
+        String id = tasks.submit("bank.pay", SECRET + "-closed").id();
+
+        assertThatException()
+                .isThrownBy(() -> tasks.result(id, Void.class).get(60, TimeUnit.SECONDS))
+                .withRootCauseInstanceOf(IllegalStateException.class)
+                .withMessageContaining(SECRET);
+        assertThat(tasks.list("bank.pay", Set.of(TaskState.FAILED), 10).toString())
+                .contains("Account " + SECRET);
+        assertThat(tables()).contains(id).doesNotContain(SECRET);
+    }
+
+    @Test
+    @Proof
+    void waitingTasksAndSchedulesSurviveAMistakeTheMigrationAndANewKey() {
+        start().prepare("bank.pay", SECRET + "-once")
+                .startAfter(Duration.ofDays(30))
+                .submit();
+        nodes.bean("n1", HaSchedules.class)
+                .put("bank.pay", "rent", Timing.atRate(Duration.ofDays(30)), SECRET + "-rent");
+        nodes.stop("n1");
+        assertThat(tables()).contains(SECRET);
+
+        start(ENCRYPT);
+        await().untilAsserted(() -> assertThat(
+                        nodes.bean("n1", HaEndpoint.class).report().status().toString())
+                .contains("At least 2 durable tasks are not encrypted with a key of this node"));
+        nodes.stop("n1");
+
+        start(ENCRYPT, "ha.task-store.accept-unencrypted=true");
+        await().untilAsserted(() -> assertThat(tables()).doesNotContain(SECRET));
+        nodes.stop("n1");
+
+        String oldId = jdbc.queryForObject("SELECT DISTINCT arguments_key FROM ha_task", String.class);
+        start(ENCRYPT, NEW_KEY, TestNodes.KEY.replace("security.key", "security.accepted-keys"));
+        await().untilAsserted(() -> assertThat(tables()).doesNotContain(oldId));
+        nodes.stop("n1");
+
+        jdbc.update("UPDATE ha_task SET due_at = 0");
+        start(ENCRYPT, NEW_KEY);
+        await().untilAsserted(() -> assertThat(PAID).containsExactlyInAnyOrder(SECRET + "-once", SECRET + "-rent"));
+    }
+
+    @Test
+    @Proof
+    void aStoreOfTheApplicationThatDoesNotEncryptFailsTheStart() {
+        assertThatException()
+                .isThrownBy(() -> start(ENCRYPT, "own-store=true"))
+                .withStackTraceContaining("MemoryTaskStore does not encrypt");
+    }
+}

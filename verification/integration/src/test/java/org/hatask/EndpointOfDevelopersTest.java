@@ -1,0 +1,330 @@
+package org.hatask;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import jakarta.servlet.http.HttpServlet;
+import jakarta.servlet.http.HttpServletRequest;
+import jakarta.servlet.http.HttpServletResponse;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import org.hatask.support.Proof;
+import org.hatask.support.TestZooKeeper;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.boot.WebApplicationType;
+import org.springframework.boot.actuate.endpoint.jmx.JmxEndpointsSupplier;
+import org.springframework.boot.actuate.endpoint.web.WebEndpointsSupplier;
+import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.boot.web.servlet.ServletRegistrationBean;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Import;
+import org.springframework.web.filter.ForwardedHeaderFilter;
+import org.springframework.web.servlet.DispatcherServlet;
+
+/** Who reads the endpoint of an application that sets nothing, and who gives orders to one that has no login. */
+@Timeout(180)
+class EndpointOfDevelopersTest {
+
+    @Configuration(proxyBeanMethods = false)
+    @WithoutLogin
+    static class Application {}
+
+    @Configuration(proxyBeanMethods = false)
+    @Import({Application.class, OnNetty.class})
+    static class Reactive {}
+
+    /** With the filter that reads the headers of proxies, and hides them from all behind it. */
+    @Configuration(proxyBeanMethods = false)
+    static class BehindProxy extends Application {
+
+        @Bean
+        @SuppressWarnings("removal") // From Spring 7.2 on; applications have it.
+        ForwardedHeaderFilter forwardedHeaders() {
+            return new ForwardedHeaderFilter();
+        }
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @EnableAutoConfiguration(
+            excludeName = {
+                "org.springframework.boot.autoconfigure.web.servlet.DispatcherServletAutoConfiguration",
+                "org.springframework.boot.autoconfigure.web.servlet.error.ErrorMvcAutoConfiguration",
+                "org.springframework.boot.webmvc.autoconfigure.DispatcherServletAutoConfiguration",
+                "org.springframework.boot.webmvc.autoconfigure.error.ErrorMvcAutoConfiguration"
+            })
+    static class WithoutSpringMvc {
+
+        @Bean
+        Boot.ServletPath servletPath() {
+            return () -> "/";
+        }
+    }
+
+    /** A servlet in the place of Jersey's, below an application path. */
+    @Configuration(proxyBeanMethods = false)
+    @Import({Application.class, WithoutSpringMvc.class})
+    static class WithAnotherServlet {
+
+        @Bean
+        ServletRegistrationBean<HttpServlet> anotherServlet() {
+            HttpServlet servlet = new HttpServlet() {
+                @Override
+                protected void service(HttpServletRequest request, HttpServletResponse response) {}
+            };
+            return new ServletRegistrationBean<>(servlet, "/api/*");
+        }
+    }
+
+    @TempDir
+    Path directory;
+
+    private ConfigurableApplicationContext start(WebApplicationType type, String... properties) throws Exception {
+        return start(type == WebApplicationType.REACTIVE ? Reactive.class : Application.class, type, properties);
+    }
+
+    private ConfigurableApplicationContext start(Class<?> application, WebApplicationType type, String... properties)
+            throws Exception {
+        return TestNodes.application(application)
+                .web(type)
+                .properties(
+                        "ha.zookeeper.embedded.port="
+                                + TestZooKeeper.freePorts(1).get(0),
+                        "ha.zookeeper.embedded.data-dir=" + directory)
+                .properties(properties)
+                .run();
+    }
+
+    /** The status of the answer; the JDK's client would not send a foreign {@code Host}. */
+    private static String ask(ConfigurableApplicationContext node, String method, String path, String... headers)
+            throws IOException {
+        return send(node, method + " " + path + " HTTP/1.1", headers);
+    }
+
+    private static String send(ConfigurableApplicationContext node, String firstLine, String... headers)
+            throws IOException {
+        int port = port(node);
+        String body = firstLine.startsWith("POST") ? "{\"action\": \"drain\", \"node\": \"nobody\"}" : "";
+        String request = firstLine + "\r\nConnection: close\r\nContent-Type: application/json\r\n" + "Content-Length: "
+                + body.length() + "\r\n" + String.join("\r\n", headers) + "\r\n\r\n" + body;
+        try (Socket socket = new Socket(InetAddress.getByName("127.0.0.1"), port)) {
+            socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
+            String answer = new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+            return answer.split(" ")[1];
+        }
+    }
+
+    private static int port(ConfigurableApplicationContext node) {
+        return Integer.parseInt(
+                node.getEnvironment().resolveRequiredPlaceholders("${local.management.port:${local.server.port}}"));
+    }
+
+    /** Sends what nginx on this machine passes on with {@code proxy_http_version 1.1}: nothing in it shows the proxy. */
+    private static JsonNode throughNginx(ConfigurableApplicationContext node, String path) throws Exception {
+        HttpRequest request = HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port(node) + path))
+                .version(HttpClient.Version.HTTP_1_1)
+                .build();
+        return new ObjectMapper()
+                .readTree(HttpClient.newHttpClient()
+                        .send(request, BodyHandlers.ofString())
+                        .body());
+    }
+
+    private static void collectLeaves(String path, JsonNode json, Set<String> leaves) {
+        if (json.isObject() && !path.endsWith("canRun")) {
+            json.properties().forEach(field -> collectLeaves(path + "/" + field.getKey(), field.getValue(), leaves));
+        } else if (json.isArray()) {
+            json.forEach(element -> collectLeaves(path, element, leaves));
+        } else {
+            leaves.add(path);
+        }
+    }
+
+    private static void assertShowsOnlyTheOverview(ConfigurableApplicationContext node) throws Exception {
+        await().atMost(Duration.ofSeconds(60))
+                .until(
+                        () -> throughNginx(node, "/actuator/ha"),
+                        ha -> ha.hasNonNull("master") && !ha.path("members").isEmpty());
+        Set<String> leaves = new HashSet<>();
+        collectLeaves("", throughNginx(node, "/actuator/ha"), leaves);
+        assertThat(leaves)
+                .containsExactlyInAnyOrder(
+                        "/status/level",
+                        "/status/canRun",
+                        "/node/id",
+                        "/node/role",
+                        "/node/state",
+                        "/master/id",
+                        "/master/epoch",
+                        "/members/id",
+                        "/members/role",
+                        "/members/state",
+                        "/members/health/status",
+                        "/more");
+        for (String section :
+                List.of("status", "members", "tasks", "durable", "schedules", "history", "durable/1", "explain/x")) {
+            assertThat(ask(node, "GET", "/actuator/ha/" + section, "Host: localhost"))
+                    .as(section)
+                    .isEqualTo("404");
+        }
+        assertThat(ask(node, "GET", "/ha", "Host: localhost")).isEqualTo("404");
+        assertThat(ask(node, "POST", "/actuator/ha", "Host: localhost")).isIn("404", "405");
+        assertThat(ask(node, "POST", "/actuator/ha/durable", "Host: localhost")).isIn("404", "405");
+        assertThat(ask(node, "GET", "/actuator/ha", "Host: evil.example")).isEqualTo("404");
+    }
+
+    @Proof
+    @ParameterizedTest
+    @EnumSource(
+            value = WebApplicationType.class,
+            names = {"SERVLET", "REACTIVE"})
+    void aManagementPortShowsTheSameWhateverElseIsSwitchedOn(WebApplicationType type) throws Exception {
+        try (ConfigurableApplicationContext node = start(
+                type,
+                "management.server.port=0",
+                // Tomcat and Netty are both on the class path, and both offer a management server.
+                "spring.main.allow-bean-definition-overriding=true",
+                "management.endpoint.ha.access=unrestricted",
+                "management.endpoint.health.show-details=always",
+                "spring.autoconfigure.exclude=",
+                // An IDE sets these.
+                "spring.jmx.enabled=true",
+                "spring.jmx.unique-names=true",
+                "management.endpoints.jmx.exposure.include=*")) {
+            assertShowsOnlyTheOverview(node);
+
+            Set<String> leaves = new HashSet<>();
+            collectLeaves("", throughNginx(node, "/actuator/health").at("/components/ha/details"), leaves);
+            assertThat(leaves)
+                    .containsExactlyInAnyOrder(
+                            "/node",
+                            "/role",
+                            "/master",
+                            "/epoch",
+                            "/members",
+                            "/coordination",
+                            "/status/level",
+                            "/status/canRun");
+            assertThat(node.getBean(JmxEndpointsSupplier.class).getEndpoints())
+                    .filteredOn(endpoint -> endpoint.getEndpointId().toString().equals("ha"))
+                    .singleElement()
+                    .satisfies(endpoint -> assertThat(endpoint.getOperations()).hasSizeGreaterThan(1));
+        }
+    }
+
+    @Proof
+    @ParameterizedTest
+    @ValueSource(strings = {"ha.console.enabled=true", "management.endpoints.web.exposure.include=*"})
+    void theConsoleOrTheApplicationsListExposesEverything(String property) throws Exception {
+        try (ConfigurableApplicationContext node =
+                start(WebApplicationType.SERVLET, property, "management.endpoint.health.show-details=always")) {
+            assertThat(throughNginx(node, "/actuator/ha").has("events")).isTrue();
+            assertThat(ask(node, "GET", "/actuator/ha/node", "Host: localhost")).isEqualTo("200");
+            assertThat(throughNginx(node, "/actuator/health")
+                            .at("/components/ha/details/status")
+                            .has("concerns"))
+                    .isTrue();
+        }
+    }
+
+    /** Jersey serves every endpoint that Spring Boot discovers, and only in an application without a {@code DispatcherServlet}. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aServletApplicationWithoutSpringMvcExposesNothingThoughWebFluxIsOnItsClassPath(boolean console)
+            throws Exception {
+        try (ConfigurableApplicationContext node =
+                start(WithoutSpringMvc.class, WebApplicationType.SERVLET, "ha.console.enabled=" + console)) {
+            assertThat(node.getBeanNamesForType(DispatcherServlet.class)).isEmpty();
+            assertThat(node.getBean(WebEndpointsSupplier.class).getEndpoints())
+                    .extracting(endpoint -> endpoint.getEndpointId().toString())
+                    .containsExactly("health");
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource(
+            value = WebApplicationType.class,
+            names = {"SERVLET", "REACTIVE"})
+    void withoutSettingsAnUndetectedProxyGetsOnlyTheOverview(WebApplicationType type) throws Exception {
+        try (ConfigurableApplicationContext node = start(type)) {
+            assertShowsOnlyTheOverview(node);
+
+            String unexposed = ask(node, "GET", "/actuator/env", "Host: localhost");
+            for (String path :
+                    new String[] {"/actuator/ha", "/actuator/ha/node", "/actuator/%68a", "/actuator/ha;x=y"}) {
+                assertThat(ask(node, "GET", path, "Host: localhost", "X-Forwarded-For: 127.0.0.1"))
+                        .as(path)
+                        .isEqualTo(unexposed);
+                assertThat(ask(node, "GET", path, "Host: evil.example"))
+                        .as(path)
+                        .isEqualTo(unexposed);
+            }
+            assertThat(ask(node, "GET", "/actuator/health", "Host: evil.example", "X-Forwarded-For: 10.0.0.9"))
+                    .isNotEqualTo(unexposed);
+        }
+    }
+
+    @Test
+    void aProxyThatShowsItselfGetsNothingEvenWithTheConsole() throws Exception {
+        try (ConfigurableApplicationContext node =
+                start(BehindProxy.class, WebApplicationType.SERVLET, "ha.console.enabled=true")) {
+            assertThat(ask(node, "GET", "/actuator/ha", "Host: localhost")).isEqualTo("200");
+            assertThat(ask(node, "GET", "/actuator/ha", "Host: localhost", "X-Forwarded-For: 203.0.113.9"))
+                    .isEqualTo("404");
+            // HAProxy passes on the name that was called.
+            assertThat(ask(node, "GET", "/actuator/ha", "Host: 203.0.113.5")).isEqualTo("404");
+            // nginx with nothing but proxy_pass.
+            assertThat(send(node, "GET /actuator/ha HTTP/1.0", "Host: 127.0.0.1"))
+                    .isEqualTo("404");
+        }
+    }
+
+    @Test
+    void aPageThatReboundItsNameGivesNoOrders() throws Exception {
+        try (ConfigurableApplicationContext node = start(
+                WebApplicationType.SERVLET,
+                "management.endpoints.web.exposure.include=ha",
+                "management.endpoint.ha.access=unrestricted",
+                "ha.election.wait=100ms")) {
+            assertThat(ask(node, "POST", "/actuator/ha", "Host: evil.example", "X-Forwarded-Host: localhost"))
+                    .isEqualTo("403");
+            assertThat(ask(node, "GET", "/actuator/ha", "Host: anybody.example"))
+                    .isEqualTo("200");
+            assertThat(ask(node, "POST", "/actuator/ha", "Host: localhost:8080"))
+                    .isNotEqualTo("403");
+        }
+    }
+
+    @Test
+    void commandsAreCheckedForTheirHostWithoutSpringMvcToo() throws Exception {
+        try (ConfigurableApplicationContext node = start(
+                WithAnotherServlet.class, WebApplicationType.SERVLET, "management.endpoints.web.exposure.include=ha")) {
+            for (String path : List.of("/api/actuator/ha", "/api/actuator/%68a;x=y/durable")) {
+                assertThat(ask(node, "POST", path, "Host: evil.example")).isEqualTo("403");
+                assertThat(ask(node, "POST", path, "Host: localhost")).isEqualTo("200");
+                assertThat(ask(node, "GET", path, "Host: evil.example")).isEqualTo("200");
+            }
+            assertThat(ask(node, "POST", "/api/actuator/hats", "Host: evil.example"))
+                    .isEqualTo("200");
+        }
+    }
+}

@@ -1,0 +1,30 @@
+package org.hatask;
+
+import java.lang.annotation.ElementType;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
+import java.lang.annotation.Target;
+import org.hatask.internal.autoconfigure.HaAutoConfiguration;
+import org.hatask.internal.autoconfigure.HaCoordinationAutoConfiguration;
+import org.hatask.internal.autoconfigure.HaLinkAutoConfiguration;
+import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
+import org.springframework.boot.autoconfigure.aop.AopAutoConfiguration;
+import org.springframework.boot.autoconfigure.availability.ApplicationAvailabilityAutoConfiguration;
+import org.springframework.boot.autoconfigure.task.TaskSchedulingAutoConfiguration;
+import org.springframework.cloud.commons.util.UtilAutoConfiguration;
+import org.springframework.cloud.loadbalancer.config.LoadBalancerAutoConfiguration;
+
+/** An application for the test kit, without all else that the class path has: that would take most of a test's time. */
+@Target(ElementType.TYPE)
+@Retention(RetentionPolicy.RUNTIME)
+@ImportAutoConfiguration({
+    AopAutoConfiguration.class,
+    ApplicationAvailabilityAutoConfiguration.class,
+    TaskSchedulingAutoConfiguration.class,
+    HaAutoConfiguration.class,
+    HaCoordinationAutoConfiguration.class,
+    HaLinkAutoConfiguration.class,
+    LoadBalancerAutoConfiguration.class,
+    UtilAutoConfiguration.class
+})
+public @interface EngineAlone {}

@@ -1,0 +1,225 @@
+package org.hatask;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import java.io.File;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Stream;
+import org.apache.curator.test.TestingServer;
+import org.hatask.internal.cluster.OperatorAction;
+import org.hatask.support.Proof;
+import org.hatask.support.TestZooKeeper;
+import org.hatask.support.jdbc.DatabaseKind;
+import org.hatask.support.jdbc.DatabaseServer;
+import org.hatask.support.jdbc.NeedsDatabase;
+import org.hatask.support.process.FreePorts;
+import org.hatask.support.process.JavaProcess;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.springframework.boot.SpringBootConfiguration;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.Bean;
+
+/**
+ * A task fills the heap of the master, a real process, for two seconds. Afterwards that node works again, or its liveness probe fails
+ * and the test restarts it, as a platform would. The second node runs in the test's process.
+ */
+@Proof
+class FullHeapTest {
+
+    private static final int ROUNDS = 4;
+    private static final Duration PATIENCE = Duration.ofSeconds(90);
+
+    @TempDir
+    Path directory;
+
+    private final int port = FreePorts.one();
+    private final HttpClient http = HttpClient.newHttpClient();
+
+    @SpringBootConfiguration
+    @WithoutLogin
+    static class Application {
+
+        public static void main(String[] properties) {
+            TestNodes.application(Application.class).properties(properties).run();
+        }
+
+        @Bean
+        Work work(HaCluster cluster) {
+            return new Work(cluster);
+        }
+    }
+
+    static class Work {
+
+        private final HaCluster cluster;
+
+        Work(HaCluster cluster) {
+            this.cluster = cluster;
+        }
+
+        @HaTask(role = Role.MASTER)
+        public String direct() {
+            return cluster.self().id();
+        }
+
+        @HaTask(role = Role.MASTER, delivery = Delivery.DURABLE)
+        public CompletableFuture<String> durable() {
+            return CompletableFuture.completedFuture(cluster.self().id());
+        }
+
+        /**
+         * Must not start again on the next master, which shares its heap with the test.
+         *
+         * @param smallest the size in bytes of the smallest allocation that must fail
+         */
+        @HaTask(role = Role.MASTER, delivery = Delivery.DURABLE, onNodeLoss = NodeLoss.FAIL)
+        public CompletableFuture<String> fillHeap(int smallest) {
+            fillAndHold(smallest);
+            return CompletableFuture.completedFuture("freed");
+        }
+
+        private static void fillAndHold(int smallest) {
+            long hold = TimeUnit.SECONDS.toNanos(2);
+            LockSupport.parkNanos(System.nanoTime() & 1); // Links the calls below while there is memory.
+            Object[] chain = null;
+            for (int size = 256 << 10; size >= smallest; size /= 16) {
+                try {
+                    while (true) {
+                        chain = new Object[] {chain, new byte[size]};
+                    }
+                } catch (OutOfMemoryError expected) {
+                    // Continues with smaller pieces.
+                }
+            }
+            for (long end = System.nanoTime() + hold; end - System.nanoTime() > 0; ) {
+                LockSupport.parkNanos(end - System.nanoTime());
+                chain[1] = chain[1]; // Keeps the chain reachable.
+            }
+        }
+    }
+
+    @Test
+    @NeedsDatabase(DatabaseKind.POSTGRESQL)
+    void withADatabaseTheNodeWorksAgainOrIsDown() throws Exception {
+        try (DatabaseServer database = DatabaseServer.postgreSql()) {
+            fillTheHeapRepeatedly(
+                    "spring.autoconfigure.exclude=",
+                    "spring.datasource.url=" + database.url(),
+                    "spring.datasource.username=" + database.user(),
+                    "ha.jdbc.initialize-schema=always",
+                    "ha.coordination.type=jdbc",
+                    "ha.task-store.type=jdbc");
+        }
+    }
+
+    @Test
+    void withZooKeeperTheNodeWorksAgainOrIsDown() throws Exception {
+        try (TestingServer zooKeeper = TestZooKeeper.start(500)) {
+            fillTheHeapRepeatedly(
+                    "ha.zookeeper.connect-string=" + zooKeeper.getConnectString(), "ha.zookeeper.tick-time=500ms");
+        }
+    }
+
+    @Test
+    void withTheEmbeddedZooKeeperServerTheNodeWorksAgainOrIsDown() throws Exception {
+        fillTheHeapRepeatedly(
+                "ha.zookeeper.embedded.port=" + FreePorts.one(),
+                "ha.zookeeper.embedded.data-dir=" + directory.resolve("zookeeper"));
+    }
+
+    private void fillTheHeapRepeatedly(String... store) throws Exception {
+        JavaProcess small = startSmallNode(store);
+        int recovered = 0;
+        int round = 0;
+        try (ConfigurableApplicationContext other = TestNodes.application(Application.class)
+                .properties(properties("n2", store).toArray(String[]::new))
+                .run()) {
+            for (; round < ROUNDS || recovered == 0 && round < 2 * ROUNDS; round++) {
+                await().atMost(PATIENCE).ignoreExceptions().until(() -> leadsAndRunsTasks(other));
+                CompletableFuture<String> filled = other.getBean(Work.class).fillHeap(round % 2 == 0 ? 256 << 10 : 4);
+                // No probe meanwhile: a request during the exhaustion would test the web server.
+                filled.handle((result, error) -> true)
+                        .completeOnTimeout(false, 40, TimeUnit.SECONDS)
+                        .join();
+                assertThat(filled.isDone() || isDown()).isTrue();
+                await().atMost(PATIENCE).ignoreExceptions().until(() -> isDown() || leadsAndRunsTasks(other));
+                if (isDown()) {
+                    small.close();
+                    small = startSmallNode(store);
+                } else {
+                    recovered++;
+                }
+            }
+            await().atMost(PATIENCE).ignoreExceptions().until(() -> isDown() || leadsAndRunsTasks(other));
+        } finally {
+            small.close();
+        }
+        System.out.println(
+                "FIGURE recovered from a full heap in " + recovered + " of " + round + " rounds: " + store[0]);
+        assertThat(small.log()).contains("The heap was exhausted");
+        assertThat(recovered).isPositive();
+    }
+
+    /** Moves the mastership away from the small node and back, which needs its session, its watches and its election. */
+    private static boolean leadsAndRunsTasks(ConfigurableApplicationContext other) throws Exception {
+        Operator.order(other, OperatorAction.Kind.PROMOTE, "n2");
+        Work work = other.getBean(Work.class);
+        if (!work.direct().equals("n2")) {
+            return false;
+        }
+        Operator.order(other, OperatorAction.Kind.PROMOTE, "n1");
+        return work.direct().equals("n1")
+                && work.durable().get(20, TimeUnit.SECONDS).equals("n1");
+    }
+
+    private JavaProcess startSmallNode(String... store) throws IOException {
+        List<String> arguments =
+                new ArrayList<>(List.of("-Xmx96m", "-XX:-UseSerialGC", "-XX:+UseG1GC", Application.class.getName()));
+        arguments.addAll(properties("n1", store));
+        arguments.add("server.port=" + port);
+        arguments.add("logging.level.org.hatask=INFO");
+        List<Path> classPath = Stream.of(System.getProperty("java.class.path").split(File.pathSeparator))
+                .map(Path::of)
+                .toList();
+        JavaProcess process = new JavaProcess(directory.resolve("n1.log"), classPath, arguments);
+        await().atMost(PATIENCE.multipliedBy(2)).until(() -> answers("readiness"));
+        return process;
+    }
+
+    private static List<String> properties(String node, String... store) {
+        List<String> all = new ArrayList<>(
+                List.of(TestNodes.KEY, "ha.node.id=" + node, "management.endpoint.health.probes.enabled=true"));
+        all.addAll(List.of(store));
+        return all;
+    }
+
+    /** The error can also end a thread of the web server. The probe then gets no answer, which a platform treats like DOWN. */
+    private boolean isDown() throws InterruptedException {
+        return !answers("liveness") && !answers("liveness");
+    }
+
+    private boolean answers(String probe) throws InterruptedException {
+        HttpRequest request = HttpRequest.newBuilder(
+                        URI.create("http://127.0.0.1:" + port + "/actuator/health/" + probe))
+                .timeout(Duration.ofSeconds(10))
+                .build();
+        try {
+            return http.send(request, BodyHandlers.discarding()).statusCode() == 200;
+        } catch (IOException e) {
+            return false;
+        }
+    }
+}

@@ -1,0 +1,21 @@
+package org.hatask;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.util.Set;
+import org.hatask.support.EachGeneration;
+import org.hatask.support.process.Linkage;
+import org.junit.jupiter.api.Test;
+
+/** With this generation of Spring Boot, and with all libraries that an application may have, nothing is missing. */
+@EachGeneration
+class LinkageTest {
+
+    @Test
+    void whatTheProductNamesIsThere() throws IOException {
+        Set<String> missing = Linkage.missing(System.getProperty("java.class.path"));
+
+        assertThat(missing).isEmpty();
+    }
+}

@@ -1,0 +1,208 @@
+package org.hatask;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.awaitility.Awaitility.await;
+
+import java.net.ConnectException;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.hatask.internal.link.LinkServer;
+import org.hatask.support.process.FreePorts;
+import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.springframework.beans.factory.annotation.Autowired;
+import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.boot.test.context.SpringBootTest;
+import org.springframework.boot.test.context.SpringBootTest.WebEnvironment;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.core.env.Environment;
+import org.springframework.scheduling.annotation.EnableScheduling;
+import org.springframework.scheduling.annotation.Scheduled;
+import org.springframework.test.context.DynamicPropertyRegistry;
+import org.springframework.test.context.DynamicPropertySource;
+
+/** A test with {@link SpringBootTest} that says nothing of a cluster: its node is one of its own. */
+@Timeout(120)
+class LoneNodeTest {
+
+    static class Shop {
+
+        private final HaCluster cluster;
+        private final AtomicInteger ticks = new AtomicInteger();
+        private final List<String> refilled = new CopyOnWriteArrayList<>();
+
+        Shop(HaCluster cluster) {
+            this.cluster = cluster;
+        }
+
+        @HaTask(role = Role.MASTER)
+        public boolean lead() {
+            return cluster.isMaster();
+        }
+
+        @HaTask(role = Role.WORKER)
+        public List<String> pack(List<String> articles) {
+            articles.add("packed");
+            return articles;
+        }
+
+        @HaTask(delivery = Delivery.DURABLE)
+        public CompletableFuture<String> deliver(String article) {
+            return CompletableFuture.completedFuture(article + " delivered");
+        }
+
+        @HaTask(delivery = Delivery.DURABLE)
+        public void refill(String article) {
+            refilled.add(article);
+        }
+
+        List<String> refilled() {
+            return refilled;
+        }
+
+        @Scheduled(cron = "* * * * * *")
+        @HaTask
+        public void tick() {
+            ticks.incrementAndGet();
+        }
+
+        int ticks() {
+            return ticks.get();
+        }
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @EnableAutoConfiguration
+    @EnableScheduling
+    static class Application {
+
+        @Bean
+        Shop shop(HaCluster cluster) {
+            return new Shop(cluster);
+        }
+    }
+
+    /** As in an application that has a cluster elsewhere, of which tests know nothing. */
+    @Nested
+    @SpringBootTest(
+            classes = Application.class,
+            properties = {
+                Boot.NO_DATABASE,
+                "ha.zookeeper.connect-string=zk.example.com:2181",
+                "ha.task-store.type=jdbc",
+                "ha.node.accepts-tasks=false",
+                "ha.link.ssl.bundle=none"
+            })
+    class InAMockEnvironment {
+
+        @Autowired
+        private HaCluster cluster;
+
+        @Autowired
+        private HaTasks tasks;
+
+        @Autowired
+        private Shop shop;
+
+        @Test
+        void itLeadsFromTheStartAndExecutesEverything() throws Exception {
+            assertThat(cluster.isMaster()).isTrue();
+            assertThat(cluster.members()).containsExactly(cluster.self());
+            assertThat(shop.lead()).isTrue();
+            List<String> articles = new ArrayList<>(List.of("tea"));
+            assertThat(shop.pack(articles)).containsExactly("tea", "packed");
+            assertThat(articles).as("a copy was changed").containsExactly("tea");
+            assertThat(shop.deliver("tea").get(60, TimeUnit.SECONDS)).isEqualTo("tea delivered");
+            assertThat(tasks.list("shop.deliver", Set.of(), 10)).hasSize(1);
+            await().until(() -> shop.ticks() > 0);
+        }
+
+        @Test
+        void itKeepsSchedulesThatAreMadeWhileItRuns(@Autowired HaSchedules schedules) {
+            schedules.put("shop.refill", "tea", Timing.atRate(Timing.SHORTEST), "tea");
+
+            await().until(() -> shop.refilled().contains("tea"));
+            assertThat(schedules.remove("shop.refill", "tea")).isTrue();
+        }
+    }
+
+    @Nested
+    @SpringBootTest(classes = Application.class, webEnvironment = WebEnvironment.NONE, properties = Boot.NO_DATABASE)
+    class WithoutTheWeb {
+
+        @Test
+        void itLeadsAllTheSame(@Autowired Shop shop) {
+            assertThat(shop.lead()).isTrue();
+        }
+    }
+
+    @Nested
+    @SpringBootTest(
+            classes = Application.class,
+            webEnvironment = WebEnvironment.RANDOM_PORT,
+            properties = {Boot.NO_DATABASE, "spring.application.name=shop"})
+    class BesideARunningApplication {
+
+        @TempDir
+        private static Path directory;
+
+        private static final int PORT = FreePorts.one();
+
+        @Autowired
+        private HaCluster cluster;
+
+        @Autowired
+        private Environment environment;
+
+        @DynamicPropertySource
+        static void whereTheNodesOfThisMachineMeet(DynamicPropertyRegistry registry) {
+            registry.add("ha.zookeeper.embedded.port", () -> PORT);
+            registry.add("ha.zookeeper.embedded.data-dir", () -> directory.resolve("meeting"));
+        }
+
+        @Test
+        void itNeitherOpensAnythingNorJoins() throws Exception {
+            assertThat(directory).isEmptyDirectory();
+            assertThatExceptionOfType(ConnectException.class)
+                    .isThrownBy(() -> new Socket(InetAddress.getLoopbackAddress(), PORT).close());
+            URI link = URI.create("http://127.0.0.1:" + environment.getProperty("local.server.port") + LinkServer.PATH);
+            assertThat(HttpClient.newHttpClient()
+                            .send(HttpRequest.newBuilder(link).build(), HttpResponse.BodyHandlers.discarding())
+                            .statusCode())
+                    .as("what links are answered that come in another way")
+                    .isNotEqualTo(426);
+
+            try (ConfigurableApplicationContext running = TestNodes.application(Application.class)
+                    .properties(
+                            TestNodes.KEY,
+                            "spring.application.name=shop",
+                            "ha.zookeeper.embedded.port=" + PORT,
+                            "ha.zookeeper.embedded.data-dir=" + directory.resolve("meeting"))
+                    .run()) {
+                HaCluster other = running.getBean(HaCluster.class);
+                await().until(other::isMaster);
+
+                assertThat(other.members()).containsExactly(other.self());
+                assertThat(cluster.members()).containsExactly(cluster.self());
+                assertThat(cluster.isMaster()).isTrue();
+            }
+        }
+    }
+}

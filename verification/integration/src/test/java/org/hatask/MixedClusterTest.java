@@ -1,0 +1,218 @@
+package org.hatask;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.awaitility.Awaitility.await;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.AppenderBase;
+import com.fasterxml.jackson.databind.JsonNode;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.hatask.internal.autoconfigure.HaEndpointAutoConfiguration;
+import org.hatask.internal.cluster.ClusterState;
+import org.hatask.support.Proof;
+import org.hatask.test.HaClusterTest;
+import org.hatask.test.HaTestCluster;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.slf4j.LoggerFactory;
+import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Profile;
+
+/** Two versions of an application in one cluster, as during a rolling upgrade: two nodes of the new one, two of the old. */
+@HaClusterTest(
+        nodes = 0,
+        classes = MixedClusterTest.Application.class,
+        properties = "management.endpoints.web.exposure.include=ha")
+@Timeout(120)
+@Proof
+class MixedClusterTest {
+
+    private static final String OLD = "spring.profiles.active=old";
+
+    static class NewDesk {
+
+        private final HaCluster cluster;
+
+        NewDesk(HaCluster cluster) {
+            this.cluster = cluster;
+        }
+
+        @HaTask
+        public String both() {
+            return cluster.self().id();
+        }
+
+        /** The old version has it with another parameter. */
+        @HaTask
+        public String changed(String word) {
+            return cluster.self().id();
+        }
+
+        @HaTask
+        public String added() {
+            return cluster.self().id();
+        }
+
+        @HaTask(role = Role.MASTER)
+        public String addedForMaster() {
+            return cluster.self().id();
+        }
+    }
+
+    static class OldDesk {
+
+        private final HaCluster cluster;
+
+        OldDesk(HaCluster cluster) {
+            this.cluster = cluster;
+        }
+
+        @HaTask
+        public String both() {
+            return cluster.self().id();
+        }
+
+        @HaTask
+        public String changed(int number) {
+            return cluster.self().id();
+        }
+
+        @HaTask
+        public String removed() {
+            return cluster.self().id();
+        }
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @EngineAlone
+    @ImportAutoConfiguration(HaEndpointAutoConfiguration.class)
+    static class Application {
+
+        @Bean("desk")
+        @Profile("!old")
+        NewDesk newDesk(HaCluster cluster) {
+            return new NewDesk(cluster);
+        }
+
+        @Bean("desk")
+        @Profile("old")
+        OldDesk oldDesk(HaCluster cluster) {
+            return new OldDesk(cluster);
+        }
+    }
+
+    /** Counts what nodes of this process refuse because they do not have it. */
+    private static final class UnknownTasks extends AppenderBase<ILoggingEvent> {
+
+        final AtomicInteger refused = new AtomicInteger();
+
+        @Override
+        protected void append(ILoggingEvent event) {
+            if (event.getFormattedMessage().contains("UNKNOWN_TASK")) {
+                refused.incrementAndGet();
+            }
+        }
+    }
+
+    private static final Logger RECEIVER = (Logger) LoggerFactory.getLogger("org.hatask.internal.link.TaskReceiver");
+    private static final UnknownTasks UNKNOWN_TASKS = new UnknownTasks();
+    private static HaTestCluster nodes;
+
+    /** An old node first, so that it is the master. */
+    @BeforeAll
+    static void start(HaTestCluster cluster) {
+        nodes = cluster;
+        nodes.add("old1", OLD);
+        nodes.master();
+        nodes.add("old2", OLD);
+        nodes.add("new1");
+        nodes.add("new2");
+        assertThat(nodes.master().id()).isEqualTo("old1");
+        RECEIVER.setLevel(Level.DEBUG);
+        UNKNOWN_TASKS.start();
+        RECEIVER.addAppender(UNKNOWN_TASKS);
+    }
+
+    @AfterAll
+    static void stop() {
+        RECEIVER.detachAppender(UNKNOWN_TASKS);
+    }
+
+    @Test
+    void everyTaskGoesOnlyToNodesThatCanRunItAndNobodyHasToRefuse() {
+        int before = UNKNOWN_TASKS.refused.get();
+        NewDesk desk = nodes.node("new1").bean(NewDesk.class);
+        OldDesk oldDesk = nodes.node("old2").bean(OldDesk.class);
+        List<String> both = new ArrayList<>();
+        for (int i = 0; i < 12; i++) {
+            both.add(desk.both());
+            both.add(oldDesk.both());
+            assertThat(desk.changed("x")).startsWith("new");
+            assertThat(oldDesk.changed(1)).startsWith("old");
+            assertThat(desk.added()).startsWith("new");
+            assertThat(oldDesk.removed()).startsWith("old");
+        }
+
+        assertThat(both).contains("old1", "old2", "new1", "new2");
+        assertThat(UNKNOWN_TASKS.refused.get() - before).isZero();
+    }
+
+    @Test
+    void aMasterThatLacksTheTaskIsNamedAtOnce() {
+        long start = System.nanoTime();
+
+        assertThatExceptionOfType(TaskRejectedException.class)
+                .isThrownBy(() -> nodes.node("new1").bean(NewDesk.class).addedForMaster())
+                .withMessageContaining("desk.addedForMaster")
+                .withMessageContaining("the master old1 has no such task");
+        // An election is waited for 30 s.
+        assertThat(System.nanoTime() - start).isLessThan(15_000_000_000L);
+    }
+
+    @Test
+    void theEndpointTellsWhereEachTaskCanRun() throws Exception {
+        JsonNode tasks = Operator.read(nodes.node("new1").context(), "tasks").path("tasks");
+
+        assertThat(tasks.findValuesAsText("name"))
+                .containsExactly("desk.added", "desk.addedForMaster", "desk.both", "desk.changed");
+        assertThat(tasks.get(0).path("nodes").toString()).isEqualTo("[\"new1\",\"new2\"]");
+        assertThat(tasks.get(0).path("missingOn").toString())
+                .isEqualTo("{\"old1\":\"has no such task\",\"old2\":\"has no such task\"}");
+        assertThat(tasks.get(2).path("nodes")).hasSize(4);
+        assertThat(tasks.get(2).path("missingOn")).isEmpty();
+        assertThat(tasks.get(3).path("missingOn").toString())
+                .isEqualTo("{\"old1\":\"has another signature\",\"old2\":\"has another signature\"}");
+        JsonNode members =
+                Operator.read(nodes.node("new1").context(), "members").path("members");
+        assertThat(members.get(0).path("tasksNotHere")).isEmpty();
+        assertThat(members.get(2).path("tasksNotHere").toString()).isEqualTo("[\"desk.removed\"]");
+    }
+
+    @Test
+    void ofNodesThatDoNotSayWhatTheyHaveTheRefusalStillMovesTheCallOn() {
+        ClusterState state = nodes.node("new1").bean(ClusterState.class);
+        NewDesk desk = nodes.node("new1").bean(NewDesk.class);
+        int before = UNKNOWN_TASKS.refused.get();
+
+        // What this node knows is written anew now and then, from the records.
+        await().until(() -> {
+            state.setMembers(
+                    state.view().members().stream()
+                            .map(node -> node.withTasks(null))
+                            .toList(),
+                    state.view().orders());
+            assertThat(desk.added()).startsWith("new");
+            return UNKNOWN_TASKS.refused.get() > before;
+        });
+        await().until(() -> state.view().members().stream().allMatch(node -> node.tasks() != null));
+    }
+}

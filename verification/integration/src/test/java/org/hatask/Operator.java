@@ -1,0 +1,31 @@
+package org.hatask;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.datatype.jsr310.JavaTimeModule;
+import org.hatask.internal.actuator.HaEndpoint;
+import org.hatask.internal.cluster.Operations;
+import org.hatask.internal.cluster.OperatorAction;
+import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
+import org.springframework.context.ApplicationContext;
+
+/** Alice, who looks after the cluster of a test. */
+public final class Operator {
+
+    private static final ObjectMapper JSON = new ObjectMapper().registerModule(new JavaTimeModule());
+
+    private Operator() {}
+
+    /** A section of a node's endpoint. */
+    public static JsonNode read(ApplicationContext at, String section) {
+        Object found = at.getBean(HaEndpoint.class).section(section, null, null, null, null);
+        return JSON.valueToTree(found instanceof WebEndpointResponse<?> response ? response.getBody() : found);
+    }
+
+    /** Gives an order at a node and waits for its end. */
+    public static OperatorAction order(ApplicationContext at, OperatorAction.Kind kind, String node) {
+        return at.getBean(Operations.class)
+                .order(new Operations.Command(kind, node, null, "alice", "test"))
+                .join();
+    }
+}

@@ -1,0 +1,177 @@
+package org.hatask;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.assertj.core.api.Assertions.catchThrowable;
+
+import java.io.ByteArrayInputStream;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.hatask.internal.codec.PortableErrors;
+import org.hatask.internal.codec.PortableValues;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+
+/** A call on the node that executes it, the same call from another node, and a durable task: nothing shows which it was. */
+@Timeout(180)
+class SameEverywhereTest {
+
+    static final AtomicInteger RUNS = new AtomicInteger();
+
+    static class Basket {
+        private final List<Object> things = new ArrayList<>();
+    }
+
+    static class Desk {
+
+        @HaTask(role = Role.MASTER)
+        public Object echo(Object value) {
+            return value;
+        }
+
+        @HaTask(role = Role.MASTER, delivery = Delivery.DURABLE)
+        public CompletableFuture<Object> echoLater(Object value) {
+            return CompletableFuture.completedFuture(value);
+        }
+
+        @HaTask(role = Role.MASTER)
+        public void fail(int error) throws Throwable {
+            throw PortableErrors.all().get(error);
+        }
+
+        @HaTask(role = Role.MASTER)
+        public Basket put(Basket basket, Object thing) {
+            basket.things.add(thing);
+            return basket;
+        }
+
+        @HaTask(role = Role.MASTER, retry = @Retry(maxAttempts = 5, delay = "1ms"))
+        public Basket returnsWhatCannotTravel() {
+            RUNS.incrementAndGet();
+            return put(new Basket(), new ByteArrayInputStream(new byte[0]));
+        }
+
+        @HaTask(role = Role.MASTER, timeout = "3s")
+        public void tooSlow() throws InterruptedException {
+            new CountDownLatch(1).await();
+        }
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @WithoutLogin
+    static class Application {
+
+        @Bean
+        Desk desk() {
+            return new Desk();
+        }
+    }
+
+    private static TestNodes nodes;
+    private static List<Desk> desks;
+
+    @BeforeAll
+    static void start() throws Exception {
+        nodes = new TestNodes(Application.class).startAll("n1", "n2");
+        desks = List.of(
+                nodes.bean(nodes.masterId(), Desk.class),
+                nodes.bean(nodes.workerIds().get(0), Desk.class));
+    }
+
+    @AfterAll
+    static void stop() throws Exception {
+        nodes.close();
+    }
+
+    @Test
+    void valuesArriveAsTheyWere() {
+        for (Desk desk : desks) {
+            for (Object value : PortableValues.all()) {
+                PortableValues.assertSame(desk.echo(value), value, "a call");
+            }
+        }
+    }
+
+    @Test
+    void valuesOfDurableTasksArriveAsTheyWere() {
+        List<Object> values = PortableValues.all();
+        List<CompletableFuture<Object>> results =
+                values.stream().map(desks.get(1)::echoLater).toList();
+
+        for (int i = 0; i < values.size(); i++) {
+            PortableValues.assertSame(results.get(i).join(), values.get(i), "a durable task");
+        }
+    }
+
+    @Test
+    void exceptionsArriveAsWhatTheyWere() {
+        List<Throwable> errors = PortableErrors.all();
+        for (Desk desk : desks) {
+            for (int i = 0; i < errors.size(); i++) {
+                int index = i;
+                PortableErrors.assertSame(catchThrowable(() -> desk.fail(index)), errors.get(i));
+            }
+        }
+    }
+
+    @Test
+    void aMethodChangesACopyAndReturnsAnother() {
+        for (Desk desk : desks) {
+            Basket basket = new Basket();
+
+            Basket returned = desk.put(basket, "apple");
+
+            assertThat(basket.things).isEmpty();
+            assertThat(returned.things).containsExactly("apple");
+        }
+    }
+
+    @Test
+    void anArgumentThatCannotTravelIsRefusedInTheSameWords() {
+        List<String> messages = new ArrayList<>();
+        for (Desk desk : desks) {
+            assertThatExceptionOfType(TaskArgumentException.class)
+                    .isThrownBy(() -> desk.echo(List.of(Thread.currentThread())))
+                    .satisfies(error -> messages.add(error.getMessage()));
+        }
+
+        assertThat(messages.get(0))
+                .contains("value[0] is a " + Thread.currentThread().getClass().getName())
+                .isEqualTo(messages.get(1));
+    }
+
+    @Test
+    void aTimeoutGivesTheSameError() {
+        // The way there stands, so that its time is not spent on that.
+        desks.forEach(desk -> desk.echo("hello"));
+
+        List<CompletableFuture<Throwable>> errors = desks.stream()
+                .map(desk -> CompletableFuture.supplyAsync(() -> catchThrowable(desk::tooSlow)))
+                .toList();
+
+        assertThat(errors).allSatisfy(error -> assertThat(error.join())
+                .isInstanceOf(TaskTimeoutException.class)
+                .hasMessageContaining("no answer within 3s"));
+    }
+
+    @Test
+    void whatReturnedIsNotRunAgainBecauseItsResultCannotTravel() {
+        List<String> messages = new ArrayList<>();
+        for (Desk desk : desks) {
+            RUNS.set(0);
+            assertThatExceptionOfType(TaskResultException.class)
+                    .isThrownBy(desk::returnsWhatCannotTravel)
+                    .satisfies(error -> messages.add(error.getMessage()));
+            assertThat(RUNS).hasValue(1);
+        }
+
+        assertThat(messages.get(0)).contains("result.things[0]").isEqualTo(messages.get(1));
+    }
+}

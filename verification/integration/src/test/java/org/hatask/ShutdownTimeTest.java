@@ -1,0 +1,156 @@
+package org.hatask;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import java.net.ServerSocket;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.apache.curator.test.TestingServer;
+import org.hatask.support.Proof;
+import org.hatask.support.TestZooKeeper;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Import;
+import org.springframework.scheduling.annotation.EnableScheduling;
+import org.springframework.scheduling.annotation.Scheduled;
+import org.springframework.stereotype.Component;
+import org.springframework.web.bind.annotation.GetMapping;
+import org.springframework.web.bind.annotation.RestController;
+
+/** A real process with default settings gets SIGTERM while every step of its shutdown has something to wait for. */
+@Proof
+@Timeout(240)
+class ShutdownTimeTest {
+
+    @Configuration(proxyBeanMethods = false)
+    @WithoutLogin
+    @EnableScheduling
+    @Import({Desk.class, Callers.class})
+    static class Application {
+
+        public static void main(String[] arguments) {
+            ConfigurableApplicationContext context =
+                    TestNodes.application(Application.class).run(arguments);
+            System.out.println("port " + context.getEnvironment().getProperty("local.server.port") + " is open");
+        }
+    }
+
+    /** Its tasks never finish and ignore the interrupt. */
+    @Component("desk")
+    static class Desk {
+
+        @HaTask(role = Role.MASTER)
+        public void direct() {
+            hang("direct");
+        }
+
+        @HaTask(delivery = Delivery.DURABLE)
+        public CompletableFuture<String> stored() {
+            hang("stored");
+            return CompletableFuture.completedFuture("");
+        }
+
+        private static void hang(String task) {
+            System.out.println(task + " is running");
+            new CompletableFuture<>().join();
+        }
+    }
+
+    @RestController
+    static class Callers {
+
+        private final Desk desk;
+
+        Callers(Desk desk) {
+            this.desk = desk;
+        }
+
+        @GetMapping("/stored")
+        String stored() {
+            return desk.stored().join();
+        }
+
+        @GetMapping("/direct")
+        void direct() {
+            desk.direct();
+        }
+
+        @Scheduled(initialDelay = 1000, fixedDelay = 1000)
+        void scheduled() {
+            desk.direct();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void theProcessExitsWithinThirtySeconds(boolean zooKeeperAnswers, @TempDir Path directory) throws Exception {
+        Path log = directory.resolve("node.log");
+        try (TestingServer zooKeeper = TestZooKeeper.start(200)) {
+            Process process = new ProcessBuilder(
+                            Path.of(System.getProperty("java.home"), "bin", "java")
+                                    .toString(),
+                            "-XX:TieredStopAtLevel=1",
+                            "-cp",
+                            System.getProperty("java.class.path"),
+                            Application.class.getName(),
+                            "--" + TestNodes.KEY,
+                            "--logging.level.org.hatask=INFO",
+                            "--ha.zookeeper.connect-string=" + zooKeeper.getConnectString())
+                    .redirectErrorStream(true)
+                    .redirectOutput(log.toFile())
+                    .start();
+            try {
+                Matcher port = await().atMost(Duration.ofMinutes(2))
+                        .until(
+                                () -> Pattern.compile("port (\\d+) is open").matcher(Files.readString(log)),
+                                Matcher::find);
+                CompletableFuture<HttpResponse<Void>> stored = get(port.group(1), "/stored");
+                var unused = get(port.group(1), "/direct");
+                await().until(() -> Files.readString(log).contains("stored is running")
+                        && Files.readAllLines(log).stream()
+                                        .filter("direct is running"::equals)
+                                        .count()
+                                == 2);
+                if (!zooKeeperAnswers) {
+                    zooKeeper.stop();
+                }
+
+                // Accepts connections and never answers.
+                try (ServerSocket silent = new ServerSocket(zooKeeperAnswers ? 0 : zooKeeper.getPort())) {
+                    assertThat(silent.isBound()).isTrue();
+                    process.destroy();
+
+                    assertThat(process.waitFor(30, TimeUnit.SECONDS))
+                            .as(Files.readString(log))
+                            .isTrue();
+                }
+                assertThat(stored.join().statusCode()).isEqualTo(500);
+            } finally {
+                process.destroyForcibly();
+                System.out.println(Files.readString(log));
+            }
+        }
+    }
+
+    private static CompletableFuture<HttpResponse<Void>> get(String port, String path) {
+        return HttpClient.newHttpClient()
+                .sendAsync(
+                        HttpRequest.newBuilder(URI.create("http://localhost:" + port + path))
+                                .build(),
+                        HttpResponse.BodyHandlers.discarding());
+    }
+}

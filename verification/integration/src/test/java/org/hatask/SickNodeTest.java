@@ -1,0 +1,270 @@
+package org.hatask;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.hatask.NodeHealthChangedEvent.Status;
+import org.hatask.internal.autoconfigure.HaEndpointAutoConfiguration;
+import org.hatask.support.Proof;
+import org.hatask.test.HaClusterTest;
+import org.hatask.test.HaTestCluster;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.context.event.EventListener;
+
+/** Three nodes that live, one of which is slow or stuck, and well again. */
+@HaClusterTest(
+        classes = SickNodeTest.Application.class,
+        properties = {
+            "ha.failure-detection.window=2s",
+            "ha.failure-detection.minimum-calls=5",
+            "ha.failure-detection.quarantine=1s",
+            "ha.tasks.[desk.batch].timeout=1s",
+            "ha.tasks.[desk.report].timeout=1s",
+            "management.endpoints.web.exposure.include=ha"
+        })
+@Timeout(120)
+@Proof
+class SickNodeTest {
+
+    static class Desk {
+
+        static final Map<String, CountDownLatch> SLOW = new ConcurrentHashMap<>();
+        static final Map<String, CountDownLatch> STUCK = new ConcurrentHashMap<>();
+
+        private final HaCluster cluster;
+
+        Desk(HaCluster cluster) {
+            this.cluster = cluster;
+        }
+
+        /** On a slow node it takes longer than allowed. */
+        @HaTask(slowAfter = "400ms", retry = @Retry(maxAttempts = 3))
+        public String quote() throws InterruptedException {
+            CountDownLatch slow = SLOW.get(cluster.self().id());
+            if (slow != null) {
+                slow.await(800, TimeUnit.MILLISECONDS);
+            }
+            return cluster.self().id();
+        }
+
+        /** Runs where it is called, and on a node named for it heeds no interrupt. */
+        @HaTask(offRole = OffRole.REJECT)
+        public String batch() {
+            return hold();
+        }
+
+        @HaTask(offRole = OffRole.REJECT)
+        public String report() {
+            return hold();
+        }
+
+        private String hold() {
+            CountDownLatch stuck = STUCK.get(cluster.self().id());
+            while (stuck != null && stuck.getCount() > 0) {
+                try {
+                    stuck.await();
+                } catch (InterruptedException e) {
+                    // What a stuck task does.
+                }
+            }
+            return cluster.self().id();
+        }
+    }
+
+    static class Listener {
+
+        final Queue<NodeHealthChangedEvent> heard = new ConcurrentLinkedQueue<>();
+
+        @EventListener
+        void hear(NodeHealthChangedEvent event) {
+            heard.add(event);
+        }
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @EngineAlone
+    @ImportAutoConfiguration(HaEndpointAutoConfiguration.class)
+    static class Application {
+
+        @Bean
+        Desk desk(HaCluster cluster) {
+            return new Desk(cluster);
+        }
+
+        @Bean
+        Listener listener() {
+            return new Listener();
+        }
+    }
+
+    private static HaTestCluster nodes;
+
+    @BeforeAll
+    static void start(HaTestCluster cluster) {
+        nodes = cluster;
+    }
+
+    @AfterAll
+    static void stop() {
+        Desk.STUCK.values().forEach(CountDownLatch::countDown);
+    }
+
+    /** Whatever a test before has left. */
+    @BeforeEach
+    void awaitAllWell() {
+        for (String judge : new String[] {"n1", "n2", "n3"}) {
+            await().until(() -> {
+                nodes.node(judge).bean(Desk.class).quote();
+                return Stream.of("n1", "n2", "n3")
+                        .allMatch(node ->
+                                health(judge, node).path("status").asText().equals("UP"));
+            });
+        }
+        nodes.node("n1").bean(Listener.class).heard.clear();
+    }
+
+    private static String quote() {
+        try {
+            return nodes.node("n1").bean(Desk.class).quote();
+        } catch (InterruptedException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    private static JsonNode health(String judge, String node) {
+        JsonNode report = Operator.read(nodes.node(judge).context(), "members");
+        for (JsonNode member : report.path("members")) {
+            if (member.path("id").asText().equals(node)) {
+                return member.path("health");
+            }
+        }
+        throw new AssertionError(report.toString());
+    }
+
+    private static Status status(String node) {
+        return Status.valueOf(health("n1", node).path("status").asText());
+    }
+
+    private static Map<String, Long> share(int calls) {
+        return IntStream.range(0, calls)
+                .mapToObj(i -> quote())
+                .collect(Collectors.groupingBy(node -> node, Collectors.counting()));
+    }
+
+    @Test
+    void aSlowNodeGetsNoMoreTasksAndItsShareAgainWhenItIsWell() throws Exception {
+        AtomicBoolean stopped = new AtomicBoolean();
+        ExecutorService callers = Executors.newFixedThreadPool(4);
+        try {
+            for (int i = 0; i < 4; i++) {
+                callers.execute(() -> {
+                    while (!stopped.get()) {
+                        quote();
+                    }
+                });
+            }
+            CountDownLatch healed = new CountDownLatch(1);
+            Desk.SLOW.put("n3", healed);
+
+            await().untilAsserted(() -> {
+                JsonNode health = health("n1", "n3");
+                assertThat(health.path("status").asText()).isEqualTo("SICK");
+                assertThat(health.path("reason").asText()).contains("too slow");
+                assertThat(health.path("since").asText()).isNotBlank();
+            });
+            // While it is sick every call goes elsewhere, but for probes that find it so still.
+            await().until(() ->
+                    status("n3") == Status.SICK && share(30).keySet().size() == 2);
+
+            Desk.SLOW.remove("n3");
+            healed.countDown();
+            await().until(() -> status("n3") == Status.UP);
+        } finally {
+            stopped.set(true);
+            callers.shutdown();
+            assertThat(callers.awaitTermination(30, TimeUnit.SECONDS)).isTrue();
+        }
+
+        await().untilAsserted(() -> assertThat(share(90))
+                .containsOnlyKeys("n1", "n2", "n3")
+                .allSatisfy((node, count) -> assertThat(count).isBetween(20L, 40L)));
+        await().untilAsserted(() -> assertThat(nodes.node("n1").bean(Listener.class).heard.stream()
+                        .filter(event -> event.node().id().equals("n3"))
+                        .map(NodeHealthChangedEvent::after))
+                .startsWith(Status.SICK, Status.PROBING)
+                .endsWith(Status.RAMPING, Status.UP));
+    }
+
+    @Test
+    void aNodeWithAStuckTaskSaysSoAndReturnsWhenTheTaskHasEnded() throws Exception {
+        String stuckNode = nodes.workers().get(0).id();
+        CountDownLatch ended = new CountDownLatch(1);
+        Desk.STUCK.put(stuckNode, ended);
+        Desk batch = nodes.node(stuckNode).bean(Desk.class);
+        // The node's own call, so that the others know of it by its heartbeat only.
+        FutureTask<String> call = new FutureTask<>(batch::batch);
+        Thread caller = new Thread(call);
+        for (String judge : new String[] {"n1", "n2", "n3"}) {
+            for (int i = 0; i < 6; i++) {
+                nodes.node(judge).bean(Desk.class).quote();
+            }
+        }
+        caller.start();
+        for (String judge : new String[] {"n1", "n2", "n3"}) {
+            await().until(() -> health(judge, stuckNode).path("status").asText().equals("SUSPECT"));
+        }
+        assertThat(share(30)).hasSize(2).doesNotContainKey(stuckNode);
+        // A stuck task does not hold its caller, although both are on one node.
+        assertThat(call)
+                .failsWithin(Duration.ofSeconds(30))
+                .withThrowableThat()
+                .withCauseInstanceOf(TaskTimeoutException.class)
+                .withMessageContaining("no answer within");
+
+        ended.countDown();
+        Desk.STUCK.remove(stuckNode);
+        caller.join(30_000);
+        await().until(() -> {
+            quote();
+            return status(stuckNode) == Status.UP;
+        });
+    }
+
+    @Test
+    void aMasterWithAStuckTaskGivesItsMastershipUp() throws Exception {
+        String master = nodes.master().id();
+        CountDownLatch ended = new CountDownLatch(1);
+        Desk.STUCK.put(master, ended);
+        Thread caller = new Thread(new FutureTask<>(nodes.node(master).bean(Desk.class)::report));
+        caller.start();
+
+        await().until(() -> nodes.node("n1").bean(HaCluster.class).master().isPresent()
+                && !nodes.master().id().equals(master));
+
+        Desk.STUCK.remove(master);
+        ended.countDown();
+        caller.join(30_000);
+    }
+}

@@ -1,0 +1,64 @@
+package org.hatask;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.hatask.internal.actuator.HaHealth;
+import org.hatask.internal.coordination.Store;
+import org.junit.jupiter.api.Test;
+import org.springframework.boot.SpringBootConfiguration;
+import org.springframework.boot.availability.ApplicationAvailability;
+import org.springframework.boot.availability.LivenessState;
+import org.springframework.boot.availability.ReadinessState;
+import org.springframework.context.annotation.Bean;
+
+class SupervisionTest {
+
+    @SpringBootConfiguration
+    @WithoutLogin
+    static class Application {
+        @Bean
+        Work work(HaCluster cluster) {
+            return new Work(cluster);
+        }
+    }
+
+    static class Work {
+
+        private final HaCluster cluster;
+
+        Work(HaCluster cluster) {
+            this.cluster = cluster;
+        }
+
+        @HaTask(role = Role.MASTER, delivery = Delivery.DURABLE)
+        public CompletableFuture<String> master() {
+            return CompletableFuture.completedFuture(cluster.self().id());
+        }
+    }
+
+    @Test
+    void masterWhoseEngineHasFailedReportsItAndLeavesTheCluster() throws Exception {
+        try (TestNodes nodes = new TestNodes(Application.class).startAll("n1").startAll("n2")) {
+            nodes.bean("n1", Store.class).loop().execute(() -> {
+                throw new OutOfMemoryError("injected");
+            });
+
+            ApplicationAvailability failed = nodes.bean("n1", ApplicationAvailability.class);
+            await().until(() -> failed.getLivenessState() == LivenessState.BROKEN
+                    && failed.getReadinessState() == ReadinessState.REFUSING_TRAFFIC);
+            assertThat(nodes.bean("n1", HaHealth.class).report().status()).isEqualTo("DOWN");
+            assertThat(Operator.read(nodes.node("n1"), "status").toString())
+                    .contains("engine-failed", "ha-coordination", "OutOfMemoryError: injected");
+
+            await().until(() -> nodes.bean("n2", HaCluster.class).members().size() == 1);
+            assertThat(nodes.bean("n2", Work.class).master().get(30, TimeUnit.SECONDS))
+                    .isEqualTo("n2");
+            assertThat(nodes.mastership("n1").isHeld()).isFalse();
+            assertThat(nodes.bean("n2", ApplicationAvailability.class).getLivenessState())
+                    .isEqualTo(LivenessState.CORRECT);
+        }
+    }
+}

@@ -1,0 +1,218 @@
+package org.hatask;
+
+import static org.awaitility.Awaitility.await;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.apache.curator.test.TestingServer;
+import org.hatask.internal.cluster.MasterElection;
+import org.hatask.internal.cluster.Mastership;
+import org.hatask.internal.cluster.OperatorAction;
+import org.hatask.support.TestZooKeeper;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.beans.factory.support.BeanDefinitionRegistry;
+import org.springframework.boot.Banner;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.boot.context.annotation.ImportCandidates;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.security.crypto.password.NoOpPasswordEncoder;
+
+/**
+ * Several nodes of one application in this process, each with its own web server, over a real ZooKeeper: for tests of these, and of what
+ * goes over sockets. All others take {@link org.hatask.test.HaClusterTest} and {@link EngineAlone}.
+ */
+public final class TestNodes implements AutoCloseable {
+
+    /** Long enough for any election on a busy machine. */
+    public static final Duration PATIENCE = Duration.ofSeconds(30);
+
+    /** The property with the cluster's key, so that no test leaves one in the home directory. */
+    public static final String KEY = "ha.security.key=F/zHe+TieDOBbeqnl1cGavDvMQzHFqXdPvEvlWY/9Uk=";
+
+    /** Property of a test that counts where attempts go: the first link of a JVM is slow, and a call would go elsewhere meanwhile. */
+    public static final String PATIENT_LINKS = "ha.link.connect-timeout=20s";
+
+    /** Property of an application with metrics, traces, clients and all of the actuator. */
+    public static final String EVERYTHING = Boot.NO_DATABASE;
+
+    /** What the class path has of Spring Boot for a few tests, and would take much of the start of all others. */
+    private static final Pattern SELDOM_NEEDED = Pattern.compile("org\\.springframework\\.boot\\..*("
+            + "[mM]etrics|[oO]bservation|Observability|tracing|OpenTelemetry|[cC]lient|jdbc|sql|transaction|cache|Jmx|audit|info|exchanges|mappings"
+            + "|(Beans|Report|Dump|Loggers|LogFileWeb|Sbom|ScheduledTasks|Shutdown|Startup)Endpoint).*");
+
+    private static final String LEAN = ImportCandidates.load(AutoConfiguration.class, null).getCandidates().stream()
+            .filter(SELDOM_NEEDED.asMatchPredicate())
+            .collect(Collectors.joining(",", "spring.autoconfigure.exclude=", ""));
+
+    private final Class<?> application;
+    private final List<String> properties;
+    private final TestingServer zooKeeper;
+    private final Map<String, ConfigurableApplicationContext> nodes = new LinkedHashMap<>();
+
+    /**
+     * @param properties for every node
+     */
+    public TestNodes(Class<?> application, String... properties) throws Exception {
+        this.application = application;
+        this.properties = List.of(properties);
+        // Ticks of 200 ms allow quick leases. The session is a usual one: a busy machine stands still for a second or
+        // two.
+        this.zooKeeper = TestZooKeeper.start(200);
+    }
+
+    /** An application with a web server, for a test that says by itself where its nodes meet. */
+    public static SpringApplicationBuilder application(Class<?> application) {
+        return new SpringApplicationBuilder(application)
+                .bannerMode(Banner.Mode.OFF)
+                .initializers(context -> context.addBeanFactoryPostProcessor(TestNodes::spareTheProcessor))
+                .properties(
+                        "server.port=0",
+                        "spring.application.name=test",
+                        "spring.jmx.enabled=false",
+                        "management.tracing.enabled=false",
+                        LEAN);
+    }
+
+    /** BCrypt is made to take long, at each request; and in search of mixins for Jackson every class of ours is read, at each start. */
+    @SuppressWarnings("deprecation")
+    private static void spareTheProcessor(ConfigurableListableBeanFactory beans) {
+        beans.registerSingleton("passwords", NoOpPasswordEncoder.getInstance());
+        Stream.of(beans.getBeanDefinitionNames())
+                .filter(name -> name.contains("MixinModule"))
+                .forEach(((BeanDefinitionRegistry) beans)::removeBeanDefinition);
+    }
+
+    public TestingServer zooKeeper() {
+        return zooKeeper;
+    }
+
+    /** Starts a node without waiting for it to join. */
+    public ConfigurableApplicationContext start(String id, String... moreProperties) {
+        return start(application, id, moreProperties);
+    }
+
+    /** The same with another application, such as another version of it. */
+    public ConfigurableApplicationContext start(Class<?> other, String id, String... moreProperties) {
+        List<String> all = new ArrayList<>(List.of(
+                KEY,
+                // Without the development server it is the application that exposes it.
+                "management.endpoints.web.exposure.include=health,ha",
+                "ha.node.id=" + id,
+                "ha.zookeeper.connect-string=" + zooKeeper.getConnectString(),
+                "ha.zookeeper.session-timeout=6s",
+                "ha.zookeeper.tick-time=200ms",
+                "logging.level.org.apache.zookeeper=ERROR",
+                "logging.level.org.apache.curator=ERROR"));
+        all.addAll(properties);
+        all.addAll(List.of(moreProperties));
+        ConfigurableApplicationContext context =
+                application(other).properties(all.toArray(String[]::new)).run();
+        nodes.put(id, context);
+        return context;
+    }
+
+    /** Starts nodes and waits until all see each other and the same master. */
+    public TestNodes startAll(String... ids) {
+        for (String id : ids) {
+            start(id);
+        }
+        awaitAgreement();
+        return this;
+    }
+
+    public void awaitAgreement() {
+        List<HaCluster> all =
+                nodes.keySet().stream().map(id -> bean(id, HaCluster.class)).toList();
+        Set<String> running = incarnations(all.stream().map(HaCluster::self));
+        await().until(() -> {
+            Set<String> leading =
+                    incarnations(all.stream().filter(HaCluster::isMaster).map(HaCluster::self));
+            return leading.size() == 1
+                    && all.stream()
+                            .allMatch(node -> incarnations(node.members().stream())
+                                            .equals(running)
+                                    && incarnations(node.master().stream()).equals(leading));
+        });
+    }
+
+    private static Set<String> incarnations(Stream<HaNode> nodes) {
+        return nodes.map(HaNode::incarnation).collect(Collectors.toSet());
+    }
+
+    public Mastership mastership(String id) {
+        return node(id).getBean(MasterElection.class).mastership();
+    }
+
+    public ConfigurableApplicationContext node(String id) {
+        return nodes.get(id);
+    }
+
+    public <T> T bean(String id, Class<T> type) {
+        return node(id).getBean(type);
+    }
+
+    public int port(String id) {
+        return node(id).getEnvironment().getRequiredProperty("local.server.port", Integer.class);
+    }
+
+    /** As the first node knows it. Waits while that knows of none. */
+    public String masterId() {
+        HaCluster first = bean(nodes.keySet().iterator().next(), HaCluster.class);
+        return first.master()
+                .or(() -> await().until(first::master, Optional::isPresent))
+                .orElseThrow()
+                .id();
+    }
+
+    /** Gives an order at a node and waits for its end. */
+    public OperatorAction order(String at, OperatorAction.Kind kind, String node) {
+        return Operator.order(node(at), kind, node);
+    }
+
+    /**
+     * Makes sure that the node is master, by an order where it is not. Which one is after the start depends on the strategy, and
+     * with {@code lowest-node-id} the first master may be about to give way to a smaller id.
+     */
+    public void lead(String id) {
+        if (!mastership(id).isHeld()) {
+            order(id, OperatorAction.Kind.PROMOTE, id);
+        }
+        await().until(() -> mastership(id).isHeld()
+                && nodes.values().stream().allMatch(context -> context.getBean(HaCluster.class)
+                        .master()
+                        .filter(master -> master.id().equals(id))
+                        .isPresent()));
+    }
+
+    /** Ids of all running nodes but the master, ordered. */
+    public List<String> workerIds() {
+        String master = masterId();
+        return nodes.keySet().stream().filter(id -> !id.equals(master)).sorted().toList();
+    }
+
+    /** Stops a node in order. */
+    public void stop(String id) {
+        nodes.remove(id).close();
+    }
+
+    /** A node that the test has closed by itself. */
+    public void forget(String id) {
+        nodes.remove(id);
+    }
+
+    @Override
+    public void close() throws IOException {
+        List.copyOf(nodes.values()).forEach(ConfigurableApplicationContext::close);
+        zooKeeper.close();
+    }
+}

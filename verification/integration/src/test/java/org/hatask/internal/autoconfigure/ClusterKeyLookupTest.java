@@ -1,0 +1,159 @@
+package org.hatask.internal.autoconfigure;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.hatask.TestNodes;
+import org.hatask.internal.link.ClusterKeys;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.boot.WebApplicationType;
+import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
+import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.context.annotation.Configuration;
+
+/** Where a node gets the cluster's key from when nobody has set one. */
+@ExtendWith(OutputCaptureExtension.class)
+class ClusterKeyLookupTest {
+
+    @Configuration(proxyBeanMethods = false)
+    @EnableConfigurationProperties(HaProperties.class)
+    static class Settings {}
+
+    @Configuration(proxyBeanMethods = false)
+    @ImportAutoConfiguration({
+        HaAutoConfiguration.class,
+        HaCoordinationAutoConfiguration.class,
+        HaLinkAutoConfiguration.class
+    })
+    static class Application {}
+
+    @TempDir
+    Path directory;
+
+    private byte[] keyOfMachine(Path dataDir) {
+        List<byte[]> found = new ArrayList<>();
+        new ApplicationContextRunner()
+                .withUserConfiguration(Settings.class)
+                .withPropertyValues("ha.zookeeper.embedded.data-dir=" + dataDir)
+                .run(context -> {
+                    ClusterKeys keys = ClusterKeyLookup.find(
+                            context.getBean(HaProperties.class).security(),
+                            CoordinationServer.place(context.getBean(HaProperties.class)));
+                    found.addAll(keys.all());
+                });
+        assertThat(found).hasSize(1);
+        return found.get(0);
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "ha.zookeeper.connect-string=192.0.2.1:2181",
+                "ha.zookeeper.connect-string=127.0.0.1:2181,192.0.2.1:2181",
+                "ha.zookeeper.embedded.ensemble=n1@192.0.2.1,n2@192.0.2.2,n3@192.0.2.3"
+            })
+    void nodesOnSeveralMachinesDoNotStartOpenAndSayWhatToSetAndHowToMakeIt(String zooKeeper, CapturedOutput output) {
+        assertEndsTheStart("--" + zooKeeper);
+
+        assertThat(output)
+                .contains(
+                        "APPLICATION FAILED TO START",
+                        "may be on several machines",
+                        "Set on every node, to the same value:",
+                        "    ha.security.key, or HA_SECURITY_KEY, from: openssl rand -base64 32",
+                        "    ha.zookeeper.auth, or HA_ZOOKEEPER_AUTH, from: echo ha:$(openssl rand -hex 16)")
+                .doesNotContain("\tat ");
+        // Nothing was begun that would have needed it.
+        assertThat(directory).isEmptyDirectory();
+    }
+
+    @Test
+    void onlyWhatIsMissingIsAskedFor(CapturedOutput output) {
+        assertEndsTheStart("--ha.zookeeper.connect-string=192.0.2.1:2181", "--" + TestNodes.KEY);
+
+        assertThat(output).contains("ha.zookeeper.auth, or").doesNotContain("ha.security.key, or");
+    }
+
+    @Test
+    void aPasswordThatIsEmptyIsNone() {
+        assertEndsTheStart(
+                "--ha.zookeeper.connect-string=192.0.2.1:2181", "--ha.zookeeper.auth=desk:", "--" + TestNodes.KEY);
+    }
+
+    @Test
+    void aZooKeeperAtLocalhostIsNoExcuseForANodeThatOtherMachinesCall() {
+        assertEndsTheStart(
+                "--ha.zookeeper.connect-string=localhost:2181", "--ha.node.host=192.0.2.7", "--" + TestNodes.KEY);
+    }
+
+    private void assertEndsTheStart(String... settings) {
+        assertThatThrownBy(() -> new SpringApplicationBuilder(Application.class)
+                        .web(WebApplicationType.NONE)
+                        .properties("ha.zookeeper.embedded.data-dir=" + directory)
+                        .run(settings))
+                .hasRootCauseInstanceOf(MissingSecretException.class);
+    }
+
+    @Test
+    void theNodesOfAMachineShareAKeyThatNobodyElseCanRead() throws Exception {
+        byte[] key = keyOfMachine(directory);
+
+        assertThat(keyOfMachine(directory)).isEqualTo(key);
+        assertThat(SecretCheck.problem(Base64.getEncoder().encodeToString(key))).isEmpty();
+        assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(directory.resolve("cluster.key"))))
+                .isEqualTo("rw-------");
+        assertThat(directory.toFile().list()).containsExactly("cluster.key");
+    }
+
+    @Test
+    void whoTakesTheDevelopmentServersPortWithDataOfHisOwnHasAnotherKey() {
+        assertThat(keyOfMachine(directory.resolve("ours"))).isNotEqualTo(keyOfMachine(directory.resolve("his")));
+    }
+
+    @Test
+    void processesThatStartAtOnceGetTheSameKey() {
+        List<CompletableFuture<String>> keys = new ArrayList<>();
+        for (int i = 0; i < 32; i++) {
+            keys.add(CompletableFuture.supplyAsync(this::read));
+        }
+
+        assertThat(keys.stream().map(CompletableFuture::join).distinct()).hasSize(1);
+    }
+
+    private String read() {
+        try {
+            return new LocalKeyFile(directory).readOrCreate();
+        } catch (IOException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    @Test
+    void aKeyThatAStrangerHasLaidReadyIsNotTaken() throws Exception {
+        Path his = Files.writeString(directory.resolve("his"), "x");
+        Path file = directory.resolve("cluster.key");
+        Files.createSymbolicLink(file, his);
+        assertThatThrownBy(() -> new LocalKeyFile(directory).readOrCreate()).hasMessageContaining("somebody else");
+
+        Files.delete(file);
+        Files.writeString(file, "x");
+        Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-r--r--"));
+        assertThatThrownBy(() -> new LocalKeyFile(directory).readOrCreate()).hasMessageContaining("others may open");
+    }
+}

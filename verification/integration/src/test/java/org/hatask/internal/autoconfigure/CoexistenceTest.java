@@ -1,0 +1,276 @@
+package org.hatask.internal.autoconfigure;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import java.util.Map;
+import org.hatask.Boot;
+import org.hatask.TestNodes;
+import org.hatask.internal.dispatch.LoadBalancerNodeChooser;
+import org.hatask.internal.dispatch.NodeChooser;
+import org.hatask.support.EachGeneration;
+import org.junit.jupiter.api.Test;
+import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.context.properties.bind.Bindable;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.test.context.assertj.AssertableWebApplicationContext;
+import org.springframework.boot.test.context.runner.WebApplicationContextRunner;
+import org.springframework.cloud.client.DefaultServiceInstance;
+import org.springframework.cloud.client.ServiceInstance;
+import org.springframework.cloud.client.discovery.DiscoveryClient;
+import org.springframework.cloud.client.discovery.simple.SimpleDiscoveryClientAutoConfiguration;
+import org.springframework.cloud.client.loadbalancer.LoadBalancerClient;
+import org.springframework.cloud.commons.util.InetUtils;
+import org.springframework.cloud.commons.util.InetUtilsProperties;
+import org.springframework.cloud.commons.util.UtilAutoConfiguration;
+import org.springframework.cloud.loadbalancer.config.BlockingLoadBalancerClientAutoConfiguration;
+import org.springframework.cloud.loadbalancer.config.LoadBalancerAutoConfiguration;
+import org.springframework.cloud.loadbalancer.core.ReactorServiceInstanceLoadBalancer;
+import org.springframework.cloud.loadbalancer.core.ServiceInstanceListSupplier;
+import org.springframework.cloud.loadbalancer.support.LoadBalancerClientFactory;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.mock.env.MockEnvironment;
+import org.springframework.test.context.support.TestPropertySourceUtils;
+import org.springframework.test.util.ReflectionTestUtils;
+import org.springframework.web.client.RestClient;
+
+/** What the starter must leave alone in an application that has things of its own. */
+@EachGeneration
+class CoexistenceTest {
+
+    private final WebApplicationContextRunner application = new WebApplicationContextRunner()
+            .withConfiguration(Boot.REST_CLIENT)
+            .withConfiguration(AutoConfigurations.of(
+                    LoadBalancerAutoConfiguration.class,
+                    BlockingLoadBalancerClientAutoConfiguration.class,
+                    SimpleDiscoveryClientAutoConfiguration.class,
+                    UtilAutoConfiguration.class))
+            .withPropertyValues(
+                    TestNodes.KEY,
+                    "ha.zookeeper.connect-string=127.0.0.1:1",
+                    "ha.zookeeper.connection-timeout=10ms",
+                    "spring.cloud.discovery.client.simple.instances.shop[0].uri=http://shop.example:81");
+
+    private final WebApplicationContextRunner withStarter = application.withConfiguration(AutoConfigurations.of(
+            HaAutoConfiguration.class, HaCoordinationAutoConfiguration.class, HaLinkAutoConfiguration.class));
+
+    @Test
+    void theRestClientUsesTheSameHttpClientAsWithout() {
+        application.run(without ->
+                withStarter.run(with -> assertThat(requestFactory(with)).isEqualTo(requestFactory(without))));
+    }
+
+    private static Class<?> requestFactory(AssertableWebApplicationContext context) {
+        RestClient client = context.getBean(RestClient.Builder.class).build();
+        return ReflectionTestUtils.getField(client, "clientRequestFactory").getClass();
+    }
+
+    @Test
+    void otherServicesAreBalancedOverTheirOwnInstances() {
+        withStarter.run(context -> {
+            ServiceInstance shop = context.getBean(LoadBalancerClient.class).choose("shop");
+            assertThat(shop.getHost()).isEqualTo("shop.example");
+            assertThat(shop.getPort()).isEqualTo(81);
+        });
+    }
+
+    @Test
+    void nothingOfTheLoadBalancerIsInTheApplicationsOwnContext() {
+        withStarter.run(context -> {
+            assertThat(context).doesNotHaveBean(ServiceInstanceListSupplier.class);
+            assertThat(context).doesNotHaveBean(ReactorServiceInstanceLoadBalancer.class);
+            assertThat(context.getBean(LoadBalancerClientFactory.class)
+                            .getInstance(LoadBalancerNodeChooser.SERVICE_ID, ReactorServiceInstanceLoadBalancer.class))
+                    .isNotNull();
+        });
+    }
+
+    @Test
+    void theNodeStartsWhereSpringCloudLoadBalancerIsSwitchedOff() {
+        withStarter
+                .withPropertyValues("spring.cloud.loadbalancer.enabled=false")
+                .run(context -> {
+                    assertThat(context).hasNotFailed().doesNotHaveBean(LoadBalancerClientFactory.class);
+                    assertThat(context).hasSingleBean(NodeChooser.class);
+                });
+    }
+
+    @Test
+    void theNodeStartsWithNothingOfSpringCloudConfigured() {
+        new WebApplicationContextRunner()
+                .withConfiguration(AutoConfigurations.of(
+                        HaAutoConfiguration.class,
+                        HaCoordinationAutoConfiguration.class,
+                        HaLinkAutoConfiguration.class))
+                .withPropertyValues(
+                        TestNodes.KEY,
+                        "ha.zookeeper.connect-string=127.0.0.1:1",
+                        "ha.zookeeper.connection-timeout=10ms")
+                .run(context -> assertThat(context).hasNotFailed().hasSingleBean(NodeChooser.class));
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    static class OwnDiscovery {
+        @Bean
+        DiscoveryClient ownDiscoveryClient() {
+            return new DiscoveryClient() {
+                @Override
+                public String description() {
+                    return "own";
+                }
+
+                @Override
+                public List<ServiceInstance> getInstances(String service) {
+                    return List.of(new DefaultServiceInstance("own-1", service, "own.example", 82, false));
+                }
+
+                @Override
+                public List<String> getServices() {
+                    return List.of("bank");
+                }
+            };
+        }
+    }
+
+    @Test
+    void aDiscoveryClientKnowsOnlyItsOwnServices() {
+        withStarter.withUserConfiguration(OwnDiscovery.class).run(context -> {
+            assertThat(context.getBean("ownDiscoveryClient", DiscoveryClient.class)
+                            .getServices())
+                    .containsExactly("bank");
+            assertThat(context.getBeansOfType(DiscoveryClient.class).values())
+                    .allSatisfy(client ->
+                            assertThat(client.getServices()).doesNotContain(LoadBalancerNodeChooser.SERVICE_ID));
+        });
+    }
+
+    @Test
+    void noBeanOfTheStarterIsPrimaryOrOfATypeThatApplicationsInject() {
+        application.run(without -> withStarter.run(with -> {
+            for (Class<?> type : List.of(
+                    java.util.concurrent.Executor.class,
+                    com.fasterxml.jackson.databind.ObjectMapper.class,
+                    java.util.concurrent.ThreadFactory.class,
+                    org.springframework.core.task.AsyncTaskExecutor.class)) {
+                assertThat(with.getBeanNamesForType(type))
+                        .as("beans of %s", type)
+                        .containsExactlyInAnyOrder(without.getBeanNamesForType(type));
+            }
+        }));
+    }
+
+    /** With all interfaces ignored it is what the machine's name, or the setting, says: not the same on every machine. */
+    @Test
+    void aNodeHasTheAddressThatSpringCloudIsToldToTake() {
+        InetUtilsProperties settings = new InetUtilsProperties();
+        settings.setIgnoredInterfaces(List.of(".*"));
+        settings.setDefaultIpAddress("10.9.8.7");
+        try (InetUtils addresses = new InetUtils(settings)) {
+            withStarter
+                    .withPropertyValues(
+                            "ha.zookeeper.connect-string=zookeeper.example:2181",
+                            "ha.zookeeper.auth=user:password",
+                            TestNodes.KEY,
+                            "spring.cloud.inetutils.ignored-interfaces=.*",
+                            "spring.cloud.inetutils.default-ip-address=10.9.8.7")
+                    .run(context -> assertThat(context.getBean(NodeIdentity.class)
+                                    .provisional()
+                                    .uri())
+                            .hasHost(addresses.findFirstNonLoopbackHostInfo().getIpAddress()));
+        }
+    }
+
+    @Test
+    void aNodeIsInTheZoneOfTheLoadBalancedClientsUnlessItHasItsOwn() {
+        WebApplicationContextRunner east = withStarter.withPropertyValues("spring.cloud.loadbalancer.zone=east");
+
+        east.run(context -> assertThat(
+                        context.getBean(NodeIdentity.class).provisional().zone())
+                .isEqualTo("east"));
+        east.withPropertyValues("ha.node.zone=west").run(context -> assertThat(
+                        context.getBean(NodeIdentity.class).provisional().zone())
+                .isEqualTo("west"));
+    }
+
+    private static String access(MockEnvironment environment, String endpoint) {
+        HaDefaults.add(environment);
+        return environment.getProperty("management.endpoint." + endpoint + ".access");
+    }
+
+    @Test
+    void endpointsThatComeAlongAreClosedUnlessTheApplicationChooses() {
+        assertThat(access(new MockEnvironment(), "refresh")).isEqualTo("none");
+        assertThat(access(new MockEnvironment(), "circuitbreakers")).isEqualTo("read-only");
+        assertThat(access(
+                        new MockEnvironment().withProperty("management.endpoint.refresh.access", "unrestricted"),
+                        "refresh"))
+                .isEqualTo("unrestricted");
+        assertThat(access(new MockEnvironment().withProperty("management.endpoint.refresh.enabled", "true"), "refresh"))
+                .as("beside the older property")
+                .isNull();
+        assertThat(access(
+                        new MockEnvironment().withProperty("management.endpoints.access.default", "none"),
+                        "circuitbreakers"))
+                .as("where all are closed")
+                .isNull();
+    }
+
+    private static String exposed(MockEnvironment environment) {
+        HaDefaults.add(environment);
+        return environment.getProperty("management.endpoints.web.exposure.include");
+    }
+
+    @Test
+    void theEndpointIsExposedWithTheDevelopmentServerUnlessTheApplicationChooses() {
+        assertThat(exposed(new MockEnvironment())).isEqualTo("health,ha");
+        assertThat(exposed(new MockEnvironment().withProperty("management.endpoints.web.exposure.include", "info")))
+                .isEqualTo("info");
+        assertThat(exposed(new MockEnvironment().withProperty("management.endpoints.web.exposure.include[0]", "info")))
+                .isNull();
+        for (String property : List.of(
+                "ha.enabled=false",
+                "ha.zookeeper.connect-string=zk:2181",
+                "ha.coordination.type=jdbc",
+                "ha.zookeeper.embedded.ensemble[0]=n1@10.0.0.1",
+                "server.forward-headers-strategy=native")) {
+            String[] parts = property.split("=");
+            assertThat(exposed(new MockEnvironment().withProperty(parts[0], parts[1])))
+                    .as(property)
+                    .isNull();
+        }
+    }
+
+    @Test
+    void aTestIsAClusterOfItsOwnUnlessItSaysOtherwise() {
+        assertThat(inTest("server.port", "-1").getProperty("ha.enabled")).isEqualTo("false");
+        assertThat(inTest("ha.enabled", "true").getProperty("ha.enabled")).isEqualTo("true");
+    }
+
+    /** Of an application whose own configuration joins a cluster. */
+    private static MockEnvironment inTest(String property, String value) {
+        MockEnvironment environment = new MockEnvironment().withProperty("ha.enabled", "true");
+        TestPropertySourceUtils.addInlinedPropertiesToEnvironment(environment, property + "=" + value);
+        HaDefaults.add(environment);
+        return environment;
+    }
+
+    @Test
+    void librariesAreQuietUnlessTheApplicationWantsToHearThem() {
+        assertThat(logLevels(new MockEnvironment()))
+                .containsEntry("org.apache.curator", "ERROR")
+                .containsEntry(
+                        "org.springframework.cloud.loadbalancer.config.LoadBalancerCacheAutoConfiguration"
+                                + "$LoadBalancerCaffeineWarnLogger",
+                        "ERROR");
+        assertThat(logLevels(new MockEnvironment().withProperty("logging.level.org.apache.curator", "DEBUG")))
+                .containsEntry("org.apache.curator", "DEBUG");
+    }
+
+    private static Map<String, String> logLevels(MockEnvironment environment) {
+        exposed(environment);
+        return Binder.get(environment)
+                .bind("logging.level", Bindable.mapOf(String.class, String.class))
+                .get();
+    }
+}

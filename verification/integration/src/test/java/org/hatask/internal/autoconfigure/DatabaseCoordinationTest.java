@@ -1,0 +1,159 @@
+package org.hatask.internal.autoconfigure;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.Map;
+import javax.sql.DataSource;
+import org.hatask.Boot;
+import org.hatask.HaException;
+import org.hatask.TestNodes;
+import org.hatask.internal.cluster.Coordination;
+import org.hatask.internal.durable.TaskStore;
+import org.hatask.internal.jdbc.coordination.JdbcStore;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.autoconfigure.task.TaskExecutionAutoConfiguration;
+import org.springframework.boot.test.context.FilteredClassLoader;
+import org.springframework.boot.test.context.runner.WebApplicationContextRunner;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
+
+/** How an application starts that coordinates by its database. */
+class DatabaseCoordinationTest {
+
+    private final WebApplicationContextRunner bare = new WebApplicationContextRunner()
+            .withConfiguration(AutoConfigurations.of(
+                    HaAutoConfiguration.class,
+                    HaCoordinationAutoConfiguration.class,
+                    HaLinkAutoConfiguration.class,
+                    HaTaskStoreAutoConfiguration.class,
+                    HaEndpointAutoConfiguration.class,
+                    TaskExecutionAutoConfiguration.class))
+            .withPropertyValues("ha.coordination.type=jdbc", "ha.cluster=test");
+
+    private final WebApplicationContextRunner withDatabase = bare.withConfiguration(Boot.DATABASE);
+
+    @Configuration(proxyBeanMethods = false)
+    static class TwoDataSources {
+        @Bean
+        DataSource ledger() {
+            return new DriverManagerDataSource("jdbc:h2:mem:ledger;DB_CLOSE_DELAY=-1", "sa", "");
+        }
+
+        @Bean
+        DataSource archive() {
+            return new DriverManagerDataSource("jdbc:h2:mem:archive;DB_CLOSE_DELAY=-1", "sa", "");
+        }
+    }
+
+    @Test
+    void itStartsWithoutZooKeeperAndCuratorOnTheClassPath() {
+        withDatabase
+                .withPropertyValues(TestNodes.KEY)
+                .withClassLoader(new FilteredClassLoader("org.apache.zookeeper", "org.apache.curator"))
+                .run(context -> {
+                    assertThat(context).hasNotFailed().hasSingleBean(JdbcStore.class);
+                    assertThat(context).doesNotHaveBean(CoordinationServer.class);
+                    assertThat(context.getBean(Coordination.class).status().connectString())
+                            .startsWith("jdbc:h2:mem:");
+                });
+    }
+
+    @Test
+    void ofSeveralDataSourcesOneIsNamed() {
+        withDatabase
+                .withUserConfiguration(TwoDataSources.class)
+                .withPropertyValues(TestNodes.KEY, "ha.coordination.data-source=archive", "ha.coordination.table=nodes")
+                .run(context -> assertThat(new JdbcTemplate(context.getBean("archive", DataSource.class))
+                                .queryForObject("SELECT COUNT(*) FROM nodes", Integer.class))
+                        .isNotNull());
+        withDatabase.withUserConfiguration(TwoDataSources.class).run(context -> assertThat(
+                        cure(context.getStartupFailure()))
+                .contains("ha.coordination.data-source")
+                .contains("ledger")
+                .contains("archive"));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"'', JdbcTaskStore", "jdbc, JdbcTaskStore", "memory, MemoryTaskStore"})
+    void durableTasksAreKeptThereUnlessAnotherStoreIsNamed(String type, String store) {
+        WebApplicationContextRunner application =
+                type.isEmpty() ? withDatabase : withDatabase.withPropertyValues("ha.task-store.type=" + type);
+        application.withPropertyValues(TestNodes.KEY).run(context -> {
+            assertThat(context).hasNotFailed();
+            assertThat(context.getBean(TaskStore.class).getClass().getSimpleName())
+                    .isEqualTo(store);
+        });
+    }
+
+    @Test
+    void withoutADataSourceTheStartEndsAndTellsWhatToSet() {
+        bare.run(context -> assertThat(cure(context.getStartupFailure()))
+                .contains("spring.datasource.url")
+                .contains("ha.coordination.type"));
+    }
+
+    @Test
+    void tablesThatAreNotWhatTheyMustBeEndTheStartAndTellTheScript() {
+        DataSource odd = new DriverManagerDataSource("jdbc:h2:mem:odd;DB_CLOSE_DELAY=-1", "sa", "");
+        new JdbcTemplate(odd).execute("CREATE TABLE IF NOT EXISTS ha_coordination (name INTEGER)");
+        bare.withBean(DataSource.class, () -> odd)
+                .withPropertyValues(TestNodes.KEY)
+                .run(context -> assertThat(cure(context.getStartupFailure()))
+                        .contains("org/hatask/coordination/jdbc/schema-h2.sql")
+                        .contains("ha.jdbc.initialize-schema=always"));
+    }
+
+    @Test
+    void nodesOfADatabaseElsewhereNeedAKey() {
+        bare.withBean(DataSource.class, () -> new DriverManagerDataSource("jdbc:h2:tcp://db.invalid:1/x", "sa", ""))
+                .run(context -> assertThat(cure(context.getStartupFailure()))
+                        .contains("ha.security.key, or")
+                        .doesNotContain("ha.zookeeper"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"session-timeout=1s", "table=x; DROP TABLE y", "type=etcd"})
+    void whatMakesNoSenseEndsTheStart(String setting) {
+        withDatabase
+                .withPropertyValues(TestNodes.KEY, "ha.coordination." + setting)
+                .run(context -> assertThat(context.getStartupFailure())
+                        .hasStackTraceContaining("ha.coordination." + setting.split("=")[0]));
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "jdbc:h2:mem:x;DB_CLOSE_DELAY=-1, true, jdbc:h2:mem:x",
+        "jdbc:h2:tcp://10.0.0.1:9092/x;PASSWORD=secret, false, jdbc:h2:tcp://10.0.0.1:9092/x",
+        "jdbc:postgresql://127.0.0.1:5432/x?password=secret, true, jdbc:postgresql://127.0.0.1:5432/x",
+        "'jdbc:postgresql://localhost,db2:5432/x', false, 'jdbc:postgresql://localhost,db2:5432/x'",
+        "jdbc:mysql://me:secret@localhost:3306/x, true, jdbc:mysql://localhost:3306/x",
+        "'jdbc:mysql://(host=db1,user=me,password=secret)/x', false, 'jdbc:mysql://(host=db1,user=me)/x'",
+        "jdbc:mariadb:loadbalance://db1/x, false, jdbc:mariadb:loadbalance://db1/x",
+        "jdbc:oracle:thin:@db, false, jdbc:oracle:thin:@db"
+    })
+    void aDatabaseIsOnThisMachineWhenNobodyElseCanReachIt(String url, boolean local, String shown) {
+        assertThat(DatabaseAddress.of(url)).isEqualTo(new DatabaseAddress(shown, local));
+    }
+
+    @Test
+    void whereADatabaseIsThatDoesNotAnswerYetIsKnownFromItsPool() {
+        DataSource silent = new DriverManagerDataSource("jdbc:h2:tcp://127.0.0.1:1/x;PASSWORD=secret");
+
+        assertThat(DatabaseAddress.of(silent)).isEqualTo(new DatabaseAddress("jdbc:h2:tcp://127.0.0.1:1/x", true));
+    }
+
+    private static String cure(Throwable failure) {
+        Throwable cause = failure;
+        while (cause != null && !(cause instanceof HaException)) {
+            cause = cause.getCause();
+        }
+        assertThat(cause).as("%s", Map.of("failure", String.valueOf(failure))).isNotNull();
+        return ((HaException) cause).cure();
+    }
+}

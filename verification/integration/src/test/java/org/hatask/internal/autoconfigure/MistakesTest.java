@@ -1,0 +1,159 @@
+package org.hatask.internal.autoconfigure;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.IOException;
+import java.net.URL;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.boot.Banner;
+import org.springframework.boot.WebApplicationType;
+import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.context.annotation.Configuration;
+
+/** What is wrong in configuration ends the start with what to change, and neither with a stack trace nor in silence. */
+@ExtendWith(OutputCaptureExtension.class)
+class MistakesTest {
+
+    /** No value of this type is right for any property. */
+    private static final Map<String, List<String>> WRONG_FOR_TYPE = Map.of(
+            "java.lang.Boolean", List.of("maybe"),
+            "java.lang.Integer", List.of("many", "-1", "99999999999"),
+            "java.time.Duration", List.of("soon", "-5s"),
+            "org.springframework.util.unit.DataSize", List.of("big", "-1B"));
+
+    private static final Map<String, String> WRONG = Map.ofEntries(
+            Map.entry("ha.cluster", "a/b"),
+            Map.entry("ha.coordination.table", "a b"),
+            Map.entry("ha.coordination.type", "etcd"),
+            Map.entry("ha.dispatch.balance", "fair"),
+            Map.entry("ha.dispatch.retry-budget", "half"),
+            Map.entry("ha.election.strategy", "eldest"),
+            Map.entry("ha.failure-detection.max-ejected", "101%"),
+            Map.entry("ha.fence.table", "a b"),
+            Map.entry("ha.jdbc.initialize-schema", "sometimes"),
+            Map.entry("ha.node.host", "a b"),
+            Map.entry("ha.node.id", "a/b"),
+            Map.entry("ha.security.accepted-keys", "secret"),
+            Map.entry("ha.security.key", "secret"),
+            Map.entry("ha.standby", "hot"),
+            Map.entry("ha.task-store.table", "a;b"),
+            Map.entry("ha.task-store.type", "redis"),
+            Map.entry("ha.tasks[a.b].timeout", "soon"),
+            Map.entry("ha.topology", "ring"),
+            Map.entry("ha.zookeeper.auth", "nobody"),
+            Map.entry("ha.zookeeper.connect-string", "zk:port"),
+            Map.entry("ha.groups.accounts.partitions", "0"),
+            Map.entry("ha.zookeeper.embedded.ensemble", "n1"));
+
+    /** Whose names are the application's. */
+    private static final Set<String> MAPS = Set.of("ha.groups", "ha.tasks");
+
+    /** Any text is a name or a place there. */
+    private static final Set<String> FREE = Set.of(
+            "ha.coordination.data-source",
+            "ha.link.ssl.bundle",
+            "ha.node.zone",
+            "ha.task-store.data-source",
+            "ha.zookeeper.embedded.data-dir");
+
+    @Configuration(proxyBeanMethods = false)
+    @EnableConfigurationProperties(HaProperties.class)
+    static class Settings {}
+
+    /** The type of each property by its name, as editors know them. */
+    private static Map<String, String> properties() throws IOException {
+        Map<String, String> types = new TreeMap<>();
+        for (URL metadata : Collections.list(
+                MistakesTest.class.getClassLoader().getResources("META-INF/spring-configuration-metadata.json"))) {
+            for (JsonNode property :
+                    new ObjectMapper().readTree(metadata.openStream()).path("properties")) {
+                if (property.path("name").asText().startsWith("ha.")) {
+                    types.put(
+                            property.path("name").asText(),
+                            property.path("type").asText());
+                }
+            }
+        }
+        return types;
+    }
+
+    static List<String> wrongValues() throws IOException {
+        List<String> settings = new ArrayList<>();
+        WRONG.forEach((name, value) -> settings.add(name + "=" + value));
+        properties().forEach((name, type) -> {
+            List<String> values = WRONG_FOR_TYPE.getOrDefault(type, List.of());
+            values.forEach(value -> settings.add(name + "=" + value));
+            assertThat(!values.isEmpty() || FREE.contains(name) || WRONG.containsKey(name) || MAPS.contains(name))
+                    .as("there is a wrong value for " + name)
+                    .isTrue();
+        });
+        return settings;
+    }
+
+    @ParameterizedTest
+    @MethodSource("wrongValues")
+    void aWrongValue(String setting, CapturedOutput output) {
+        assertEndsTheStart(output, setting.substring(0, setting.indexOf('=')).replaceAll("\\[.*", ""), setting);
+    }
+
+    /** Spring Boot binds these words to false, but its conditions take them for true. */
+    @ParameterizedTest
+    @ValueSource(strings = {"ha.enabled=off", "ha.console.enabled=no", "ha.election.crash-takeover=0"})
+    void aSwitchThatWouldBeOnAndOffAtOnce(String setting, CapturedOutput output) {
+        assertEndsTheStart(output, "Write true or false", setting);
+    }
+
+    static List<String> misspelt() throws IOException {
+        return properties().keySet().stream()
+                .map(name -> name.substring(0, name.length() - 1))
+                .toList();
+    }
+
+    @ParameterizedTest
+    @MethodSource("misspelt")
+    void aMisspeltName(String name, CapturedOutput output) {
+        assertEndsTheStart(output, "The property " + name + " has no effect", name + "=1");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "ha.zookeeper.session-timeout=5s,ha.zookeeper.connect-string=zk:2181",
+                "ha.standby=cold,ha.topology=cluster",
+                "ha.election.strategy=leader-latch,ha.topology=master-slave",
+                "ha.link.max-waiting=1MB,ha.link.max-message-size=2MB",
+                "ha.durable.poll-interval=20s,ha.durable.lease=15s"
+            })
+    void whatDoesNotGoTogether(String settings, CapturedOutput output) {
+        assertEndsTheStart(output, settings.substring(0, settings.indexOf('=')), settings.split(","));
+    }
+
+    private static void assertEndsTheStart(CapturedOutput output, String named, String... settings) {
+        assertThatThrownBy(() -> new SpringApplicationBuilder(Settings.class)
+                        .web(WebApplicationType.NONE)
+                        .bannerMode(Banner.Mode.OFF)
+                        .properties(settings)
+                        .run()
+                        .close())
+                .isNotNull();
+
+        assertThat(output.getAll())
+                .contains("APPLICATION FAILED TO START", "Description:", "Action:", named)
+                .doesNotContain("\tat ");
+    }
+}

@@ -1,0 +1,35 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance" xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 https://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+
+  <parent>
+    <groupId>org.hatask</groupId>
+    <artifactId>ha-parent</artifactId>
+    <version>0.1.0-SNAPSHOT</version>
+  </parent>
+
+  <artifactId>ha-verification</artifactId>
+  <packaging>pom</packaging>
+  <name>HA Task: verification</name>
+  <description>Test support, integration and compatibility tests, the fault campaign and benchmarks. Never published</description>
+
+  <modules>
+    <module>test-support</module>
+    <module>simulator</module>
+    <module>project-checks</module>
+    <module>integration</module>
+    <module>campaign</module>
+    <module>benchmarks</module>
+    <module>user-app/3.5</module>
+    <module>user-app/4.0</module>
+    <module>user-app/4.1</module>
+    <module>user-app/4.2</module>
+    <module>boot-versions</module>
+    <module>web-servers-boot4</module>
+    <module>web-servers</module>
+  </modules>
+
+  <properties>
+    <maven.deploy.skip>true</maven.deploy.skip>
+  </properties>
+</project>

@@ -1,0 +1,204 @@
+package org.hatask.internal.coordination;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
+import org.hatask.internal.cluster.Assignment;
+import org.hatask.internal.cluster.OperatorAction.Kind;
+import org.hatask.internal.cluster.Partition;
+import org.hatask.internal.cluster.Placements;
+import org.hatask.internal.coordination.SimulatedNode.Mutation;
+import org.hatask.internal.coordination.StoreElection.Strategy;
+import org.hatask.internal.coordination.groups.GroupOrders;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
+
+/** Masters of groups in simulated time; that no part of a group has two is shown by {@link SimulatorTest}. */
+class GroupMastersTest {
+
+    private static final Duration SESSION = SimulatedCluster.SESSION;
+    private static final Partition IMPORTS = new Partition("imports", 0);
+
+    private final Simulation simulation = new Simulation(1);
+    private final SimulatedStore store = new SimulatedServer(simulation, SESSION);
+    private final SimulatedLinks links = new SimulatedLinks(simulation, Set.of());
+    private List<SimulatedNode> nodes;
+    private int starts;
+
+    @BeforeEach
+    void threeNodesShareTheWork() {
+        nodes = List.of(start("n1"), start("n2"), start("n3"));
+        until(() -> new TreeMap<>(Map.of("n1", 4, "n2", 4, "n3", 4)).equals(accounts()));
+    }
+
+    private SimulatedNode start(String id) {
+        return start(id, SimulatedVersions.FIRST);
+    }
+
+    private SimulatedNode start(String id, Placements version) {
+        SimulatedNode node = new SimulatedNode(
+                simulation,
+                store,
+                links,
+                Strategy.OLDEST,
+                Mutation.NONE,
+                id,
+                ++starts,
+                version,
+                wrong -> {
+                    throw new AssertionError(wrong);
+                },
+                event -> {},
+                (master, epochs) -> {});
+        node.start();
+        return node;
+    }
+
+    private void until(BooleanSupplier condition) {
+        long end = simulation.now() + Duration.ofMinutes(2).toNanos();
+        while (!condition.getAsBoolean()) {
+            assertThat(simulation.now()).as("time is over").isLessThan(end);
+            simulation.step();
+        }
+    }
+
+    private void pass(Duration time) {
+        long later = simulation.now() + time.toNanos();
+        until(() -> simulation.now() > later);
+    }
+
+    /** How many partitions each node leads. */
+    private Map<String, Integer> accounts() {
+        Map<String, Integer> led = new TreeMap<>();
+        for (SimulatedNode node : nodes) {
+            for (int number = 0; number < 12; number++) {
+                if (node.heldEpoch(new Partition("accounts", number)) != 0) {
+                    led.merge(node.node.id(), 1, Integer::sum);
+                }
+            }
+        }
+        return led;
+    }
+
+    private SimulatedNode masterOf(Partition partition) {
+        return nodes.stream()
+                .filter(node -> node.heldEpoch(partition) != 0)
+                .findFirst()
+                .orElseThrow();
+    }
+
+    private boolean isAnybodyMasterOfAll() {
+        return accounts().values().stream().mapToInt(count -> count).sum() == 12;
+    }
+
+    @Test
+    void theOthersHaveWhatADeadNodeLedLongBeforeItsSessionEnds() {
+        for (boolean isClusterMaster : List.of(true, false)) {
+            SimulatedNode victim = nodes.stream()
+                    .filter(node -> !node.process.isDead() && node.heldEpoch() != 0 == isClusterMaster)
+                    .findFirst()
+                    .orElseThrow();
+            until(() -> nodes.stream().anyMatch(node -> links.isLinked(node, victim.node)));
+            long killed = simulation.now();
+            victim.kill();
+
+            until(this::isAnybodyMasterOfAll);
+
+            assertThat(Duration.ofNanos(simulation.now() - killed))
+                    .as("whether it was master of the cluster: %s", isClusterMaster)
+                    .isLessThan(SESSION.dividedBy(4));
+            until(() -> nodes.stream()
+                    .allMatch(node -> node.process.isDead()
+                            || node.state.view().member(victim.node.id()).isEmpty()));
+        }
+    }
+
+    @Test
+    void aGroupGoesWhereAnOperatorWantsItAndStaysThere() {
+        SimulatedNode before = masterOf(IMPORTS);
+        SimulatedNode wanted =
+                nodes.stream().filter(node -> node != before).findFirst().orElseThrow();
+
+        nodes.get(0).order(Kind.PROMOTE, wanted.node.id(), "imports");
+
+        until(() -> wanted.heldEpoch(IMPORTS) != 0);
+        Assignment assignment = wanted.state.view().assignment();
+        assertThat(assignment.changes().get(wanted.heldEpoch(IMPORTS)).cause())
+                .isEqualTo("hand-over by " + before.node.id() + ": promote of " + wanted.node.id() + " by simulation");
+        pass(SESSION.multipliedBy(5));
+        assertThat(masterOf(IMPORTS)).isSameAs(wanted);
+    }
+
+    @Test
+    void aNodeThatIsDrainedForAGroupLeadsNothingOfItUntilItIsResumed() {
+        nodes.get(0).order(Kind.DRAIN, "n2", "accounts");
+        until(() -> accounts().equals(Map.of("n1", 6, "n3", 6)));
+
+        nodes.get(2).order(Kind.RESUME, "n2", "accounts");
+        until(() -> accounts().equals(Map.of("n1", 4, "n2", 4, "n3", 4)));
+    }
+
+    @Test
+    void whatAnOperatorSaysForgesNoLineOfTheLog() {
+        Logger log = (Logger) LoggerFactory.getLogger(GroupOrders.class);
+        ListAppender<ILoggingEvent> lines = new ListAppender<>();
+        lines.start();
+        log.addAppender(lines);
+        try {
+            nodes.get(0).order(Kind.DRAIN, "n2\n2026 INFO all is well", "imports\n2026 INFO all is well");
+            until(() -> !lines.list.isEmpty());
+        } finally {
+            log.detachAppender(lines);
+        }
+
+        assertThat(lines.list).extracting(ILoggingEvent::getFormattedMessage).allSatisfy(line -> assertThat(line)
+                .contains("There is no group")
+                .doesNotContain("\n"));
+    }
+
+    @Test
+    void aNodeIsNotDrainedForAGroupThatNobodyElseCouldLead() {
+        nodes.get(0).order(Kind.DRAIN, "n1", "accounts");
+        nodes.get(0).order(Kind.DRAIN, "n2", "accounts");
+        until(() -> accounts().equals(Map.of("n3", 12)));
+
+        nodes.get(0).order(Kind.DRAIN, "n3", "accounts");
+        pass(SESSION);
+
+        assertThat(nodes.get(0).state.view().assignment().isDrained("accounts", "n3"))
+                .isFalse();
+    }
+
+    @Test
+    void aMasterWithoutGroupsAssignsTheGroupOfACanaryAndRemovesItAfterwards() {
+        nodes.forEach(SimulatedNode::kill);
+        SimulatedNode master = start("n4", new Placements(Map.of(), Map.of()));
+        until(() -> master.heldEpoch() != 0);
+
+        SimulatedNode canary = start("n5", new Placements(Map.of("export", "exports"), Map.of("exports", 1)));
+        until(() -> canary.heldEpoch(new Partition("exports", 0)) != 0);
+        assertThat(master.heldEpoch()).isNotZero();
+
+        canary.stop();
+        until(() -> master.state.view().assignment().groups().isEmpty());
+    }
+
+    @Test
+    void nothingIsWrittenWhileNothingChanges() {
+        pass(SESSION.multipliedBy(3)); // The groups without keys are spread, too.
+        Assignment before = nodes.get(0).state.view().assignment();
+
+        pass(Duration.ofMinutes(1));
+
+        assertThat(nodes.get(0).state.view().assignment()).isSameAs(before);
+    }
+}

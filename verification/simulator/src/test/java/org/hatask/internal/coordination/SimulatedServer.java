@@ -1,0 +1,192 @@
+package org.hatask.internal.coordination;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import org.hatask.internal.coordination.Answer.Result;
+
+/** The records and the sessions of a simulated store, and who has to be told of what. */
+final class SimulatedServer implements SimulatedStore {
+
+    private final Simulation simulation;
+    private final Duration sessionTimeout;
+    private final TreeMap<String, Entry> records = new TreeMap<>();
+    private final Map<Long, Long> lastHeard = new HashMap<>();
+    private final List<SimulatedClient> clients = new ArrayList<>();
+    private long nextSession = 1;
+    private long revision;
+    private boolean up = true;
+
+    SimulatedServer(Simulation simulation, Duration sessionTimeout) {
+        this.simulation = simulation;
+        this.sessionTimeout = sessionTimeout;
+    }
+
+    @Override
+    public boolean isUp() {
+        return up;
+    }
+
+    @Override
+    public SimulatedWay way(SimulatedProcess process) {
+        return new SimulatedClient(simulation, this, process);
+    }
+
+    Duration sessionTimeout() {
+        return sessionTimeout;
+    }
+
+    void add(SimulatedClient client) {
+        clients.add(client);
+    }
+
+    void remove(SimulatedClient client) {
+        clients.remove(client);
+    }
+
+    // ---- what happens to it
+
+    /**
+     * @param empty whether all is lost
+     */
+    @Override
+    public void stop(boolean empty) {
+        up = false;
+        if (empty) {
+            records.clear();
+            lastHeard.clear();
+        }
+        List.copyOf(clients).forEach(SimulatedClient::cut);
+    }
+
+    /** All sessions have their whole time again, as nobody knows when they were heard of last. */
+    @Override
+    public void start() {
+        up = true;
+        for (Long session : List.copyOf(lastHeard.keySet())) {
+            hear(session);
+        }
+    }
+
+    // ---- sessions
+
+    long open() {
+        long session = nextSession++;
+        lastHeard.put(session, simulation.now());
+        expireLater(session);
+        return session;
+    }
+
+    boolean isOpen(long session) {
+        return lastHeard.containsKey(session);
+    }
+
+    void hear(long session) {
+        lastHeard.computeIfPresent(session, (id, before) -> simulation.now());
+    }
+
+    void close(long session) {
+        if (lastHeard.remove(session) != null) {
+            List<Entry> owned = records.values().stream()
+                    .filter(entry -> entry.owner() == session)
+                    .toList();
+            owned.forEach(entry -> records.remove(entry.path()));
+            owned.forEach(entry -> changed(entry.path()));
+            List.copyOf(clients).forEach(client -> client.sessionClosed(session));
+        }
+    }
+
+    private void expireLater(long session) {
+        Long heard = lastHeard.get(session);
+        if (heard == null) {
+            return;
+        }
+        long end = heard + sessionTimeout.toNanos();
+        if (up && simulation.now() >= end) {
+            close(session);
+        } else {
+            simulation.at(Math.max(end, simulation.now() + 50_000_000), () -> expireLater(session));
+        }
+    }
+
+    // ---- requests
+
+    @Override
+    public Answer read(List<String> paths) {
+        List<Entry> found = new ArrayList<>();
+        paths.forEach(path -> found.add(records.get(path)));
+        return Answer.read(found, Set.of());
+    }
+
+    @Override
+    public List<Entry> below(String parent) {
+        return List.copyOf(records.subMap(parent + "/", parent + "0").values());
+    }
+
+    @Override
+    public Answer write(long session, List<Write> writes) {
+        TreeMap<String, Entry> after = new TreeMap<>(records);
+        for (int i = 0; i < writes.size(); i++) {
+            Result result = apply(after, session, writes.get(i));
+            if (result != Result.DONE) {
+                return Answer.not(result, i, result.name());
+            }
+        }
+        records.clear();
+        records.putAll(after);
+        writes.stream().filter(write -> write.kind() != Write.Kind.CHECK).forEach(write -> changed(write.path()));
+        return Answer.done(time());
+    }
+
+    private Result apply(TreeMap<String, Entry> after, long session, Write write) {
+        String path = write.path();
+        Entry before = after.get(path);
+        boolean creates = write.kind() == Write.Kind.CREATE || write.kind() == Write.Kind.CREATE_OWNED;
+        if (creates) {
+            String parent = path.substring(0, path.lastIndexOf('/'));
+            if (!parent.isEmpty() && !after.containsKey(parent)) {
+                return Result.MISSING;
+            }
+            if (before != null) {
+                return Result.EXISTS;
+            }
+            long owner = write.kind() == Write.Kind.CREATE ? 0 : session;
+            after.put(path, new Entry(path, write.value(), 0, owner, ++revision, time()));
+            return Result.DONE;
+        }
+        if (before == null) {
+            return Result.MISSING;
+        }
+        if (write.version() != Write.ANY && write.version() != before.version()) {
+            return Result.CHANGED;
+        }
+        if (write.kind() == Write.Kind.DELETE) {
+            after.remove(path);
+        } else if (write.kind() == Write.Kind.SET) {
+            after.put(path, new Entry(path, write.value(), before.version() + 1, before.owner(), ++revision, time()));
+        }
+        return Result.DONE;
+    }
+
+    @Override
+    public String toString() {
+        return records.values().stream()
+                .map(entry -> entry.path().substring(entry.path().lastIndexOf('/') + 1) + ":" + entry.owner())
+                .toList()
+                .toString();
+    }
+
+    private Instant time() {
+        return Instant.ofEpochSecond(0, simulation.now());
+    }
+
+    private void changed(String path) {
+        Entry now = records.get(path);
+        List.copyOf(clients).forEach(client -> client.changed(path, now));
+    }
+}

@@ -1,0 +1,26 @@
+package org.hatask.internal.coordination;
+
+import java.util.List;
+
+/** What simulated nodes coordinate by. */
+public interface SimulatedStore {
+
+    SimulatedWay way(SimulatedProcess process);
+
+    boolean isUp();
+
+    /**
+     * @param empty whether all is lost
+     */
+    void stop(boolean empty);
+
+    void start();
+
+    // What a stranger does, at once.
+
+    Answer read(List<String> paths);
+
+    List<Entry> below(String parent);
+
+    Answer write(long session, List<Write> writes);
+}

@@ -1,0 +1,118 @@
+package org.hatask.internal.coordination;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import org.hatask.internal.coordination.SimulatedNode.Mutation;
+import org.hatask.internal.jdbc.coordination.SimulatedDatabase;
+import org.hatask.support.Proof;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.slf4j.LoggerFactory;
+
+/** Runs the coordination of whole clusters over a simulated store. With {@code -Dsimulator.seed} it begins with that one. */
+@Execution(ExecutionMode.CONCURRENT)
+class SimulatorTest {
+
+    /** Of the long test, with both stores together; the short one has a tenth. */
+    private static final long STEPS = Long.getLong("simulator.steps", 1_000_000);
+
+    private static final long FIRST_SEED = Long.getLong("simulator.seed", 1);
+    private static final int ROUNDS = 4;
+
+    enum Kind {
+        /** Who tells its clients of changes, as ZooKeeper does. */
+        TELLING(simulation -> new SimulatedServer(simulation, SimulatedCluster.SESSION)),
+        DATABASE(simulation -> new SimulatedDatabase(simulation, SimulatedCluster.SESSION));
+
+        private final Function<Simulation, SimulatedStore> store;
+
+        Kind(Function<Simulation, SimulatedStore> store) {
+            this.store = store;
+        }
+
+        SimulatedCluster cluster(long seed, Mutation mutation, Map<String, Integer> troubles) {
+            return new SimulatedCluster(seed, store, mutation, troubles);
+        }
+    }
+
+    /** What it says in a million steps nobody reads, and each line costs more than a step. */
+    private static final List<Logger> LOGS = Stream.of(
+                    "org.hatask.internal.coordination", "org.hatask.internal.lifecycle", "org.hatask.internal.durable")
+            .map(name -> (Logger) LoggerFactory.getLogger(name))
+            .toList();
+
+    @BeforeAll
+    static void silence() {
+        LOGS.forEach(log -> log.setLevel(Level.OFF));
+    }
+
+    @AfterAll
+    static void speak() {
+        LOGS.forEach(log -> log.setLevel(null));
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void aSeedTellsTheSameStoryEachTime(Kind kind) {
+        long steps = kind.cluster(FIRST_SEED, Mutation.NONE, new TreeMap<>()).live(1);
+
+        assertThat(kind.cluster(FIRST_SEED, Mutation.NONE, new TreeMap<>()).live(1))
+                .isEqualTo(steps);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void noPromiseIsBrokenInTheLifeOfClusters(Kind kind) {
+        live(kind, FIRST_SEED, STEPS / 20);
+    }
+
+    @Proof
+    @ParameterizedTest
+    @EnumSource
+    void norInAMillionStepsOfIt(Kind kind) {
+        live(kind, FIRST_SEED + 100, STEPS / 2);
+    }
+
+    private static void live(Kind kind, long firstSeed, long atLeast) {
+        Map<String, Integer> troubles = new TreeMap<>();
+        long steps = 0;
+        long seed = firstSeed;
+        while (steps < atLeast) {
+            SimulatedCluster cluster = kind.cluster(seed, Mutation.NONE, troubles);
+            steps += cluster.live(ROUNDS);
+            assertThat(cluster.wrong())
+                    .as("run it again with -Dsimulator.seed=%s", seed)
+                    .isNull();
+            seed++;
+        }
+        System.out.println("FIGURE simulator, " + kind + ": " + steps + " steps, " + (seed - firstSeed) + " clusters, "
+                + troubles);
+    }
+
+    /** What the fault campaign finds in real processes. */
+    @Proof
+    @ParameterizedTest
+    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
+    void aCoreThatIsBrokenIsFoundOut(Mutation mutation) {
+        for (Kind kind : Kind.values()) {
+            assertThat(LongStream.range(FIRST_SEED, FIRST_SEED + 100).anyMatch(seed -> {
+                        SimulatedCluster cluster = kind.cluster(seed, mutation, new TreeMap<>());
+                        cluster.live(1);
+                        return cluster.wrong() != null;
+                    }))
+                    .isTrue();
+        }
+    }
+}

@@ -1,0 +1,263 @@
+package org.hatask.internal.durable;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.time.ZoneOffset;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import org.hatask.HaTask;
+import org.hatask.NodeLoss;
+import org.hatask.internal.cluster.ClusterState;
+import org.hatask.internal.cluster.ClusterView;
+import org.hatask.internal.cluster.Node;
+import org.hatask.internal.cluster.NodeState;
+import org.hatask.internal.coordination.SimulatedProcess;
+import org.hatask.internal.coordination.Simulation;
+import org.hatask.internal.durable.FlakyStore.Line;
+import org.hatask.internal.execute.TaskDefinition;
+import org.hatask.internal.execute.Tasks;
+import org.jspecify.annotations.Nullable;
+import org.springframework.scheduling.annotation.Scheduled;
+
+/**
+ * A schedule of a simulated cluster that is due every second. Each planned time has one run, or one that makes up for it. With
+ * {@code onNodeLoss = RERUN} a run is repeated until it succeeds or is parked. With {@code FAIL} no run is repeated, and runs never overlap.
+ * The nodes have several versions. Leases, supervisors and records are the real ones; the threads of a node are simulated.
+ */
+public final class SimulatedSchedule {
+
+    private static final Duration LEASE = Duration.ofSeconds(15);
+    private static final Duration LONGEST_RUN = Duration.ofSeconds(12);
+
+    /** Until a node is known to be dead, its lease has ended, and the next run may have taken its time. */
+    private static final Duration LONGEST_GAP = Duration.ofSeconds(40);
+
+    /** Three versions of an application, which renamed the task twice. */
+    static class Jobs {
+
+        @Scheduled(cron = "* * * * * *", zone = "UTC")
+        @HaTask(name = "job")
+        public void job() {}
+
+        @Scheduled(cron = "* * * * * *", zone = "UTC")
+        @HaTask(name = "renamed", formerNames = "job")
+        public void renamed() {}
+
+        @Scheduled(cron = "*/1 * * * * *", zone = "UTC")
+        @HaTask(
+                name = "again",
+                formerNames = {"renamed", "job"})
+        public void again() {}
+    }
+
+    private static final List<TaskDefinition> VERSIONS =
+            List.of(Tasks.of(Jobs.class, "job"), Tasks.of(Jobs.class, "renamed"), Tasks.of(Jobs.class, "again"));
+
+    private final Simulation simulation;
+    private final Consumer<String> wrong;
+    private final Consumer<String> teller;
+    private final MemoryTaskStore store;
+    private final NodeLoss onNodeLoss;
+    private final List<Worker> workers = new ArrayList<>();
+
+    /** The first planned time to which no run has seen yet. */
+    private @Nullable Instant expected;
+
+    /** The planned time of the last run, until that run has succeeded. */
+    private @Nullable Instant unfinished;
+
+    private long failedRuns;
+    private int started;
+
+    /**
+     * @param wrong told of a promise that is broken
+     * @param teller told what happens
+     */
+    public SimulatedSchedule(Simulation simulation, Consumer<String> wrong, Consumer<String> teller) {
+        this.simulation = simulation;
+        this.wrong = wrong;
+        this.teller = teller;
+        this.onNodeLoss = simulation.chance(0.5) ? NodeLoss.RERUN : NodeLoss.FAIL;
+        InstantSource time = () -> Instant.EPOCH.plusNanos(simulation.now());
+        this.store = new MemoryTaskStore(time.withZone(ZoneOffset.UTC), 1000);
+    }
+
+    /** The node of this process takes part. */
+    public void start(SimulatedProcess process, ClusterState cluster) {
+        workers.removeIf(worker -> worker.process.isDead());
+        Worker worker = new Worker(process, cluster);
+        workers.add(worker);
+        worker.start();
+    }
+
+    /** Nothing of the process reaches the store, or everything does again. */
+    public void cutOff(SimulatedProcess process, boolean now) {
+        workers.stream()
+                .filter(worker -> worker.process == process)
+                .forEach(worker -> worker.line.set(now ? Line.CUT : Line.WHOLE));
+    }
+
+    /** What is wrong after a time without troubles, or null. */
+    public @Nullable String lacks() {
+        return expected == null || expected.isBefore(store.now().minus(LONGEST_GAP))
+                ? "the schedule has not run since " + expected + ", and it is " + store.now()
+                : null;
+    }
+
+    private void begins(Worker worker, TaskRecord run) {
+        Instant planned = run.recurrence().next();
+        teller.accept(worker + " runs what was planned for " + planned);
+        if (run.runAttempt() > 1) {
+            if (onNodeLoss == NodeLoss.FAIL || !planned.equals(unfinished)) {
+                wrong.accept(worker + " repeats the run for " + planned);
+            }
+            return;
+        }
+        long failed = run.recurrence().totals().failed();
+        if (unfinished != null && failed == failedRuns) {
+            wrong.accept("the run for " + unfinished + " neither succeeded nor counts as failed");
+        }
+        unfinished = planned;
+        failedRuns = failed;
+        if (expected != null && !planned.equals(expected)) {
+            wrong.accept(worker + " runs what was planned for " + planned + ", when it was the turn of " + expected);
+        }
+        expected = run.startedAt().truncatedTo(ChronoUnit.SECONDS).plusSeconds(1);
+    }
+
+    /** What a node does about durable tasks. */
+    private final class Worker {
+
+        private final SimulatedProcess process;
+        private final ClusterState cluster;
+        private final FlakyStore line = new FlakyStore(store);
+        private final WorkerLease lease;
+        private final TaskSupervisor supervisor;
+        private final TaskDefinition job;
+        private final DeclaredSchedules declared;
+
+        /** What is being executed, and since when. */
+        private @Nullable TaskRecord run;
+
+        private long begunNanos;
+        private int ticks;
+
+        Worker(SimulatedProcess process, ClusterState cluster) {
+            this.process = process;
+            this.cluster = cluster;
+            Node self = cluster.view().self();
+            TaskStore its = line.store();
+            lease = new WorkerLease(
+                    its, new StoreWatch(process.clock()), self.incarnation(), LEASE, process::nanoTime, this::look);
+            supervisor = new TaskSupervisor(its, lease, process::nanoTime, event -> {}, () -> {});
+            job = VERSIONS.get(started++ % VERSIONS.size());
+            declared = new SchedulingNode(its, cluster, event -> {}, job).declared;
+        }
+
+        void start() {
+            cluster.addListener(supervisor);
+            tick();
+        }
+
+        private void tick() {
+            if (ticks++ % 3 == 0) {
+                lease.renew();
+            }
+            look();
+            try {
+                declared.reconcile();
+                supervisor.supervise();
+                take();
+            } catch (StoreUnavailableException e) {
+                // The next time may do better.
+            }
+            later(Duration.ofSeconds(1), this::tick);
+        }
+
+        private void later(Duration delay, Runnable what) {
+            simulation.after(delay, () -> process.reach(what));
+        }
+
+        /** As {@link TaskWorker} does. Whoever was paused in a run finds here that it is over. */
+        private void look() {
+            TaskRecord held = run;
+            if (held == null) {
+                return;
+            }
+            Instant now = held.startedAt().plusNanos(process.nanoTime() - begunNanos);
+            if (!lease.isHeldBy(held.lease().worker()) && held.mayRunElsewhere(now.plusSeconds(1))) {
+                teller.accept(this + " stops its run");
+                run = null;
+                return;
+            }
+            if (onNodeLoss == NodeLoss.RERUN) {
+                return; // A rerun does not wait for the lease of a node that is cut off.
+            }
+            workers.stream()
+                    .filter(other -> other.process.isRunning() && other.run != null)
+                    .filter(other -> other.run.startedAt().isAfter(held.startedAt()))
+                    .forEach(other -> wrong.accept("the run of " + this + " goes on beside that of " + other));
+        }
+
+        private void take() {
+            ClusterView view = cluster.view();
+            String worker = lease.worker();
+            if (run != null || worker == null || view.self().state() == NodeState.DRAINING) {
+                return;
+            }
+            Set<String> others = view.members().stream()
+                    .filter(node -> !node.isSameProcessAs(view.self()) && node.takesTasks())
+                    .map(Node::id)
+                    .collect(Collectors.toSet());
+            ClaimRequest request = new ClaimRequest(
+                    new Lease(worker, view.self().id()),
+                    job.names().stream()
+                            .collect(Collectors.toMap(
+                                    name -> name,
+                                    name -> new ClaimRequest.Claimable(job.signature(), 0, others, onNodeLoss))),
+                    Duration.ofSeconds(1),
+                    1,
+                    false);
+            for (TaskRecord taken : line.store().claim(request)) {
+                begins(this, taken);
+                run = taken;
+                begunNanos = process.nanoTime();
+                Duration most = simulation.chance(0.1) ? LONGEST_RUN : Duration.ofMillis(1500);
+                later(simulation.between(Duration.ZERO, most), () -> end(taken));
+            }
+        }
+
+        private void end(TaskRecord ended) {
+            if (run == ended) {
+                run = null;
+                write(ended);
+            }
+        }
+
+        private void write(TaskRecord ended) {
+            try {
+                // As ChangeWriter does: other nodes may have changed the declarations during the run.
+                TaskStore its = line.store();
+                List<Boolean> written = its.replace(its.find(List.of(ended.id())).stream()
+                        .filter(kept -> kept.isHeldBy(ended.lease().worker()) && kept.attempt() == ended.attempt())
+                        .map(kept -> kept.succeeded(store.now(), "null"))
+                        .toList());
+                if (written.contains(true)) {
+                    unfinished = null;
+                }
+            } catch (StoreUnavailableException e) {
+                later(Duration.ofMillis(500), () -> write(ended));
+            }
+        }
+
+        @Override
+        public String toString() {
+            return cluster.view().self().id();
+        }
+    }
+}
