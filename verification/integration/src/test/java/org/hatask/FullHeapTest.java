@@ -3,7 +3,6 @@ package org.hatask;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import java.io.File;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -16,7 +15,6 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
-import java.util.stream.Stream;
 import org.apache.curator.test.TestingServer;
 import org.hatask.internal.cluster.OperatorAction;
 import org.hatask.support.Proof;
@@ -186,15 +184,13 @@ class FullHeapTest {
     }
 
     private JavaProcess startSmallNode(String... store) throws IOException {
-        List<String> arguments =
-                new ArrayList<>(List.of("-Xmx96m", "-XX:-UseSerialGC", "-XX:+UseG1GC", Application.class.getName()));
-        arguments.addAll(properties("n1", store));
-        arguments.add("server.port=" + port);
-        arguments.add("logging.level.org.hatask=INFO");
-        List<Path> classPath = Stream.of(System.getProperty("java.class.path").split(File.pathSeparator))
-                .map(Path::of)
-                .toList();
-        JavaProcess process = new JavaProcess(directory.resolve("n1.log"), classPath, arguments);
+        JavaProcess process = JavaProcess.mainClass(Application.class.getName())
+                .lightweight()
+                .options("-Xmx96m", "-XX:-UseSerialGC", "-XX:+UseG1GC", "-Duser.home=" + directory)
+                .arguments(properties("n1", store))
+                .arguments("server.port=" + port, "logging.level.org.hatask=INFO")
+                .logFile(directory.resolve("n1.log"))
+                .start();
         await().atMost(PATIENCE.multipliedBy(2)).until(() -> answers("readiness"));
         return process;
     }

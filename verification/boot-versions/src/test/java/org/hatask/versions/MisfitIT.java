@@ -81,9 +81,14 @@ class MisfitIT {
     }
 
     private String start(List<Path> classPath) throws IOException, InterruptedException {
-        try (JavaProcess process =
-                new JavaProcess(directory.resolve("log"), classPath, List.of(UserApp.MAIN, "--server.port=0"))) {
-            assertThat(process.awaitEnd(Duration.ofSeconds(60))).isEqualTo(1);
+        try (JavaProcess process = JavaProcess.mainClass(UserApp.MAIN)
+                .classPath(classPath)
+                .lightweight()
+                .options("-Duser.home=" + directory)
+                .arguments("--server.port=0")
+                .logFile(directory.resolve("log"))
+                .start()) {
+            assertThat(process.awaitExit(Duration.ofSeconds(60))).isEqualTo(1);
             assertThat(process.log()).contains("APPLICATION FAILED TO START").doesNotContain("\tat ");
             return process.log();
         }

@@ -13,7 +13,6 @@ import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import org.hatask.support.TestZooKeeper;
 import org.hatask.support.process.JavaProcess;
 
@@ -43,18 +42,21 @@ final class ShopNode implements AutoCloseable {
 
     /** Returns at once. */
     void start(UserApp app) throws IOException {
-        process = new JavaProcess(
-                directory.resolve(id + ".log"),
-                app.classPath(),
-                List.of(
-                        UserApp.MAIN,
+        process = JavaProcess.mainClass(UserApp.MAIN)
+                .name(id)
+                .classPath(app.classPath())
+                .lightweight()
+                .options("-Duser.home=" + directory.toAbsolutePath())
+                .logFile(directory.resolve(id + ".log"))
+                .arguments(
                         "--server.port=" + port,
                         "--spring.application.name=shop",
                         "--ha.node.id=" + id,
                         "--ha.election.strategy=lowest-node-id",
                         "--ha.zookeeper.tick-time=500ms",
                         "--management.endpoints.web.exposure.include=health,ha",
-                        "--ha.zookeeper.connect-string=" + zooKeeper));
+                        "--ha.zookeeper.connect-string=" + zooKeeper)
+                .start();
     }
 
     /** Until its web server answers anything, or it has ended. */
@@ -78,7 +80,8 @@ final class ShopNode implements AutoCloseable {
 
     /** SIGTERM: an orderly stop. */
     void stop() throws InterruptedException {
-        process.stop(PATIENCE);
+        process.terminate();
+        process.awaitExit(PATIENCE);
     }
 
     void kill9() throws InterruptedException {

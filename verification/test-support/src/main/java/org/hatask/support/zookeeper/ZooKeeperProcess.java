@@ -1,0 +1,124 @@
+package org.hatask.support.zookeeper;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.UnaryOperator;
+import org.hatask.support.process.JavaProcess;
+import org.springframework.util.FileSystemUtils;
+
+/**
+ * A ZooKeeper server in a child JVM, for tests that kill or pause the server. The data survives a restart. For a server in this
+ * JVM, see {@link org.hatask.support.TestZooKeeper}.
+ */
+public final class ZooKeeperProcess implements AutoCloseable {
+
+    private static final Duration START_TIMEOUT = Duration.ofSeconds(60);
+    private static final int PROBE_TIMEOUT_MILLIS = 500;
+
+    private final Path dataDirectory;
+    private final int port;
+    private final JavaProcess process;
+
+    /**
+     * Writes the configuration of a server that listens on the loopback interface. Does not start the server.
+     *
+     * @param name of the data directory, the configuration file and the log file in {@code directory}
+     * @param settings more lines for the configuration file, for example the members of an ensemble
+     * @param jvm adjusts the JVM, for example {@code jvm -> jvm.packagedApplication("campaign")}
+     */
+    public ZooKeeperProcess(
+            String name,
+            Path directory,
+            int port,
+            Duration tick,
+            List<String> settings,
+            UnaryOperator<JavaProcess.Builder> jvm) {
+        this.dataDirectory = directory.resolve(name);
+        this.port = port;
+        List<String> lines = new ArrayList<>(List.of(
+                "dataDir=" + dataDirectory,
+                "clientPort=" + port,
+                "clientPortAddress=127.0.0.1",
+                "tickTime=" + tick.toMillis(),
+                "maxClientCnxns=0",
+                "4lw.commands.whitelist=srvr"));
+        lines.addAll(settings);
+        Path configuration = directory.resolve(name + ".cfg");
+        try {
+            Files.createDirectories(dataDirectory);
+            Files.write(configuration, lines);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        this.process = jvm.apply(JavaProcess.mainClass("org.apache.zookeeper.server.quorum.QuorumPeerMain")
+                        .name(name)
+                        .lightweight()
+                        .options(
+                                "-Djava.net.preferIPv4Stack=true",
+                                "-Dzookeeper.admin.enableServer=false",
+                                // Tests kill processes, not the machine, so the page cache is durable enough.
+                                "-Dzookeeper.forceSync=no",
+                                "-Dlogback.configurationFile=org/hatask/support/logback-quiet.xml")
+                        .arguments(configuration.toString())
+                        .logFile(directory.resolve(name + ".log")))
+                .build();
+    }
+
+    /** Returns the JVM, to start, pause, resume or kill it. */
+    public JavaProcess process() {
+        return process;
+    }
+
+    public String connectString() {
+        return "127.0.0.1:" + port;
+    }
+
+    public Path dataDirectory() {
+        return dataDirectory;
+    }
+
+    /** Starts the server and waits until it serves clients. */
+    public void startAndAwait() {
+        process.start();
+        process.await("it serves clients", START_TIMEOUT, () -> !mode(port).isEmpty());
+    }
+
+    /** Deletes all data, as after the loss of a disk. The server must not be running. */
+    public void wipe() {
+        FileSystemUtils.deleteRecursively(dataDirectory.toFile());
+    }
+
+    @Override
+    public void close() {
+        process.kill();
+    }
+
+    /**
+     * Returns the mode of any server on a loopback port: {@code standalone}, {@code leader} or {@code follower}. Empty if no
+     * server is serving there.
+     */
+    public static String mode(int port) {
+        try (Socket socket = new Socket()) {
+            socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), PROBE_TIMEOUT_MILLIS);
+            socket.setSoTimeout(PROBE_TIMEOUT_MILLIS);
+            socket.getOutputStream().write("srvr".getBytes(StandardCharsets.US_ASCII));
+            return new String(socket.getInputStream().readAllBytes(), StandardCharsets.US_ASCII)
+                    .lines()
+                    .filter(line -> line.startsWith("Mode: "))
+                    .map(line -> line.substring("Mode: ".length()).strip())
+                    .findFirst()
+                    .orElse("");
+        } catch (IOException e) {
+            return "";
+        }
+    }
+}
