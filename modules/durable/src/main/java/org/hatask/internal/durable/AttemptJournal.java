@@ -21,7 +21,7 @@ final class AttemptJournal implements Journal {
     /** How long the last checkpoint of an interrupted attempt waits for the store. */
     private static final Duration LAST_CHECKPOINT_WAIT = Duration.ofSeconds(2);
 
-    private final TaskInHand held;
+    private final ClaimedTask held;
     private final ChangeWriter writer;
     private final TaskStore store;
     private final ArgumentCodec codec;
@@ -29,7 +29,7 @@ final class AttemptJournal implements Journal {
     private final Optional<Instant> scheduledTime;
 
     AttemptJournal(
-            TaskInHand held,
+            ClaimedTask held,
             Optional<Instant> scheduledTime,
             ChangeWriter writer,
             TaskStore store,

@@ -37,7 +37,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Brings what is in hand to its end: writes that it begins, where the store has not done so, calls the method, and writes what became of
- * it. On the threads of whoever takes, executes and writes; what it knows of a task is in the {@link Hand}.
+ * it. On the threads of whoever takes, executes and writes; what it knows of a task is in the {@link ClaimedTasks}.
  *
  * <p>Records are changed by two {@link ChangeWriter}s, one for starts and one for all that follows, so that neither waits for the other. A
  * task is with one of them at a time.
@@ -58,7 +58,7 @@ final class AttemptRunner {
 
     private final TaskStore store;
     private final WorkerLease lease;
-    private final Hand hand;
+    private final ClaimedTasks hand;
     private final TaskManager.Parts parts;
     private final TaskExecutor executor;
     private final ArgumentCodec codec;
@@ -67,7 +67,7 @@ final class AttemptRunner {
     private final LongSupplier nanoTime;
     private final Consumer<TaskRecord> ended;
     private final Consumer<String> madeRoom;
-    private final AttemptEnds ends;
+    private final OutcomeRules ends;
     private final ChangeWriter starts;
     private final ChangeWriter writer;
     private final LongAdder superseded = new LongAdder();
@@ -93,7 +93,7 @@ final class AttemptRunner {
     AttemptRunner(
             TaskStore store,
             WorkerLease lease,
-            Hand hand,
+            ClaimedTasks hand,
             TaskManager.Parts parts,
             Function<TaskRecord, @Nullable UnaryOperator<TaskRecord>> insteadOfRunning,
             Duration pollInterval,
@@ -111,14 +111,14 @@ final class AttemptRunner {
         this.nanoTime = nanoTime;
         this.ended = ended;
         this.madeRoom = madeRoom;
-        this.ends = new AttemptEnds(store, codec);
+        this.ends = new OutcomeRules(store, codec);
         this.starts = new ChangeWriter(store, "ha-durable-starts");
         this.writer = new ChangeWriter(store, "ha-durable-writer");
     }
 
     /** Begins all for which there is a place. */
     void startMore() {
-        for (TaskInHand next = hand.next(); next != null; next = hand.next()) {
+        for (ClaimedTask next = hand.next(); next != null; next = hand.next()) {
             try {
                 begin(next);
             } catch (Error e) {
@@ -158,7 +158,7 @@ final class AttemptRunner {
         return task.role() == Role.MASTER ? parts.mastership().heldEpoch(partition(task)) : 0;
     }
 
-    private void begin(TaskInHand held) {
+    private void begin(ClaimedTask held) {
         TaskDefinition task = held.task();
         TaskRecord given = held.record();
         boolean begun = given.state() == TaskState.RUNNING;
@@ -193,7 +193,7 @@ final class AttemptRunner {
     }
 
     /** The record says that it runs, and now it does, unless that took so long that it must not. */
-    private void execute(TaskInHand held, long epoch) {
+    private void execute(ClaimedTask held, long epoch) {
         TaskRecord record = held.record();
         UnaryOperator<TaskRecord> instead;
         try {
@@ -251,7 +251,8 @@ final class AttemptRunner {
     }
 
     /** Results and exceptions of the application have code of their own, which may fail. */
-    private UnaryOperator<TaskRecord> stepAfter(TaskInHand held, @Nullable Outcome outcome, @Nullable Throwable error) {
+    private UnaryOperator<TaskRecord> stepAfter(
+            ClaimedTask held, @Nullable Outcome outcome, @Nullable Throwable error) {
         if (stopping.get() != Stopping.NO
                 && outcome instanceof Outcome.Failed failed
                 && SHUTDOWN_ERRORS.stream().anyMatch(failed::isCausedBy)) {
@@ -276,23 +277,23 @@ final class AttemptRunner {
     }
 
     /** Its place is free at once: the start of the next one does not wait until this is written. */
-    private void end(TaskInHand held, UnaryOperator<TaskRecord> step) {
+    private void end(ClaimedTask held, UnaryOperator<TaskRecord> step) {
         end(held, step, null);
     }
 
     /** @param thrown the exception of the task's method, for the log; null if there is none */
-    private void end(TaskInHand held, UnaryOperator<TaskRecord> step, @Nullable Throwable thrown) {
+    private void end(ClaimedTask held, UnaryOperator<TaskRecord> step, @Nullable Throwable thrown) {
         hand.leavePlace(held);
         writeLast(held, step, thrown);
         madeRoom.accept(held.task().name());
     }
 
     /** For one in hand that has no place, and waits for one no more. */
-    void giveBack(TaskInHand held) {
+    void giveBack(ClaimedTask held) {
         writeLast(held, record -> record.givenBack(store.now()), null);
     }
 
-    private void writeLast(TaskInHand held, UnaryOperator<TaskRecord> step, @Nullable Throwable thrown) {
+    private void writeLast(ClaimedTask held, UnaryOperator<TaskRecord> step, @Nullable Throwable thrown) {
         TaskRecord before = held.record();
         String progress = held.takeProgress();
         then(
@@ -309,7 +310,7 @@ final class AttemptRunner {
                 });
     }
 
-    private void letGo(TaskInHand held, boolean written, @Nullable Throwable error) {
+    private void letGo(ClaimedTask held, boolean written, @Nullable Throwable error) {
         hand.letGo(held, written);
         madeRoom.accept(held.task().name());
         if (written) {
@@ -331,7 +332,7 @@ final class AttemptRunner {
         return superseded.sum();
     }
 
-    void cancel(TaskInHand held, String reason) {
+    void cancel(ClaimedTask held, String reason) {
         Attempt attempt = held.attempt();
         if (attempt != null) {
             executor.cancel(attempt.taskId(), attempt.number(), reason);
@@ -347,7 +348,7 @@ final class AttemptRunner {
         hand.all().forEach(this::excuseIfShuttingDown);
     }
 
-    private void excuseIfShuttingDown(TaskInHand held) {
+    private void excuseIfShuttingDown(ClaimedTask held) {
         Attempt attempt = held.attempt();
         // A task that has called System.exit is the cause of the shutdown, and would stop one node after the other.
         if (stopping.get() == Stopping.IN_ORDER && attempt != null && !executor.isExitingJvm(attempt)) {
@@ -363,7 +364,7 @@ final class AttemptRunner {
 
     /** Not more than one such write of a task at a time: in an outage there would be ever more of them. */
     void writeProgress() {
-        for (TaskInHand held : hand.all()) {
+        for (ClaimedTask held : hand.all()) {
             String progress = held.beginProgress(nanoTime.getAsLong());
             if (progress != null) {
                 writer.change(held, record -> withProgress(record, progress))
@@ -378,7 +379,7 @@ final class AttemptRunner {
 
     /** Waits no longer for what does not stop, and ends the writers. */
     void close(Duration atMost) {
-        for (TaskInHand held : hand.all()) {
+        for (ClaimedTask held : hand.all()) {
             if (held.attempt() != null) {
                 log.warn("Task {} does not stop; its node stops all the same", held);
                 TaskRecord before = held.record();

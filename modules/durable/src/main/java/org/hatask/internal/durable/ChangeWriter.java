@@ -61,7 +61,7 @@ final class ChangeWriter implements AutoCloseable {
 
     private static final class Change {
 
-        private final TaskInHand held;
+        private final ClaimedTask held;
         private final UnaryOperator<TaskRecord> step;
         private final CompletableFuture<Boolean> written = new CompletableFuture<>();
         private @Nullable TaskRecord from;
@@ -73,7 +73,7 @@ final class ChangeWriter implements AutoCloseable {
         private long writesBefore;
         private long notBeforeNanos;
 
-        Change(TaskInHand held, UnaryOperator<TaskRecord> step) {
+        Change(ClaimedTask held, UnaryOperator<TaskRecord> step) {
             this.held = held;
             this.step = step;
         }
@@ -106,7 +106,7 @@ final class ChangeWriter implements AutoCloseable {
      * @return completes on the writer's thread: true when the change is kept, false when it came too late, exceptionally when
      *     the store or the step cannot do it
      */
-    CompletableFuture<Boolean> change(TaskInHand held, UnaryOperator<TaskRecord> step) {
+    CompletableFuture<Boolean> change(ClaimedTask held, UnaryOperator<TaskRecord> step) {
         Change change = new Change(held, step);
         synchronized (arriving) {
             if (!ended) {
@@ -212,7 +212,7 @@ final class ChangeWriter implements AutoCloseable {
 
     /** One change of every task; in turn with one that is written alone, if there are such. Empty when none is to be tried now. */
     private List<Change> next() {
-        Set<TaskInHand> seen = new HashSet<>();
+        Set<ClaimedTask> seen = new HashSet<>();
         List<Change> firstOfEach =
                 open.stream().filter(change -> seen.add(change.held)).toList();
         List<Change> together = firstOfEach.stream()
@@ -314,7 +314,7 @@ final class ChangeWriter implements AutoCloseable {
                         .stream()
                         .collect(Collectors.toMap(TaskRecord::id, Function.identity()));
         for (Change change : refused) {
-            TaskInHand held = change.held;
+            ClaimedTask held = change.held;
             TaskRecord before = held.record();
             TaskRecord now = kept.get(before.id());
             if (now != null && now.equals(change.next().withVersion(now.version()))) {

@@ -17,11 +17,11 @@ final class Reconciliation {
 
     private final TaskStore store;
     private final WorkerLease lease;
-    private final Hand hand;
+    private final ClaimedTasks hand;
     private final AttemptRunner runner;
-    private final TaskIntake intake;
+    private final TaskPoller intake;
 
-    Reconciliation(TaskStore store, WorkerLease lease, Hand hand, AttemptRunner runner, TaskIntake intake) {
+    Reconciliation(TaskStore store, WorkerLease lease, ClaimedTasks hand, AttemptRunner runner, TaskPoller intake) {
         this.store = store;
         this.lease = lease;
         this.hand = hand;
@@ -29,15 +29,15 @@ final class Reconciliation {
         this.intake = intake;
     }
 
-    void look() {
+    void reconcile() {
         String worker = lease.worker();
         if (worker == null) {
             return;
         }
-        List<TaskInHand> refused = hand.refused(); // What is refused from here on was not asked for.
+        List<ClaimedTask> refused = hand.refused(); // What is refused from here on was not asked for.
         List<TaskRecord> records = store.heldBy(worker);
         for (TaskRecord record : records) {
-            List<TaskInHand> held = hand.all().stream()
+            List<ClaimedTask> held = hand.all().stream()
                     .filter(each -> each.record().id().equals(record.id()))
                     .toList();
             if (held.isEmpty()) {
@@ -47,7 +47,7 @@ final class Reconciliation {
             }
         }
         Set<String> ids = records.stream().map(TaskRecord::id).collect(Collectors.toSet());
-        for (TaskInHand each : refused) {
+        for (ClaimedTask each : refused) {
             if ((each.hasRunOutOfMemory() || excuse(each))
                     && !ids.contains(each.record().id())) {
                 hand.letGo(each, true);
@@ -60,7 +60,7 @@ final class Reconciliation {
      *
      * @return false if the record has changed meanwhile, so that the next round must try again
      */
-    private boolean excuse(TaskInHand refused) {
+    private boolean excuse(ClaimedTask refused) {
         for (TaskRecord record : store.find(List.of(refused.record().id()))) {
             TaskRecord excused = record.excused(refused.record().attempt());
             if (excused.nodeDeaths() < record.nodeDeaths()) {
@@ -78,7 +78,7 @@ final class Reconciliation {
         if (record.state() == TaskState.LEASED) {
             intake.take(worker, record);
         } else {
-            putRight(record);
+            recoverOrphan(record);
         }
     }
 
@@ -86,7 +86,7 @@ final class Reconciliation {
      * Corrects a record that is RUNNING although no attempt runs. Either the store has repeatedly refused the outcome, or the answer to the
      * claim was lost and the attempt never started.
      */
-    private void putRight(TaskRecord record) {
+    private void recoverOrphan(TaskRecord record) {
         boolean made = hand.refused().stream().anyMatch(held -> held.isAttemptOf(record));
         TaskRecord right = made
                 ? record.outcomeUnknown(store.now(), "Its node could not store the outcome.")

@@ -21,7 +21,7 @@ import org.hatask.TaskState;
 
 /**
  * Waits for the ends of tasks: those that end on this node tell it at once, the others are looked for in the store, all
- * together, ten times a second while they are young and once a second afterwards. Thread-safe; {@link #look} is called by one
+ * together, ten times a second while they are young and once a second afterwards. Thread-safe; {@link #poll} is called by one
  * thread at a time.
  */
 final class ResultWatch {
@@ -101,7 +101,7 @@ final class ResultWatch {
     }
 
     /** Looks for the ends of those that somebody waits for. */
-    void look() {
+    void poll() {
         if (waits.isEmpty()) {
             return;
         }
@@ -116,7 +116,7 @@ final class ResultWatch {
                 .map(Map.Entry::getKey)
                 .toList();
         for (int from = 0; from < ids.size(); from += AT_ONCE) {
-            look(ids.subList(from, Math.min(ids.size(), from + AT_ONCE)), now);
+            poll(ids.subList(from, Math.min(ids.size(), from + AT_ONCE)), now);
         }
     }
 
@@ -124,7 +124,7 @@ final class ResultWatch {
         return now - wait.sinceNanos() < YOUNG.toNanos();
     }
 
-    private void look(Collection<String> ids, long now) {
+    private void poll(Collection<String> ids, long now) {
         Map<String, TaskRecord> found =
                 store.summaries(ids).stream().collect(Collectors.toMap(TaskRecord::id, Function.identity()));
         List<String> finished = new ArrayList<>();

@@ -143,7 +143,7 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
             supervisor.processDied(incarnation);
             supervising.soon();
         };
-        new Recurring(results::look, scheduler, watch).every(LOOK);
+        new Recurring(results::poll, scheduler, watch).every(LOOK);
         supervising.every(SUPERVISE);
         new Housekeeper(store, worker.lease(), settings.retention(), System::nanoTime).start(housekeeping, watch);
         WaitingWatch waiting = new WaitingWatch(store, parts.cluster(), parts.mastership());
@@ -153,7 +153,7 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
         if (store.isShared()) {
             new VersionWatch(store, registry, parts.cluster(), declared, waiting::names).start(reconciling, watch);
         }
-        new Recurring(waiting::look, scheduler, watch).every(WATCH);
+        new Recurring(waiting::refresh, scheduler, watch).every(WATCH);
         LongRuns longRuns = new LongRuns(store, registry, () -> unstoredRuns(registry));
         new Recurring(() -> longRuns.check(parts.cluster().view().self().id()), housekeeping, watch).every(WATCH);
         new Recurring(() -> failures.refresh(store), scheduler, watch).every(REFRESH_FAILURES);
@@ -552,7 +552,7 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
     private void lookWhatWaits() {
         Running current = running;
         if (current != null) {
-            current.waiting().look();
+            current.waiting().refresh();
         }
     }
 

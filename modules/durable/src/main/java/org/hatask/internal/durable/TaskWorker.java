@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
 import org.springframework.scheduling.concurrent.CustomizableThreadFactory;
 
 /**
- * Executes durable tasks on this node. {@link TaskIntake} takes what is due into the {@link Hand}, {@link AttemptRunner} brings it to its
+ * Executes durable tasks on this node. {@link TaskPoller} takes what is due into the {@link ClaimedTasks}, {@link AttemptRunner} brings it to its
  * end, {@link Reconciliation} finds what got lost between the store and the hand; here they are called, each from its thread.
  *
  * <p>What happens when the node dies between two lines: before the task is its own it is nobody's; LEASED, it is given back by a
@@ -45,9 +45,9 @@ final class TaskWorker {
     private final WorkerSettings settings;
     private final LongSupplier nanoTime;
     private final WorkerLease lease;
-    private final Hand hand;
+    private final ClaimedTasks hand;
     private final AttemptRunner runner;
-    private final TaskIntake intake;
+    private final TaskPoller intake;
     private final Reconciliation reconciliation;
     private final ScheduledExecutorService taker = thread("ha-durable-worker-");
     private final ScheduledExecutorService ticks = thread("ha-durable-tick-");
@@ -77,14 +77,14 @@ final class TaskWorker {
         taking = new Recurring(this::take, taker, watch);
         ticking = new Recurring(this::tick, ticks, watch);
         lease = new WorkerLease(store, watch, incarnation, settings.lease(), nanoTime, this::leaseChanged);
-        hand = new Hand(
+        hand = new ClaimedTasks(
                 settings.concurrency(),
                 task -> registry.find(task).filter(TaskDefinition::isPlanned).isPresent(),
                 parts.executor(),
                 nanoTime);
         runner = new AttemptRunner(
                 store, lease, hand, parts, insteadOfRunning, settings.pollInterval(), nanoTime, ended, this::madeRoom);
-        intake = new TaskIntake(store, lease, hand, runner, parts, registry, settings, nanoTime);
+        intake = new TaskPoller(store, lease, hand, runner, parts, registry, settings, nanoTime);
         reconciliation = new Reconciliation(store, lease, hand, runner, intake);
     }
 
@@ -97,7 +97,7 @@ final class TaskWorker {
     void start() {
         lease.start();
         taking.every(settings.pollInterval());
-        new Recurring(reconciliation::look, taker, watch).every(RECONCILE);
+        new Recurring(reconciliation::reconcile, taker, watch).every(RECONCILE);
         ticking.every(TICK);
         store.addListener(taking::soon);
     }
@@ -125,7 +125,7 @@ final class TaskWorker {
     }
 
     private void take() {
-        if (intake.takeDue()) {
+        if (intake.claimDue()) {
             taking.soon();
         }
     }
@@ -141,7 +141,7 @@ final class TaskWorker {
         watch.tick();
         dropWithoutLease();
         long now = nanoTime.getAsLong();
-        List<TaskInHand> late = hand.stopWaiting(held -> now - held.takenNanos() > LONGEST_WAIT.toNanos());
+        List<ClaimedTask> late = hand.stopWaiting(held -> now - held.takenNanos() > LONGEST_WAIT.toNanos());
         if (!late.isEmpty()) {
             intake.tookTooMany();
             late.forEach(runner::giveBack);
@@ -158,7 +158,7 @@ final class TaskWorker {
     private void dropWithoutLease() {
         hand.stopWaiting(held -> !lease.isHeldBy(held.worker())).forEach(runner::giveBack);
         Duration toStop = TICK.multipliedBy(4);
-        for (TaskInHand held : hand.all()) {
+        for (ClaimedTask held : hand.all()) {
             if (!lease.isHeldBy(held.worker())
                     && held.record()
                             .mayRunElsewhere(held.time(nanoTime.getAsLong()).plus(toStop))) {

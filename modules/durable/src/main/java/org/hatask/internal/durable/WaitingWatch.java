@@ -67,7 +67,7 @@ final class WaitingWatch {
         return withoutKey;
     }
 
-    synchronized void look() {
+    synchronized void refresh() {
         withoutKey = store.withoutKey();
         boolean leads = mastership.isHeld();
         Set<String> held = store.paused();

@@ -43,24 +43,24 @@ class ChangeWriterTest {
         writer.close();
     }
 
-    private TaskInHand held(String id) {
+    private ClaimedTask held(String id) {
         store.submit(List.of(
                 TaskRecord.submitted(id, "task", "()void", "[]", store.now(), "n1", null, Duration.ZERO, null, 2)));
         TaskRecord pending = kept(id);
         TaskRecord leased = pending.leasedTo(LEASE);
         assertThat(store.replace(List.of(leased))).containsExactly(true);
-        return new TaskInHand(WORKER, Mockito.mock(TaskDefinition.class), kept(id), 0);
+        return new ClaimedTask(WORKER, Mockito.mock(TaskDefinition.class), kept(id), 0);
     }
 
     private TaskRecord kept(String id) {
         return store.find(List.of(id)).get(0);
     }
 
-    private CompletableFuture<Boolean> start(TaskInHand held) {
+    private CompletableFuture<Boolean> start(ClaimedTask held) {
         return writer.change(held, record -> record.started(store.now(), 0, NodeLoss.RERUN));
     }
 
-    private CompletableFuture<Boolean> succeed(TaskInHand held) {
+    private CompletableFuture<Boolean> succeed(ClaimedTask held) {
         return writer.change(held, record -> record.succeeded(store.now(), "1"));
     }
 
@@ -70,7 +70,7 @@ class ChangeWriterTest {
 
     @Test
     void changesOfOneTaskFollowEachOther() throws Exception {
-        TaskInHand held = held("a");
+        ClaimedTask held = held("a");
         List<CompletableFuture<Boolean>> all = new ArrayList<>();
         all.add(start(held));
         for (int i = 0; i < 20; i++) {
@@ -89,7 +89,7 @@ class ChangeWriterTest {
 
     @Test
     void writeWhoseAnswerGotLostIsRecognizedAndNotMadeTwice() throws Exception {
-        TaskInHand held = held("a");
+        ClaimedTask held = held("a");
         flaky.set(Line.ANSWERS_LOST, "replace"::equals);
         CompletableFuture<Boolean> started = start(held);
         await().until(() -> kept("a").state() == TaskState.RUNNING);
@@ -105,8 +105,8 @@ class ChangeWriterTest {
 
     @Test
     void whatCannotBeWrittenNowIsWrittenWhenTheStoreIsBack() throws Exception {
-        TaskInHand held = held("a");
-        TaskInHand other = held("b");
+        ClaimedTask held = held("a");
+        ClaimedTask other = held("b");
         get(start(held));
         flaky.set(Line.CUT);
         CompletableFuture<Boolean> ended = succeed(held);
@@ -123,7 +123,7 @@ class ChangeWriterTest {
 
     @Test
     void stepIsMadeFromWhatSomebodyElseHasWritten() throws Exception {
-        TaskInHand held = held("a");
+        ClaimedTask held = held("a");
         get(start(held));
         store.replace(List.of(kept("a").cancel(store.now())));
 
@@ -138,7 +138,7 @@ class ChangeWriterTest {
 
     @Test
     void changeOfATaskInOtherHandsComesTooLate() throws Exception {
-        TaskInHand held = held("a");
+        ClaimedTask held = held("a");
         get(start(held));
         store.replace(List.of(kept("a").lost(store.now(), "it died", 2)));
         store.replace(List.of(kept("a").leasedTo(new Lease("other.1", "n2"))));
@@ -150,7 +150,7 @@ class ChangeWriterTest {
 
     @Test
     void changeOfATaskThatTheSameWorkerHoldsInALaterAttemptComesTooLate() throws Exception {
-        TaskInHand held = held("a");
+        ClaimedTask held = held("a");
         get(start(held));
         store.replace(List.of(kept("a").lost(store.now(), "it died", 2)));
         store.replace(List.of(kept("a").leasedTo(LEASE)));
@@ -162,8 +162,8 @@ class ChangeWriterTest {
 
     @Test
     void taskThatTheStoreRefusesDoesNotHoldUpTheOthers() throws Exception {
-        TaskInHand bad = held("a");
-        TaskInHand good = held("b");
+        ClaimedTask bad = held("a");
+        ClaimedTask good = held("b");
         get(start(bad));
         get(start(good));
         flaky.set(Line.CUT);
@@ -202,7 +202,7 @@ class ChangeWriterTest {
 
     @Test
     void closingWritesWhatIsLeftAndThenNothingMore() throws Exception {
-        TaskInHand held = held("a");
+        ClaimedTask held = held("a");
         get(start(held));
         flaky.set(Line.CUT);
         CompletableFuture<Boolean> ended = succeed(held);
@@ -217,7 +217,7 @@ class ChangeWriterTest {
 
     @Test
     void closingDoesNotWaitForEverForAStoreThatIsGone() throws Exception {
-        TaskInHand held = held("a");
+        ClaimedTask held = held("a");
         get(start(held));
         flaky.set(Line.CUT);
         CompletableFuture<Boolean> ended = succeed(held);
@@ -234,7 +234,7 @@ class ChangeWriterTest {
                     Thread.currentThread().interrupt();
                     throw new StoreUnavailableException("gone", null);
                 });
-        TaskInHand held = held("a");
+        ClaimedTask held = held("a");
 
         try (ChangeWriter interrupted = new ChangeWriter(gone, "interrupted")) {
             assertThat(get(interrupted.change(held, record -> record.started(store.now(), 0, NodeLoss.RERUN))))

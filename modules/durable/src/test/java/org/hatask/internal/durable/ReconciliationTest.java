@@ -27,13 +27,13 @@ class ReconciliationTest {
         store.submit(List.of(running));
         WorkerLease lease = mock();
         when(lease.worker()).thenReturn("w.1");
-        TaskInHand refused = mock();
+        ClaimedTask refused = mock();
         when(refused.record()).thenReturn(running);
         when(refused.isAttemptOf(any())).thenReturn(true);
-        Hand hand = mock();
+        ClaimedTasks hand = mock();
         when(hand.refused()).thenReturn(List.of(refused));
 
-        new Reconciliation(store, lease, hand, mock(), mock()).look();
+        new Reconciliation(store, lease, hand, mock(), mock()).reconcile();
 
         assertThat(output).contains("Durable task mail d1 is FAILED");
     }

@@ -33,7 +33,7 @@ class ResultWatchTest {
 
         for (int i = 0; i < 10; i++) {
             nanos.addAndGet(Duration.ofSeconds(1).toNanos());
-            watch.look();
+            watch.poll();
         }
         assertThat(callbacks).hasSize(2);
 
@@ -45,12 +45,12 @@ class ResultWatchTest {
     @Test
     void unknownTaskIsToldOnceAfterAMoment() {
         CompletableFuture<TaskRecord> end = watch.end("nobody");
-        watch.look();
+        watch.poll();
         assertThat(callbacks).isEmpty();
 
         for (int i = 0; i < 10; i++) {
             nanos.addAndGet(Duration.ofSeconds(1).toNanos());
-            watch.look();
+            watch.poll();
         }
         assertThat(callbacks).hasSize(1);
 
@@ -64,7 +64,7 @@ class ResultWatchTest {
         TaskRecord task = submit("t");
         CompletableFuture<TaskRecord> end = watch.end("t");
         store.replace(List.of(task.cancel(store.now())));
-        watch.look();
+        watch.poll();
 
         watch.close();
 

@@ -85,7 +85,7 @@ abstract class DatabaseServerTaskStoreTest extends JdbcTaskStoreConformanceTest 
         TaskRecord task = submit(task("mail").build(newest));
         TaskRecord running =
                 change(change(task.leasedTo(new Lease("w.1", "n1"))).started(newest.now(), 0, NodeLoss.RERUN));
-        TaskInHand held = new TaskInHand("w.1", mock(TaskDefinition.class), running, 0);
+        ClaimedTask held = new ClaimedTask("w.1", mock(TaskDefinition.class), running, 0);
         try (LossyRelay relay = new LossyRelay(server);
                 HikariDataSource lossy = newPool(relay.dataSource())) {
             JdbcTaskStore store = open(lossy, settings());

@@ -232,12 +232,12 @@ abstract class EncryptedStoreConformanceTest extends TaskStoreConformanceTest {
         ResultWatch watch = new ResultWatch(store, Runnable::run, nanos::get);
 
         CompletableFuture<TaskRecord> first = watch.end(task.id());
-        watch.look();
+        watch.poll();
         assertThat(first).isCompletedExceptionally();
 
         CompletableFuture<TaskRecord> afterQuarantine = watch.end(task.id());
         nanos.addAndGet(Duration.ofSeconds(5).toNanos());
-        watch.look();
+        watch.poll();
         assertThat(afterQuarantine).isCompletedExceptionally();
     }
 

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A task is in hand until its last change is written or refused. One that this node took again before it heard that the end of the
  * former attempt is written is there twice for a moment.
  */
-final class Hand {
+final class ClaimedTasks {
 
     /** For each that runs, how many ends may wait to be written: a store that is slow with them holds the starts up, too. */
     private static final int MAX_ENDING = 4;
@@ -45,7 +45,7 @@ final class Hand {
     private final TaskExecutor executor;
     private final LongSupplier nanoTime;
     private final Shares places;
-    private final Map<TaskInHand, Stage> tasks = new LinkedHashMap<>();
+    private final Map<ClaimedTask, Stage> tasks = new LinkedHashMap<>();
 
     /** Places by task that became free since that was asked last. */
     private Map<String, Integer> freed = new HashMap<>();
@@ -53,7 +53,7 @@ final class Hand {
     private boolean closed;
 
     /** @param concurrency how many of a task have a place while there are no others */
-    Hand(int concurrency, Predicate<String> isScheduled, TaskExecutor executor, LongSupplier nanoTime) {
+    ClaimedTasks(int concurrency, Predicate<String> isScheduled, TaskExecutor executor, LongSupplier nanoTime) {
         this.isScheduled = isScheduled;
         this.concurrency = concurrency;
         this.executor = executor;
@@ -62,19 +62,19 @@ final class Hand {
     }
 
     /** Takes it in hand. Returns false when the node stops, so that it has to be given back. */
-    synchronized boolean take(TaskInHand held) {
+    synchronized boolean take(ClaimedTask held) {
         tasks.put(held, closed ? Stage.ENDING : Stage.WAITING);
         return !closed;
     }
 
     /** The next of those that wait for which there is a place, which it has now; null when there is none. */
     @Nullable
-    synchronized TaskInHand next() {
+    synchronized ClaimedTask next() {
         if (roomForEnds() <= 0) {
             return null;
         }
         Set<String> full = new HashSet<>();
-        for (Map.Entry<TaskInHand, Stage> each : tasks.entrySet()) {
+        for (Map.Entry<ClaimedTask, Stage> each : tasks.entrySet()) {
             String task = each.getKey().task().name();
             if (each.getValue() == Stage.WAITING && !full.contains(task)) {
                 if (threads(task) > 0 && freeSlots(task) > 0) {
@@ -89,7 +89,7 @@ final class Hand {
     }
 
     /** The attempt goes to the executor; false when it must not. Whoever closes the hand either finds it begun or is found here. */
-    synchronized boolean begin(TaskInHand held, Attempt attempt) {
+    synchronized boolean begin(ClaimedTask held, Attempt attempt) {
         if (!closed) {
             held.begun(attempt);
             tasks.put(held, Stage.RUNNING);
@@ -98,7 +98,7 @@ final class Hand {
     }
 
     /** It has ended, or is not to begin: its place is free for the next one, which does not wait until that is written. */
-    synchronized void leavePlace(TaskInHand held) {
+    synchronized void leavePlace(ClaimedTask held) {
         String task = held.task().name();
         places.giveBack(task);
         freed.merge(task, 1, Integer::sum);
@@ -106,14 +106,14 @@ final class Hand {
     }
 
     /** Those that wait and are such do so no more, and are to be given back. */
-    synchronized List<TaskInHand> stopWaiting(Predicate<TaskInHand> which) {
-        List<TaskInHand> stopped = in(Stage.WAITING).stream().filter(which).toList();
+    synchronized List<ClaimedTask> stopWaiting(Predicate<ClaimedTask> which) {
+        List<ClaimedTask> stopped = in(Stage.WAITING).stream().filter(which).toList();
         stopped.forEach(held -> tasks.put(held, Stage.ENDING));
         return stopped;
     }
 
     /** Its last change is written, or came to nothing. */
-    synchronized void letGo(TaskInHand held, boolean written) {
+    synchronized void letGo(ClaimedTask held, boolean written) {
         if (written || held.attempt() == null) {
             tasks.remove(held);
         } else {
@@ -123,7 +123,7 @@ final class Hand {
     }
 
     /** From now on takes nothing in hand that would begin. Returns what waits, which is to be given back. */
-    synchronized List<TaskInHand> close() {
+    synchronized List<ClaimedTask> close() {
         closed = true;
         return stopWaiting(held -> true);
     }
@@ -135,18 +135,18 @@ final class Hand {
         }
     }
 
-    synchronized List<TaskInHand> all() {
+    synchronized List<ClaimedTask> all() {
         return in(Stage.WAITING, Stage.STARTING, Stage.RUNNING, Stage.ENDING);
     }
 
     /** Those that were executed here and whose end the store did not take. */
-    synchronized List<TaskInHand> refused() {
+    synchronized List<ClaimedTask> refused() {
         return in(Stage.REFUSED);
     }
 
-    private List<TaskInHand> in(Stage... stages) {
+    private List<ClaimedTask> in(Stage... stages) {
         List<Stage> wanted = List.of(stages);
-        List<TaskInHand> found = new ArrayList<>();
+        List<ClaimedTask> found = new ArrayList<>();
         tasks.forEach((held, stage) -> {
             if (wanted.contains(stage)) {
                 found.add(held);
@@ -202,7 +202,7 @@ final class Hand {
     /** @param task null for all */
     private int count(@Nullable String task, Stage stage) {
         int count = 0;
-        for (Map.Entry<TaskInHand, Stage> each : tasks.entrySet()) {
+        for (Map.Entry<ClaimedTask, Stage> each : tasks.entrySet()) {
             if (each.getValue() == stage
                     && (task == null || task.equals(each.getKey().task().name()))) {
                 count++;

@@ -19,7 +19,7 @@ import org.hatask.internal.execute.TaskRegistry;
  * that it does not stand still where tasks take less time than to take them. One thread takes; what it found out, others may read and
  * correct.
  */
-final class TaskIntake {
+final class TaskPoller {
 
     /** How many times the poll interval a task is left to others after an attempt here. */
     private static final int LEFT_TO_OTHERS = 4;
@@ -31,7 +31,7 @@ final class TaskIntake {
 
     private final TaskStore store;
     private final WorkerLease lease;
-    private final Hand hand;
+    private final ClaimedTasks hand;
     private final AttemptRunner runner;
     private final TaskManager.Parts parts;
     private final TaskRegistry registry;
@@ -43,10 +43,10 @@ final class TaskIntake {
 
     private volatile boolean leavesSome = true;
 
-    TaskIntake(
+    TaskPoller(
             TaskStore store,
             WorkerLease lease,
-            Hand hand,
+            ClaimedTasks hand,
             AttemptRunner runner,
             TaskManager.Parts parts,
             TaskRegistry registry,
@@ -63,7 +63,7 @@ final class TaskIntake {
     }
 
     /** Takes what is due; whether there may be more. */
-    boolean takeDue() {
+    boolean claimDue() {
         String worker = lease.worker();
         if (worker == null) {
             return false;
@@ -130,7 +130,7 @@ final class TaskIntake {
     /** Takes a task in hand that the store has given to this worker. */
     void take(String worker, TaskRecord record) {
         TaskDefinition task = registry.find(record.task()).orElseThrow();
-        TaskInHand held = new TaskInHand(worker, task, record, nanoTime.getAsLong());
+        ClaimedTask held = new ClaimedTask(worker, task, record, nanoTime.getAsLong());
         if (hand.take(held)) {
             runner.startMore();
         } else {

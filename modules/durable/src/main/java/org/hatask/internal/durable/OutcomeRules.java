@@ -16,7 +16,7 @@ import org.hatask.internal.execute.TaskDefinition;
 import org.jspecify.annotations.Nullable;
 
 /** What an outcome means for the record of a durable task. Thread-safe. */
-final class AttemptEnds {
+final class OutcomeRules {
 
     /** A node that refuses what it took itself is busy with other things for a moment. */
     private static final Duration SHORTEST_REFUSAL = Duration.ofMillis(200);
@@ -30,7 +30,7 @@ final class AttemptEnds {
     private final ArgumentCodec codec;
     private final Map<String, RetryPolicy> retryPolicies = new ConcurrentHashMap<>();
 
-    AttemptEnds(TaskStore store, ArgumentCodec codec) {
+    OutcomeRules(TaskStore store, ArgumentCodec codec) {
         this.store = store;
         this.codec = codec;
     }
@@ -40,7 +40,7 @@ final class AttemptEnds {
      *
      * @param outcome null when there is an error of the engine instead
      */
-    UnaryOperator<TaskRecord> step(TaskInHand held, @Nullable Outcome outcome, @Nullable Throwable error) {
+    UnaryOperator<TaskRecord> step(ClaimedTask held, @Nullable Outcome outcome, @Nullable Throwable error) {
         TaskDefinition task = held.task();
         if (outcome == null) {
             return record -> record.failed(

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * A task that this node has in hand, from its lease to the end of its attempt. The {@link ChangeWriter} that it is with owns its
  * record.
  */
-final class TaskInHand {
+final class ClaimedTask {
 
     private static final Duration PROGRESS_PAUSE = Duration.ofSeconds(1);
 
@@ -33,7 +33,7 @@ final class TaskInHand {
      * @param worker the worker as which this node holds it
      * @param takenNanos when it was taken in hand
      */
-    TaskInHand(String worker, TaskDefinition task, TaskRecord record, long takenNanos) {
+    ClaimedTask(String worker, TaskDefinition task, TaskRecord record, long takenNanos) {
         this.worker = worker;
         this.task = task;
         this.record = record;
