@@ -30,8 +30,8 @@ import org.hatask.internal.coordination.Store;
 import org.hatask.internal.coordination.StoreSession;
 import org.hatask.internal.coordination.Watches;
 import org.hatask.internal.coordination.Write;
-import org.hatask.internal.jdbc.coordination.Line.Question;
-import org.hatask.internal.jdbc.coordination.Tables.Glance;
+import org.hatask.internal.jdbc.coordination.SqlExecutor.Question;
+import org.hatask.internal.jdbc.coordination.Tables.VersionProbe;
 import org.hatask.internal.supervision.FirstError;
 import org.hatask.internal.supervision.GuardedScheduler;
 import org.hatask.internal.supervision.Heap;
@@ -73,7 +73,7 @@ public final class JdbcStore implements Store, Coordination {
 
     private final JdbcCoordinationSettings settings;
     private final Loop loop;
-    private final Line line;
+    private final SqlExecutor line;
     private final Runnable end;
     private final RandomGenerator random;
     private final Paths paths;
@@ -119,9 +119,9 @@ public final class JdbcStore implements Store, Coordination {
                     settings.cluster(),
                     e.getMessage());
         }
-        Line line = new Line() {
+        SqlExecutor line = new SqlExecutor() {
             @Override
-            public <T> CompletableFuture<T> ask(Question<T> question) {
+            public <T> CompletableFuture<T> execute(Question<T> question) {
                 CompletableFuture<T> answer = new CompletableFuture<>();
                 statements.execute(() -> {
                     try {
@@ -150,7 +150,7 @@ public final class JdbcStore implements Store, Coordination {
     /**
      * @param end of the loop and the line
      */
-    JdbcStore(JdbcCoordinationSettings settings, Loop loop, Line line, RandomGenerator random, Runnable end) {
+    JdbcStore(JdbcCoordinationSettings settings, Loop loop, SqlExecutor line, RandomGenerator random, Runnable end) {
         this.settings = settings;
         this.loop = loop;
         this.line = line;
@@ -263,7 +263,7 @@ public final class JdbcStore implements Store, Coordination {
     private <T> CompletableFuture<T> ask(Question<T> question) {
         askedNanos = loop.nanoTime();
         CompletableFuture<T> answer = new CompletableFuture<>();
-        line.ask(question)
+        line.execute(question)
                 .handleAsync(
                         (value, error) -> {
                             askedNanos = null;
@@ -280,8 +280,8 @@ public final class JdbcStore implements Store, Coordination {
 
     /** Sees to it that what is known here is not older than this question. */
     private CompletableFuture<Boolean> refresh() {
-        return ask(Tables::glance).thenCompose(seen -> {
-            Glance glance = seen.orElse(null);
+        return ask(Tables::probeVersion).thenCompose(seen -> {
+            VersionProbe glance = seen.orElse(null);
             if (glance == null) {
                 return reload().thenCompose(made -> refresh());
             }
@@ -453,7 +453,7 @@ public final class JdbcStore implements Store, Coordination {
         }
         return ask(tables -> outcome.changes()
                         ? tables.replace(before.revision(), outcome.contents(), by.id())
-                        : tables.sign(before.revision(), by.id()))
+                        : tables.heartbeat(before.revision(), by.id()))
                 .thenCompose(done -> {
                     if (!done) {
                         return renewIfDue(by)
@@ -609,7 +609,7 @@ public final class JdbcStore implements Store, Coordination {
                 ended.complete(true);
                 return;
             }
-            line.ask(tables -> {
+            line.execute(tables -> {
                         tables.end(current.id());
                         return true;
                     })

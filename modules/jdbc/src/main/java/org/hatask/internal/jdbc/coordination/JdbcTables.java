@@ -125,10 +125,10 @@ final class JdbcTables implements Tables, AutoCloseable {
     }
 
     @Override
-    public Optional<Glance> glance() throws SQLException {
+    public Optional<VersionProbe> probeVersion() throws SQLException {
         return query(
                 rows -> rows.next()
-                        ? Optional.of(new Glance(
+                        ? Optional.of(new VersionProbe(
                                 rows.getLong(1),
                                 Instant.ofEpochMilli(rows.getLong(2)),
                                 Instant.ofEpochMilli(rows.getLong(3)),
@@ -195,7 +195,7 @@ final class JdbcTables implements Tables, AutoCloseable {
     }
 
     @Override
-    public boolean sign(long revision, long session) throws SQLException {
+    public boolean heartbeat(long revision, long session) throws SQLException {
         return isDone(
                 "UPDATE " + clusters + " SET signed_at = {now} WHERE cluster = ? AND revision = ?" + ifStands(),
                 settings.cluster(),

@@ -20,10 +20,10 @@ interface Tables {
      * @param sessions sum of the ids of all sessions
      * @param expired how many of them have expired
      */
-    record Glance(long revision, Instant signedAt, Instant now, long sessions, int expired) {}
+    record VersionProbe(long revision, Instant signedAt, Instant now, long sessions, int expired) {}
 
     /** Empty when the cluster has no records yet. */
-    Optional<Glance> glance() throws SQLException;
+    Optional<VersionProbe> probeVersion() throws SQLException;
 
     Optional<Contents> contents() throws SQLException;
 
@@ -37,7 +37,7 @@ interface Tables {
     boolean replace(long revision, Contents next, long session) throws SQLException;
 
     /** The master gives a sign of life, if the contents still have that revision and the session stands. */
-    boolean sign(long revision, long session) throws SQLException;
+    boolean heartbeat(long revision, long session) throws SQLException;
 
     /** Begins a session. */
     void open(long session) throws SQLException;

@@ -144,7 +144,7 @@ final class Claim {
     private void lock(Statements statements, List<Candidate> candidates, TaskRows locked) throws SQLException {
         int from = 0;
         for (int size = missing(locked); from < candidates.size() && missing(locked) > 0; size *= 2) {
-            int to = Math.min(candidates.size(), from + Math.min(size, Sql.MAX_LIST));
+            int to = Math.min(candidates.size(), from + Math.min(size, TaskTables.MAX_LIST));
             List<Candidate> part = Lists.padded(candidates.subList(from, to));
             locked.addAll(TaskRows.of(statements, statements.sql().lockCandidates(part.size()), parameters -> {
                 parameters.texts(part.stream().map(Candidate::id).toList());

@@ -32,7 +32,7 @@ final class Connections implements AutoCloseable {
     private final Limit usualLimit;
 
     /** Set by the first connection, and again when the clock offset has changed. */
-    private volatile @Nullable Sql sql;
+    private volatile @Nullable TaskTables sql;
 
     /** Shared by all pools of a store. False until the tables were checked, and again after an error about a table. */
     private final AtomicBoolean tablesChecked;
@@ -129,7 +129,7 @@ final class Connections implements AutoCloseable {
     }
 
     private <T> T runOn(OwnConnection connection, Kind kind, Limit limit, Work<T> work) throws SQLException {
-        Sql known = sqlFor(connection.jdbc());
+        TaskTables known = sqlFor(connection.jdbc());
         if (!tablesChecked.get()) {
             settings.schema().ensure(connection, settings.createTables(), known.probes());
             tablesChecked.set(true);
@@ -139,11 +139,11 @@ final class Connections implements AutoCloseable {
         return autoCommit ? work.in(statements) : connection.inTransaction(same -> work.in(statements));
     }
 
-    private Sql sqlFor(Connection connection) throws SQLException {
-        Sql known = sql;
+    private TaskTables sqlFor(Connection connection) throws SQLException {
+        TaskTables known = sql;
         Duration offset = clockOffset();
         if (known == null || !known.clockOffset.equals(offset)) {
-            known = Sql.of(connection, settings, offset);
+            known = TaskTables.of(connection, settings, offset);
             sql = known;
         }
         return known;
@@ -168,8 +168,8 @@ final class Connections implements AutoCloseable {
         return sql().sealed;
     }
 
-    private Sql sql() {
-        Sql known = sql;
+    private TaskTables sql() {
+        TaskTables known = sql;
         return known != null ? known : once(Statements::sql);
     }
 
@@ -183,7 +183,7 @@ final class Connections implements AutoCloseable {
         if (SqlStates.isAboutTables(e)) {
             tablesChecked.set(false);
         }
-        Sql known = sql;
+        TaskTables known = sql;
         return errors.of(e, known == null ? null : known.database);
     }
 

@@ -81,7 +81,7 @@ final class GroupCommit {
 
     private void writeWaiting() {
         List<Submission> group = new ArrayList<>();
-        if (waiting.drainTo(group, Sql.MAX_LIST) == 0) {
+        if (waiting.drainTo(group, TaskTables.MAX_LIST) == 0) {
             return;
         }
         try {

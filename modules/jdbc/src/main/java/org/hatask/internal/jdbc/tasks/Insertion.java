@@ -24,28 +24,28 @@ final class Insertion {
 
     private final List<TaskRecord> tasks;
     private final Function<Collection<String>, List<TaskRecord>> elsewhere;
-    private final Map<TaskKey, TaskRecord> firstByKey = new TreeMap<>();
+    private final Map<IdempotencyKey, TaskRecord> firstByKey = new TreeMap<>();
 
     /** @param elsewhere finds tasks that this transaction does not see, since it began earlier */
     Insertion(List<TaskRecord> tasks, Function<Collection<String>, List<TaskRecord>> elsewhere) {
         this.tasks = tasks;
         this.elsewhere = elsewhere;
         for (TaskRecord task : tasks) {
-            TaskKey.of(task).ifPresent(key -> firstByKey.putIfAbsent(key, task));
+            IdempotencyKey.of(task).ifPresent(key -> firstByKey.putIfAbsent(key, task));
         }
     }
 
     boolean isOneStatement(boolean takesArrays) {
-        return firstByKey.isEmpty() && tasks.size() <= (takesArrays ? Sql.MAX_LIST : 1);
+        return firstByKey.isEmpty() && tasks.size() <= (takesArrays ? TaskTables.MAX_LIST : 1);
     }
 
     /** @return for every task the one that is kept: itself, or that which has its key */
     List<TaskRecord> write(Statements statements) throws SQLException {
-        Map<TaskKey, TaskRecord> owners = firstByKey.isEmpty() ? Map.of() : takeKeys(statements);
+        Map<IdempotencyKey, TaskRecord> owners = firstByKey.isEmpty() ? Map.of() : takeKeys(statements);
         List<TaskRecord> kept = new ArrayList<>();
         List<TaskRecord> fresh = new ArrayList<>();
         for (TaskRecord task : tasks) {
-            TaskRecord owner = TaskKey.of(task).map(owners::get).orElse(task);
+            TaskRecord owner = IdempotencyKey.of(task).map(owners::get).orElse(task);
             kept.add(owner.version() == 0 ? owner.withVersion(1) : owner);
             if (owner == task) {
                 fresh.add(task);
@@ -56,11 +56,11 @@ final class Insertion {
     }
 
     private static void insert(Statements statements, List<TaskRecord> fresh) throws SQLException {
-        Sql sql = statements.sql();
+        TaskTables sql = statements.sql();
         if (fresh.size() == 1) {
             statements.insert(sql.insert, parameters -> TaskRows.bindInsert(parameters, fresh.get(0)));
         } else if (sql.database.takesArrays()) {
-            for (List<TaskRecord> some : Lists.parts(fresh, Sql.MAX_LIST)) {
+            for (List<TaskRecord> some : Lists.parts(fresh, TaskTables.MAX_LIST)) {
                 Set<String> varying = Column.varying(some, sql.sealed);
                 statements.insert(
                         sql.insertAll(varying), parameters -> TaskRows.bindInserts(parameters, some, varying));
@@ -71,11 +71,11 @@ final class Insertion {
     }
 
     /** Inserts the keys that are not there, and finds the tasks that have them. */
-    private Map<TaskKey, TaskRecord> takeKeys(Statements statements) throws SQLException {
+    private Map<IdempotencyKey, TaskRecord> takeKeys(Statements statements) throws SQLException {
         for (int attempt = 1; ; attempt++) {
             insertKeys(statements);
-            Map<TaskKey, String> ids = readKeys(statements);
-            Map<TaskKey, TaskRecord> owners = new HashMap<>();
+            Map<IdempotencyKey, String> ids = readKeys(statements);
+            Map<IdempotencyKey, TaskRecord> owners = new HashMap<>();
             List<String> others = new ArrayList<>();
             firstByKey.forEach((key, task) -> {
                 String id = ids.get(key);
@@ -86,7 +86,7 @@ final class Insertion {
                 }
             });
             for (TaskRecord known : find(statements, others)) {
-                TaskKey.of(known).ifPresent(key -> owners.put(key, known));
+                IdempotencyKey.of(known).ifPresent(key -> owners.put(key, known));
             }
             if (owners.keySet().containsAll(firstByKey.keySet())) {
                 return owners;
@@ -116,7 +116,7 @@ final class Insertion {
     }
 
     private void insertKeys(Statements statements) throws SQLException {
-        Sql sql = statements.sql();
+        TaskTables sql = statements.sql();
         Database database = sql.database;
         if (database.ignoresDuplicates()) {
             statements.batch(sql.insertKey, firstByKey.entrySet(), (parameters, entry) -> entry.getKey()
@@ -124,7 +124,7 @@ final class Insertion {
                     .text(entry.getValue().id()));
             return;
         }
-        for (Map.Entry<TaskKey, TaskRecord> entry : firstByKey.entrySet()) {
+        for (Map.Entry<IdempotencyKey, TaskRecord> entry : firstByKey.entrySet()) {
             database.insertUnlessThere(
                     statements.connection(),
                     () -> statements.insert(sql.insertKey, parameters -> entry.getKey()
@@ -133,15 +133,15 @@ final class Insertion {
         }
     }
 
-    private Map<TaskKey, String> readKeys(Statements statements) throws SQLException {
-        Sql sql = statements.sql();
-        Map<TaskKey, String> ids = new HashMap<>();
-        for (List<TaskKey> some : Lists.parts(new ArrayList<>(firstByKey.keySet()), Sql.MAX_LIST)) {
-            List<TaskKey> keys = Lists.padded(some);
+    private Map<IdempotencyKey, String> readKeys(Statements statements) throws SQLException {
+        TaskTables sql = statements.sql();
+        Map<IdempotencyKey, String> ids = new HashMap<>();
+        for (List<IdempotencyKey> some : Lists.parts(new ArrayList<>(firstByKey.keySet()), TaskTables.MAX_LIST)) {
+            List<IdempotencyKey> keys = Lists.padded(some);
             statements.query(
                     sql.ownersOf(keys.size()),
-                    parameters -> TaskKey.bindAll(parameters, sql.database, keys),
-                    row -> ids.put(TaskKey.read(row, sql.database), row.getString(3)));
+                    parameters -> IdempotencyKey.bindAll(parameters, sql.database, keys),
+                    row -> ids.put(IdempotencyKey.read(row, sql.database), row.getString(3)));
         }
         return ids;
     }

@@ -64,10 +64,10 @@ public final class JdbcTaskStore implements TaskStore, ReservedAccess, Initializ
     private final Connections connections;
     private final ApplicationTransaction transaction;
     private final DatabaseClock clock;
-    private final Changes changes;
-    private final History history;
-    private final Operators operators;
-    private final SetAside setAside;
+    private final TaskUpdates changes;
+    private final TaskHistory history;
+    private final TaskQueries operators;
+    private final CorruptRowQuarantine setAside;
     private final KeyScan keyScan;
     private final GroupCommit groupCommit = new GroupCommit(this::insert);
 
@@ -102,11 +102,11 @@ public final class JdbcTaskStore implements TaskStore, ReservedAccess, Initializ
         clock = forWorker
                 ? new DatabaseClock(() -> connections.once(JdbcTaskStore::millis), System::nanoTime)
                 : reserved.clock;
-        setAside = new SetAside(connections, settings);
-        history = new History(connections, setAside);
-        changes = new Changes(connections, history, setAside);
+        setAside = new CorruptRowQuarantine(connections, settings);
+        history = new TaskHistory(connections, setAside);
+        changes = new TaskUpdates(connections, history, setAside);
         keyScan = forWorker ? new KeyScan(pools.requests(), System::nanoTime) : reserved.keyScan;
-        operators = new Operators(connections, setAside);
+        operators = new TaskQueries(connections, setAside);
     }
 
     @Override
@@ -241,7 +241,7 @@ public final class JdbcTaskStore implements TaskStore, ReservedAccess, Initializ
         if (key.indexOf('\0') >= 0 || task.indexOf('\0') >= 0) {
             return Optional.empty();
         }
-        TaskKey wanted = new TaskKey(task, key);
+        IdempotencyKey wanted = new IdempotencyKey(task, key);
         List<String> owners = connections.once(statements -> statements.query(
                 statements.sql().ownerOf,
                 parameters -> wanted.bind(parameters, statements.sql().database),
@@ -361,7 +361,7 @@ public final class JdbcTaskStore implements TaskStore, ReservedAccess, Initializ
     }
 
     /** Loads the tasks whose ids and payload sizes the statement selects, up to {@link #BATCH_BYTES}. */
-    private List<TaskRecord> batch(Function<Sql, String> statement) {
+    private List<TaskRecord> batch(Function<TaskTables, String> statement) {
         record Sized(String id, long bytes) {}
         return readable(connections.once(statements -> {
             List<String> ids = new ArrayList<>();
@@ -384,7 +384,7 @@ public final class JdbcTaskStore implements TaskStore, ReservedAccess, Initializ
         return rows.tasks();
     }
 
-    private List<String> names(Function<Sql, String> statement) {
+    private List<String> names(Function<TaskTables, String> statement) {
         return connections.once(statements -> statements.query(
                 statement.apply(statements.sql()), Statements.Binder.NOTHING, row -> OneLine.of(row.getString(1))));
     }

@@ -14,10 +14,10 @@ import org.hatask.internal.jdbc.Database;
 final class Statements {
 
     private final Connection connection;
-    private final Sql sql;
+    private final TaskTables sql;
     private final int timeoutSeconds;
 
-    Statements(Connection connection, Sql sql, int timeoutSeconds) {
+    Statements(Connection connection, TaskTables sql, int timeoutSeconds) {
         this.connection = connection;
         this.sql = sql;
         this.timeoutSeconds = timeoutSeconds;
@@ -27,7 +27,7 @@ final class Statements {
         return connection;
     }
 
-    Sql sql() {
+    TaskTables sql() {
         return sql;
     }
 

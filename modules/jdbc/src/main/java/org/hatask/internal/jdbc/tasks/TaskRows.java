@@ -37,7 +37,7 @@ final class TaskRows {
     /** A row that was found unreadable just now. */
     record Unreadable(String id, long version, String task, String state, String why) {}
 
-    /** Runs the statement, which selects all columns in the order of {@link Sql}. */
+    /** Runs the statement, which selects all columns in the order of {@link TaskTables}. */
     static TaskRows of(Statements statements, String statement, Statements.Binder binder) throws SQLException {
         TaskRows rows = new TaskRows();
         statements.query(statement, binder, row -> rows.add(row, true, statements.sql().sealed));
@@ -69,7 +69,7 @@ final class TaskRows {
 
     private static TaskRows find(Statements statements, Collection<String> ids, boolean payloads) throws SQLException {
         TaskRows rows = new TaskRows();
-        for (List<String> some : Lists.parts(ids.stream().distinct().toList(), Sql.MAX_LIST)) {
+        for (List<String> some : Lists.parts(ids.stream().distinct().toList(), TaskTables.MAX_LIST)) {
             List<String> padded = Lists.padded(some);
             String statement = statements.sql().find(padded.size(), payloads);
             Statements.Binder binder = parameters -> parameters.texts(padded).texts(padded);
@@ -183,14 +183,14 @@ final class TaskRows {
         return row.wasNull() ? null : Instant.ofEpochMilli(millis);
     }
 
-    /** Sets the parameters of {@link Sql#insert}. */
+    /** Sets the parameters of {@link TaskTables#insert}. */
     static void bindInsert(Parameters parameters, TaskRecord task) throws SQLException {
         for (Column column : Column.ALL) {
             column.bind(parameters, task);
         }
     }
 
-    /** Sets the parameters of {@link Sql#insertAll}. */
+    /** Sets the parameters of {@link TaskTables#insertAll}. */
     static void bindInserts(Parameters parameters, List<TaskRecord> tasks, Set<String> varying) throws SQLException {
         for (Column column : Column.ALL) {
             if (varying.contains(column.name())) {
@@ -201,7 +201,7 @@ final class TaskRows {
         }
     }
 
-    /** Sets the parameters of {@link Sql#update}. */
+    /** Sets the parameters of {@link TaskTables#update}. */
     static void bindUpdate(Parameters parameters, TaskRecord task) throws SQLException {
         for (Column column : Column.CHANGING) {
             column.bind(parameters, task);
@@ -209,7 +209,7 @@ final class TaskRows {
         parameters.text(task.id()).number(task.version());
     }
 
-    /** Sets the parameters of {@link Sql#updateAll}. */
+    /** Sets the parameters of {@link TaskTables#updateAll}. */
     static void bindUpdates(Parameters parameters, List<TaskRecord> tasks) throws SQLException {
         parameters
                 .array(Column.Kind.TEXT, tasks.stream().map(TaskRecord::id))

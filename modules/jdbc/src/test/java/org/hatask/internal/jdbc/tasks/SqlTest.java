@@ -29,7 +29,7 @@ class SqlTest {
     })
     void databasesThatCanDoIt(String product, String version, int major, int minor, Database database)
             throws Exception {
-        assertThat(Sql.of(connection(product, version, major, minor), SETTINGS, Duration.ZERO).database)
+        assertThat(TaskTables.of(connection(product, version, major, minor), SETTINGS, Duration.ZERO).database)
                 .isEqualTo(database);
     }
 
@@ -45,7 +45,7 @@ class SqlTest {
     })
     void databasesThatCannotAreNamed(String product, String version, int major, int minor) {
         assertThatExceptionOfType(TaskTablesException.class)
-                .isThrownBy(() -> Sql.of(connection(product, version, major, minor), SETTINGS, Duration.ZERO))
+                .isThrownBy(() -> TaskTables.of(connection(product, version, major, minor), SETTINGS, Duration.ZERO))
                 .withMessageContaining("ledger")
                 .withMessageContaining(product + " " + version)
                 .withMessageContaining("PostgreSQL from 12");

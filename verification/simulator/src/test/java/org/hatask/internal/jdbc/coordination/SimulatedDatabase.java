@@ -68,11 +68,11 @@ public final class SimulatedDatabase implements SimulatedStore, Tables {
     // ---- the tables
 
     @Override
-    public Optional<Glance> glance() {
+    public Optional<VersionProbe> probeVersion() {
         Contents current = contents;
         return current == null
                 ? Optional.empty()
-                : Optional.of(new Glance(
+                : Optional.of(new VersionProbe(
                         current.revision(),
                         signedAt,
                         now(),
@@ -117,7 +117,7 @@ public final class SimulatedDatabase implements SimulatedStore, Tables {
     }
 
     @Override
-    public boolean sign(long revision, long session) {
+    public boolean heartbeat(long revision, long session) {
         boolean done = isAt(revision) && expiries.containsKey(session);
         if (done) {
             signedAt = now();
@@ -202,7 +202,7 @@ public final class SimulatedDatabase implements SimulatedStore, Tables {
     }
 
     /** Of one process. Its requests wait for each other, as their thread does; one that was given up may arrive all the same. */
-    private final class Pool implements SimulatedWay, Line {
+    private final class Pool implements SimulatedWay, SqlExecutor {
 
         private final SimulatedProcess process;
         private final JdbcStore store;
@@ -223,7 +223,7 @@ public final class SimulatedDatabase implements SimulatedStore, Tables {
         }
 
         @Override
-        public <T> CompletableFuture<T> ask(Question<T> question) {
+        public <T> CompletableFuture<T> execute(Question<T> question) {
             CompletableFuture<T> answer = new CompletableFuture<>();
             waiting.add(() -> carryOut(question, answer));
             next();

@@ -11,23 +11,23 @@ import org.hatask.internal.jdbc.Database;
 import org.jspecify.annotations.Nullable;
 
 /** An idempotency key with the name of its task. Ordered, since who locks several of them must do so in one order. */
-record TaskKey(String task, String key) implements Comparable<TaskKey> {
+record IdempotencyKey(String task, String key) implements Comparable<IdempotencyKey> {
 
-    private static final Comparator<TaskKey> ORDER =
-            Comparator.comparing(TaskKey::task).thenComparing(TaskKey::key);
+    private static final Comparator<IdempotencyKey> ORDER =
+            Comparator.comparing(IdempotencyKey::task).thenComparing(IdempotencyKey::key);
 
-    static Optional<TaskKey> of(TaskRecord task) {
+    static Optional<IdempotencyKey> of(TaskRecord task) {
         return of(task.task(), task.key());
     }
 
-    static Optional<TaskKey> of(String task, @Nullable String key) {
-        return key == null ? Optional.empty() : Optional.of(new TaskKey(task, key));
+    static Optional<IdempotencyKey> of(String task, @Nullable String key) {
+        return key == null ? Optional.empty() : Optional.of(new IdempotencyKey(task, key));
     }
 
     /** From a row of name and key. */
-    static TaskKey read(ResultSet row, Database database) throws SQLException {
+    static IdempotencyKey read(ResultSet row, Database database) throws SQLException {
         String key = isBytes(database) ? new String(row.getBytes(2), StandardCharsets.UTF_8) : row.getString(2);
-        return new TaskKey(row.getString(1), key);
+        return new IdempotencyKey(row.getString(1), key);
     }
 
     Parameters bind(Parameters parameters, Database database) throws SQLException {
@@ -39,14 +39,14 @@ record TaskKey(String task, String key) implements Comparable<TaskKey> {
         return database == Database.MYSQL;
     }
 
-    static void bindAll(Parameters parameters, Database database, List<TaskKey> keys) throws SQLException {
-        for (TaskKey key : keys) {
+    static void bindAll(Parameters parameters, Database database, List<IdempotencyKey> keys) throws SQLException {
+        for (IdempotencyKey key : keys) {
             key.bind(parameters, database);
         }
     }
 
     @Override
-    public int compareTo(TaskKey other) {
+    public int compareTo(IdempotencyKey other) {
         return ORDER.compare(this, other);
     }
 }

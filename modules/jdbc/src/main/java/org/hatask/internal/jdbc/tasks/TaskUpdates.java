@@ -15,13 +15,13 @@ import org.hatask.TaskStoreException;
 import org.hatask.internal.durable.TaskRecord;
 
 /** Puts records in the place of those that they were made from, many in one batch. */
-final class Changes {
+final class TaskUpdates {
 
     private final Connections connections;
-    private final History history;
-    private final SetAside setAside;
+    private final TaskHistory history;
+    private final CorruptRowQuarantine setAside;
 
-    Changes(Connections connections, History history, SetAside setAside) {
+    TaskUpdates(Connections connections, TaskHistory history, CorruptRowQuarantine setAside) {
         this.connections = connections;
         this.history = history;
         this.setAside = setAside;
@@ -150,7 +150,7 @@ final class Changes {
 
     private static Map<String, Long> lock(Statements statements, List<String> ids) throws SQLException {
         Map<String, Long> versions = new HashMap<>();
-        for (List<String> some : Lists.parts(ids, Sql.MAX_LIST)) {
+        for (List<String> some : Lists.parts(ids, TaskTables.MAX_LIST)) {
             List<String> padded = Lists.padded(some);
             statements.query(
                     statements.sql().lockVersions(padded.size()),

@@ -22,7 +22,7 @@ import org.hatask.internal.jdbc.Database;
  * <p>Every statement that finds rows is restricted to the cluster. Statements that change a row by its id are not: ids are unique
  * across clusters, and the id comes from a restricted statement.
  */
-final class Sql {
+final class TaskTables {
 
     /** Most values that a list in a statement has. */
     static final int MAX_LIST = 512;
@@ -128,7 +128,7 @@ final class Sql {
     private final String ours;
 
     /** @throws TaskTablesException when the database cannot do what the store needs */
-    static Sql of(Connection connection, JdbcStoreSettings settings, Duration clockOffset) throws SQLException {
+    static TaskTables of(Connection connection, JdbcStoreSettings settings, Duration clockOffset) throws SQLException {
         DatabaseMetaData data = connection.getMetaData();
         String product = data.getDatabaseProductName();
         // MariaDB announces itself as "5.5.5-10.11.6-MariaDB", and MySQL's driver reports that as version 5.5.
@@ -153,10 +153,11 @@ final class Sql {
                     "Use PostgreSQL from 12, MariaDB from 10.6, MySQL from 8.0 or H2 from 2.2 on, or another ha.task-store.type.",
                     null);
         }
-        return new Sql(found, settings.table(), settings.cluster(), new SealedColumns(settings), clockOffset);
+        return new TaskTables(found, settings.table(), settings.cluster(), new SealedColumns(settings), clockOffset);
     }
 
-    private Sql(Database database, String table, String clusterName, SealedColumns sealed, Duration clockOffset) {
+    private TaskTables(
+            Database database, String table, String clusterName, SealedColumns sealed, Duration clockOffset) {
         this.sealed = sealed;
         this.clockOffset = clockOffset;
         time = clockOffset.isZero() ? database.now() : "(" + database.now() + " + " + clockOffset.toMillis() + ")";

@@ -4,10 +4,10 @@ import java.sql.SQLException;
 import java.util.concurrent.CompletableFuture;
 
 /** The way to the database. */
-interface Line {
+interface SqlExecutor {
 
     /** Has one statement carried out, after all before it; the future fails when nobody knows whether it was. */
-    <T> CompletableFuture<T> ask(Question<T> question);
+    <T> CompletableFuture<T> execute(Question<T> question);
 
     /** One call of one method. */
     interface Question<T> {

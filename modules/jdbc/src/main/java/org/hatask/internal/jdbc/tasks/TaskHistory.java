@@ -8,7 +8,7 @@ import org.hatask.TaskStoreException;
 import org.hatask.internal.durable.TaskRecord;
 
 /** Moves tasks that have ended out of the way, back when somebody retries them, and deletes them in the end. */
-final class History {
+final class TaskHistory {
 
     /** Rows of one transaction: enough to be cheap, and few enough to be short. */
     private static final int AT_ONCE = 100;
@@ -16,9 +16,9 @@ final class History {
     private static final int MOST_ROUNDS = 20;
 
     private final Connections connections;
-    private final SetAside setAside;
+    private final CorruptRowQuarantine setAside;
 
-    History(Connections connections, SetAside setAside) {
+    TaskHistory(Connections connections, CorruptRowQuarantine setAside) {
         this.connections = connections;
         this.setAside = setAside;
     }
@@ -27,11 +27,11 @@ final class History {
     boolean moveEnded() {
         for (int round = 0; round < MOST_ROUNDS; round++) {
             try {
-                if (connections.transaction(History::moveSome) < AT_ONCE) {
+                if (connections.transaction(TaskHistory::moveSome) < AT_ONCE) {
                     return false;
                 }
             } catch (TaskStoreException e) {
-                setAside.markDuplicates(() -> connections.transaction(History::lockEnded), e);
+                setAside.markDuplicates(() -> connections.transaction(TaskHistory::lockEnded), e);
             }
         }
         return true;
@@ -43,7 +43,7 @@ final class History {
     }
 
     private static int moveSome(Statements statements) throws SQLException {
-        Sql sql = statements.sql();
+        TaskTables sql = statements.sql();
         if (sql.database.returnsWhatItChanged()) {
             return statements.update(sql.moveAndCount(), parameters -> parameters.number(AT_ONCE));
         }
@@ -51,7 +51,7 @@ final class History {
         if (!ids.isEmpty()) {
             List<String> padded = Lists.padded(ids);
             statements.update(sql.copyToHistory(padded.size()), parameters -> parameters.texts(padded));
-            statements.batch(Sql.delete(sql.tasks), ids, Parameters::text);
+            statements.batch(TaskTables.delete(sql.tasks), ids, Parameters::text);
         }
         return ids.size();
     }
@@ -87,25 +87,25 @@ final class History {
         return pruned;
     }
 
-    private record Ended(String id, Optional<TaskKey> key) {}
+    private record Ended(String id, Optional<IdempotencyKey> key) {}
 
     private static int pruneSome(Statements statements, boolean moved, Instant endedBefore, int atMost)
             throws SQLException {
-        Sql sql = statements.sql();
+        TaskTables sql = statements.sql();
         List<Ended> old = statements.query(
                 sql.endedBefore(moved),
                 parameters -> parameters.time(endedBefore).number(atMost),
-                row -> new Ended(row.getString(1), TaskKey.of(row.getString(2), row.getString(3))));
+                row -> new Ended(row.getString(1), IdempotencyKey.of(row.getString(2), row.getString(3))));
         if (old.isEmpty()) {
             return 0;
         }
-        List<TaskKey> keys =
+        List<IdempotencyKey> keys =
                 old.stream().flatMap(ended -> ended.key().stream()).sorted().toList();
         if (!keys.isEmpty()) {
             statements.batch(sql.planned(sql.deleteKey), keys, (parameters, key) -> key.bind(parameters, sql.database));
         }
         statements.batch(
-                sql.planned(Sql.delete(moved ? sql.history : sql.tasks)),
+                sql.planned(TaskTables.delete(moved ? sql.history : sql.tasks)),
                 old,
                 (parameters, ended) -> parameters.text(ended.id()));
         return old.size();

@@ -16,14 +16,14 @@ import org.slf4j.LoggerFactory;
  * Marks rows that cannot be read, so that nobody looks at them again but who has mended them, and logs each once in the whole
  * cluster: whoever marks it does.
  */
-final class SetAside {
+final class CorruptRowQuarantine {
 
-    private static final Logger log = LoggerFactory.getLogger(SetAside.class);
+    private static final Logger log = LoggerFactory.getLogger(CorruptRowQuarantine.class);
 
     private final Connections connections;
     private final JdbcStoreSettings settings;
 
-    SetAside(Connections connections, JdbcStoreSettings settings) {
+    CorruptRowQuarantine(Connections connections, JdbcStoreSettings settings) {
         this.connections = connections;
         this.settings = settings;
     }
@@ -57,7 +57,7 @@ final class SetAside {
             throw failure;
         }
         List<TaskRows.Unreadable> rows = new ArrayList<>();
-        for (List<String> some : Lists.parts(ids.get(), Sql.MAX_LIST)) {
+        for (List<String> some : Lists.parts(ids.get(), TaskTables.MAX_LIST)) {
             rows.addAll(connections.once(statements -> statements.query(
                     statements.sql().duplicates(some.size()),
                     parameters -> parameters.texts(some),
@@ -82,7 +82,7 @@ final class SetAside {
         int marked = connections.transaction(statements -> {
             int hit = 0;
             for (String table : List.of(statements.sql().tasks, statements.sql().history)) {
-                hit += statements.update(Sql.setState(table), parameters -> parameters
+                hit += statements.update(TaskTables.setState(table), parameters -> parameters
                         .text(state)
                         .text(row.id())
                         .number(row.version())

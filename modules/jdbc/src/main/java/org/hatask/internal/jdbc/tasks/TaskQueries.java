@@ -31,9 +31,9 @@ import org.slf4j.event.Level;
  * Runs the queries and commands of operators. A query finds the task names by skipping through an index and then reads a limited
  * number of index entries for each name, so its cost follows the number of names and not the number of tasks.
  */
-final class Operators {
+final class TaskQueries {
 
-    private static final Logger log = LoggerFactory.getLogger(Operators.class);
+    private static final Logger log = LoggerFactory.getLogger(TaskQueries.class);
 
     /** Limits the work for a list in a table whose rows this node has no key for. */
     private static final int MAX_SKIPPED = 1000;
@@ -45,9 +45,9 @@ final class Operators {
             .reversed();
 
     private final Connections connections;
-    private final SetAside setAside;
+    private final CorruptRowQuarantine setAside;
 
-    Operators(Connections connections, SetAside setAside) {
+    TaskQueries(Connections connections, CorruptRowQuarantine setAside) {
         this.connections = connections;
         this.setAside = setAside;
     }
@@ -91,7 +91,7 @@ final class Operators {
 
     private @Nullable Duration oldestDue() {
         return queues().stream()
-                .flatMap(queue -> number(Sql::oldestDue, queue).stream())
+                .flatMap(queue -> number(TaskTables::oldestDue, queue).stream())
                 .max(Comparator.naturalOrder())
                 .map(Duration::ofMillis)
                 .orElse(null);
@@ -102,12 +102,12 @@ final class Operators {
                 .map(queue -> new WaitingTasks(
                         queue.task(),
                         queue.signature(),
-                        number(Sql::queueLength, queue).orElse(0L)))
+                        number(TaskTables::queueLength, queue).orElse(0L)))
                 .filter(waiting -> waiting.count() > 0)
                 .toList();
     }
 
-    private Optional<Long> number(Function<Sql, String> statement, Queue queue) {
+    private Optional<Long> number(Function<TaskTables, String> statement, Queue queue) {
         return connections
                 .once(statements -> statements.query(
                         statement.apply(statements.sql()),
@@ -121,12 +121,12 @@ final class Operators {
 
     private List<Queue> queues() {
         List<Queue> queues = new ArrayList<>();
-        Optional<Queue> next = nextQueue(false, parameters -> Sql.bindNameAfter(parameters, ""));
+        Optional<Queue> next = nextQueue(false, parameters -> TaskTables.bindNameAfter(parameters, ""));
         while (next.isPresent()) {
             Queue queue = next.get();
             queues.add(queue);
             next = nextQueue(true, parameters -> parameters.text(queue.task()).number(queue.hash() + 1))
-                    .or(() -> nextQueue(false, parameters -> Sql.bindNameAfter(parameters, queue.task())));
+                    .or(() -> nextQueue(false, parameters -> TaskTables.bindNameAfter(parameters, queue.task())));
         }
         return queues;
     }
@@ -154,7 +154,8 @@ final class Operators {
         return connections
                 .once(statements -> statements.query(
                         statements.sql().nextName(),
-                        parameters -> Sql.bindNameAfter(Sql.bindNameAfter(parameters, previous), previous),
+                        parameters ->
+                                TaskTables.bindNameAfter(TaskTables.bindNameAfter(parameters, previous), previous),
                         row -> row.getString(1)))
                 .stream()
                 .findFirst();
@@ -176,7 +177,7 @@ final class Operators {
     private List<FailedRun> failedRunsAfter(String name, int atMost) {
         return connections.once(statements -> statements.query(
                 statements.sql().failedRuns(atMost),
-                parameters -> Sql.bindNameAfter(Sql.bindNameAfter(parameters, name), name),
+                parameters -> TaskTables.bindNameAfter(TaskTables.bindNameAfter(parameters, name), name),
                 // The age of a time long before 1970 would overflow in milliseconds.
                 row -> new FailedRun(
                         row.getString(1), row.getString(2), Instant.ofEpochMilli(Math.max(0, row.getLong(3))))));
