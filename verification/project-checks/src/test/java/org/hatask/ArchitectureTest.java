@@ -12,181 +12,101 @@ import com.tngtech.archunit.core.importer.Location;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
+import java.util.List;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 
-/** The arrows between the packages, and which of them knows which library. */
+/** Checks the rules that the Maven modules cannot enforce: the order of packages in a module, and the use of optional libraries. */
 @AnalyzeClasses(packages = "org.hatask", importOptions = ArchitectureTest.Published.class)
 class ArchitectureTest {
 
-    /** Neither tests nor their tools. */
+    private static final String INTERNAL = "org.hatask.internal.";
+
+    /** Leaves out tests and test support. */
     static final class Published implements ImportOption {
 
         @Override
         public boolean includes(Location location) {
-            return Predefined.DO_NOT_INCLUDE_TESTS.includes(location) && !location.contains("/test-tools/");
+            return Predefined.DO_NOT_INCLUDE_TESTS.includes(location) && !location.contains("/test-support/");
         }
     }
 
     @ArchTest
-    static final ArchRule packagesDependDownwards = layeredArchitecture()
+    static final ArchRule packagesHaveNoCycles =
+            slices().matching(INTERNAL + "(*)..").should().beFreeOfCycles();
+
+    @ArchTest
+    static final ArchRule packagesOfTheCoreDependInOneDirection = layeredArchitecture()
             .consideringOnlyDependenciesInLayers()
-            .layer("autoconfigure")
-            .definedBy("org.hatask.internal.autoconfigure")
-            .layer("generation")
-            .definedBy("org.hatask.internal.boot4")
-            .layer("actuate")
-            .definedBy("org.hatask.internal.actuator")
-            .layer("metrics")
-            .definedBy("org.hatask.internal.metrics")
-            .layer("tracing")
-            .definedBy("org.hatask.internal.tracing")
-            .layer("console")
-            .definedBy("org.hatask.internal.console")
-            .layer("durable")
-            .definedBy("org.hatask.internal.durable..")
             .layer("lifecycle")
-            .definedBy("org.hatask.internal.lifecycle")
+            .definedBy(INTERNAL + "lifecycle")
             .layer("dispatch")
-            .definedBy("org.hatask.internal.dispatch")
+            .definedBy(INTERNAL + "dispatch")
             .layer("link")
-            .definedBy("org.hatask.internal.link")
+            .definedBy(INTERNAL + "link")
             .layer("failure")
-            .definedBy("org.hatask.internal.failure")
+            .definedBy(INTERNAL + "failure")
             .layer("execute")
-            .definedBy("org.hatask.internal.execute..")
-            .layer("zookeeper")
-            .definedBy("org.hatask.internal.zookeeper")
-            .layer("coordination")
-            .definedBy("org.hatask.internal.coordination..")
+            .definedBy(INTERNAL + "execute")
+            .layer("tracing")
+            .definedBy(INTERNAL + "tracing")
             .layer("standby")
-            .definedBy("org.hatask.internal.standby")
-            .layer("fence")
-            .definedBy("org.hatask.internal.jdbc.fence")
-            .layer("jdbc")
-            .definedBy("org.hatask.internal.jdbc")
-            .layer("cluster")
-            .definedBy("org.hatask.internal.cluster")
-            .layer("supervision")
-            .definedBy("org.hatask.internal.supervision")
-            .layer("public")
-            .definedBy("org.hatask")
-            .whereLayer("supervision")
-            .mayNotAccessAnyLayer()
-            .whereLayer("generation")
-            .mayNotBeAccessedByAnyLayer()
-            .whereLayer("autoconfigure")
-            .mayOnlyBeAccessedByLayers("generation")
-            .whereLayer("actuate")
-            .mayOnlyBeAccessedByLayers("autoconfigure", "generation")
-            .whereLayer("metrics")
-            .mayOnlyBeAccessedByLayers("autoconfigure")
-            .whereLayer("tracing")
-            .mayOnlyBeAccessedByLayers("autoconfigure")
-            .whereLayer("console")
-            .mayOnlyBeAccessedByLayers("autoconfigure")
-            .whereLayer("durable")
-            .mayOnlyBeAccessedByLayers("autoconfigure", "actuate", "metrics")
+            .definedBy(INTERNAL + "standby")
             .whereLayer("lifecycle")
-            .mayOnlyBeAccessedByLayers("autoconfigure", "durable")
+            .mayOnlyAccessLayers("link", "failure", "execute")
             .whereLayer("dispatch")
-            .mayOnlyBeAccessedByLayers("autoconfigure", "actuate", "metrics", "durable")
+            .mayOnlyAccessLayers("link", "failure", "execute")
             .whereLayer("link")
-            .mayOnlyBeAccessedByLayers("autoconfigure", "actuate", "metrics", "lifecycle", "dispatch")
+            .mayOnlyAccessLayers("failure", "execute")
             .whereLayer("failure")
-            .mayOnlyBeAccessedByLayers(
-                    "autoconfigure", "actuate", "metrics", "durable", "lifecycle", "dispatch", "link")
+            .mayOnlyAccessLayers("execute")
+            .whereLayer("tracing")
+            .mayOnlyAccessLayers("execute")
             .whereLayer("execute")
-            .mayOnlyBeAccessedByLayers(
-                    "autoconfigure",
-                    "actuate",
-                    "metrics",
-                    "tracing",
-                    "durable",
-                    "lifecycle",
-                    "dispatch",
-                    "link",
-                    "failure")
-            .whereLayer("zookeeper")
-            .mayOnlyBeAccessedByLayers("autoconfigure", "durable")
-            .whereLayer("coordination")
-            .mayOnlyBeAccessedByLayers("autoconfigure", "lifecycle", "zookeeper")
+            .mayNotAccessAnyLayer()
             .whereLayer("standby")
-            .mayOnlyBeAccessedByLayers("autoconfigure", "actuate")
-            .whereLayer("fence")
-            .mayOnlyBeAccessedByLayers("autoconfigure")
-            .whereLayer("jdbc")
-            .mayOnlyBeAccessedByLayers("autoconfigure", "durable", "coordination", "fence");
+            .mayNotAccessAnyLayer();
+
+    /** Other packages use the interfaces in the package {@code cluster}. */
+    @ArchTest
+    static final ArchRule onlyStoresAndTheLifecycleUseTheElectionCode = onlyUsedBy(
+            List.of("coordination..", "lifecycle", "jdbc.coordination", "zookeeper", "autoconfigure"),
+            INTERNAL + "coordination..");
 
     @ArchTest
-    static final ArchRule thereAreNoCircles =
-            slices().matching("org.hatask.(*)..").should().beFreeOfCycles();
+    static final ArchRule onlyTheZooKeeperModuleUsesZooKeeper =
+            onlyUsedBy(List.of("zookeeper.."), "org.apache.zookeeper..", "org.apache.curator..");
 
     @ArchTest
-    static final ArchRule onlyTwoPackagesKnowZooKeeper = noClasses()
+    static final ArchRule onlyTheJdbcModuleUsesSpringJdbc = onlyUsedBy(List.of("jdbc.."), "org.springframework.jdbc..");
+
+    @ArchTest
+    static final ArchRule onlyTheJdbcModuleAndSubmissionsUseSpringTransactions = noClasses()
             .that()
-            .resideOutsideOfPackages("org.hatask.internal.zookeeper", "org.hatask.internal.zookeeper.tasks")
-            .should()
-            .dependOnClassesThat()
-            .resideInAnyPackage("org.apache.zookeeper..", "org.apache.curator..");
-
-    @ArchTest
-    static final ArchRule ofTheTaskManagerOnlyItsStoreKnowsOurZooKeeper = noClasses()
-            .that()
-            .resideInAnyPackage("org.hatask.internal.durable", "org.hatask.internal.jdbc.tasks")
-            .should()
-            .dependOnClassesThat()
-            .resideInAnyPackage("org.hatask.internal.zookeeper", "org.hatask.internal.zookeeper.tasks");
-
-    @ArchTest
-    static final ArchRule onlyFenceAndStoreKnowJdbc = noClasses()
-            .that()
-            .resideOutsideOfPackages("org.hatask.internal.jdbc.fence", "org.hatask.internal.jdbc.tasks")
-            // Knows whether there is a transaction, and when it ends, where the application has any.
+            .resideOutsideOfPackage(INTERNAL + "jdbc..")
             .and()
-            .haveNameNotMatching("org\\.hatask\\.durable\\.Transaction(Scope|Observer)(\\$.*)?")
+            .haveNameNotMatching(".*\\.durable\\.Transaction(Scope|Observer)(\\$.*)?")
             .should()
             .dependOnClassesThat()
-            .resideInAnyPackage("org.springframework.jdbc..", "org.springframework.transaction..");
+            .resideInAPackage("org.springframework.transaction..");
 
     @ArchTest
-    static final ArchRule onlyMetricsAndTracingKnowMicrometer = noClasses()
-            .that()
-            .resideOutsideOfPackages(
-                    "org.hatask.internal.autoconfigure", "org.hatask.internal.metrics", "org.hatask.internal.tracing")
-            .should()
-            .dependOnClassesThat()
-            .resideInAPackage("io.micrometer..");
+    static final ArchRule onlyMetricsAndTracingUseMicrometer =
+            onlyUsedBy(List.of("autoconfigure", "metrics", "tracing"), "io.micrometer..");
 
     @ArchTest
-    static final ArchRule onlyTheConsoleKnowsSpringSecurity = noClasses()
-            .that()
-            .resideOutsideOfPackage("org.hatask.internal.console")
-            .should()
-            .dependOnClassesThat()
-            .resideInAPackage("org.springframework.security..");
+    static final ArchRule onlyTheConsoleUsesSpringSecurity =
+            onlyUsedBy(List.of("console"), "org.springframework.security..");
 
     @ArchTest
-    static final ArchRule onlyTheAutoConfigurationKnowsBoot = noClasses()
+    static final ArchRule onlyTheAutoConfigurationHasConfigurationClasses = noClasses()
             .that()
-            .resideOutsideOfPackages(
-                    "org.hatask.internal.autoconfigure",
-                    "org.hatask.internal.actuator",
-                    "org.hatask.internal.boot4",
-                    "org.hatask.test")
-            .should()
-            .dependOnClassesThat()
-            .resideInAPackage("org.springframework.boot..");
-
-    @ArchTest
-    static final ArchRule onlyTheAutoConfigurationConfigures = noClasses()
-            .that()
-            .resideOutsideOfPackages("org.hatask.internal.autoconfigure", "org.hatask.internal.boot4")
+            .resideOutsideOfPackages(INTERNAL + "autoconfigure", INTERNAL + "boot4")
             .should()
             .beAnnotatedWith("org.springframework.context.annotation.Configuration");
 
     @ArchTest
-    static final ArchRule whatUsersImportKnowsNothingBelow = classes()
+    static final ArchRule theApiUsesOnlyTheJdkAndAnnotations = classes()
             .that()
             .resideInAPackage("org.hatask")
             .should()
@@ -197,7 +117,7 @@ class ArchitectureTest {
     @ArchTest
     static final ArchRule everySchedulerIsGuarded = noClasses()
             .that()
-            .resideOutsideOfPackage("org.hatask.internal.supervision")
+            .resideOutsideOfPackage(INTERNAL + "supervision")
             .should()
             .callCodeUnitWhere(describe(
                     "creates an unguarded scheduler",
@@ -207,5 +127,15 @@ class ArchitectureTest {
                                     && call.getName().equals("<init>")));
 
     @ArchTest
-    static final ArchRule nobodySleeps = noClasses().should().callMethod(Thread.class, "sleep", long.class);
+    static final ArchRule noClassSleeps = noClasses().should().callMethod(Thread.class, "sleep", long.class);
+
+    /** Allows only the given internal packages to depend on the packages {@code used}. */
+    private static ArchRule onlyUsedBy(List<String> users, String... used) {
+        return noClasses()
+                .that()
+                .resideOutsideOfPackages(users.stream().map(INTERNAL::concat).toArray(String[]::new))
+                .should()
+                .dependOnClassesThat()
+                .resideInAnyPackage(used);
+    }
 }

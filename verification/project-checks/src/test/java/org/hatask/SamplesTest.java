@@ -200,6 +200,7 @@ class SamplesTest {
     void everyDocumentIsWellFormedAndOurArtifactsInItExist() throws Exception {
         Element parent = xml(Files.readString(ROOT.resolve("pom.xml")));
         String version = child(parent, "version");
+        String bom = Files.readString(ROOT.resolve("modules/bom/pom.xml"));
         List<Sample> samples = Documentation.samples("xml");
         for (Sample sample : samples) {
             NodeList dependencies =
@@ -208,7 +209,7 @@ class SamplesTest {
                 Element dependency = (Element) dependencies.item(i);
                 if (child(dependency, "groupId").equals("org.hatask")
                         && (!child(dependency, "version").equals(version)
-                                || !Files.exists(ROOT.resolve(child(dependency, "artifactId") + "/pom.xml")))) {
+                                || !bom.contains("<artifactId>" + child(dependency, "artifactId") + "</artifactId>"))) {
                     mistakes.add(sample + ": there is no " + child(dependency, "artifactId") + " of this version");
                 }
             }
@@ -297,9 +298,7 @@ class SamplesTest {
         }
         String json = command.substring(data + 4, command.lastIndexOf('\''));
         JSON.readTree(json);
-        String sources = sources(
-                "ha-engine/src/main/java/org/hatask/cluster",
-                "ha-spring-boot-autoconfigure/src/main/java/org/hatask/actuate");
+        String sources = sources("modules/coordination/src/main/java", "modules/actuator/src/main/java");
         for (String action : all(ACTION, json)) {
             if (!Pattern.compile("\\b" + action + "\\b", Pattern.CASE_INSENSITIVE)
                     .matcher(sources)
@@ -316,7 +315,9 @@ class SamplesTest {
         if (!Files.isExecutable(script)) {
             return "there is no such tool";
         }
-        String sources = sources(ROOT.relativize(script.getParent()) + "/src/main/java");
+        String module = ROOT.relativize(script.getParent()).toString();
+        // The script of the sample starts a tool that is not part of the application.
+        String sources = sources(module.replace("sample-app", "verification/sample-cluster") + "/src/main/java");
         for (String word : List.of(words).subList(1, words.length)) {
             for (String name : word.replaceFirst("^--", "").split("[=,]")) {
                 Pattern constant =
