@@ -14,10 +14,14 @@ import org.hatask.TaskState;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.execute.TaskRegistry;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Finds durable tasks and scheduled runs that take unusually long. They have no default timeout, so this is how a hanging one is noticed.
- * Every node checks the runs of the whole cluster. One thread calls {@link #check}; any thread may read the result.
+ * Every node checks the runs of the whole cluster: in each round one page of the running tasks, continuing after the previous page, and
+ * the long runs that it has already found.
+ *
+ * <p>One thread calls {@link #check}; any thread may read the result.
  */
 public final class LongRuns {
 
@@ -31,6 +35,12 @@ public final class LongRuns {
     private final TaskRegistry registry;
     private final Supplier<List<TaskExecutor.Running>> unstored;
     private volatile List<LongRun> found = List.of();
+
+    /** The end of the previous page; null if that was the last page. */
+    private TaskQuery.@Nullable Position after;
+
+    /** The ids of the long runs that were found in the store. */
+    private List<String> foundIds = List.of();
 
     /**
      * The oldest run of a task that takes unusually long.
@@ -55,7 +65,7 @@ public final class LongRuns {
         Instant now = store.now();
         List<LongRun> runs = new ArrayList<>();
         Map<String, List<TaskRecord>> finished = new HashMap<>();
-        for (TaskRecord run : store.list(new TaskQuery(null, Set.of(TaskState.RUNNING), null, TaskQuery.MAX))) {
+        for (TaskRecord run : nextRuns()) {
             registry.find(run.task()).ifPresent(task -> {
                 Supplier<List<TaskRecord>> history = () -> run.recurrence() != null
                         ? List.of(run)
@@ -68,17 +78,33 @@ public final class LongRuns {
                 runs.add(new LongRun(run.task(), run.id(), String.valueOf(run.lastNode()), run.startedAt(), expected));
             });
         }
+        foundIds = oldestLongRuns(runs, now).stream().map(LongRun::id).toList();
         for (TaskExecutor.Running run : unstored.get()) {
             registry.find(run.task())
                     .ifPresent(task -> runs.add(new LongRun(
                             run.task(), run.taskId(), nodeId, now.minus(run.age()), expected(task, List.of()))));
         }
+        found = oldestLongRuns(runs, now);
+    }
+
+    private List<TaskRecord> nextRuns() {
+        List<TaskRecord> runs =
+                new ArrayList<>(store.list(new TaskQuery(null, Set.of(TaskState.RUNNING), after, TaskQuery.MAX)));
+        after = runs.size() < TaskQuery.MAX ? null : TaskQuery.Position.of(runs.get(runs.size() - 1));
+        if (!foundIds.isEmpty()) {
+            runs.addAll(store.summaries(foundIds));
+            runs.removeIf(run -> run.state() != TaskState.RUNNING);
+        }
+        return runs;
+    }
+
+    private static List<LongRun> oldestLongRuns(List<LongRun> runs, Instant now) {
         Map<String, LongRun> oldest = new TreeMap<>();
         runs.stream()
                 .filter(run -> run.startedAt().plus(run.expected()).isBefore(now))
                 .forEach(run ->
                         oldest.merge(run.task(), run, (a, b) -> a.startedAt().isBefore(b.startedAt()) ? a : b));
-        found = List.copyOf(oldest.values());
+        return List.copyOf(oldest.values());
     }
 
     private static Duration expected(TaskDefinition task, List<TaskRecord> history) {

@@ -77,6 +77,24 @@ class LongRunsTest {
     }
 
     @Test
+    void theOldestRunIsFoundBehindFullPagesOfNewerRunsAndReportedUntilItFinishes() {
+        submitAndStart("bean.export", "hanging");
+        now = now.plusSeconds(601);
+        for (int i = 0; i < 2 * TaskQuery.MAX; i++) {
+            submitAndStart("bean.export", "young" + i);
+        }
+
+        // A round reads only one page.
+        assertThat(foundAfter(0)).isEmpty();
+        assertThat(foundAfter(0)).isEmpty();
+        for (int round = 0; round < 4; round++) {
+            assertThat(foundAfter(0)).containsExactly("hanging on n2");
+        }
+        succeedAfter(0, "hanging");
+        assertThat(foundAfter(0)).isEmpty();
+    }
+
+    @Test
     void aRunIsComparedWithTheLongestRecentRun() {
         submitAndStart("bean.export", "a");
         succeedAfter(3600, "a");
