@@ -15,30 +15,25 @@ import org.hatask.internal.execute.ArgumentCodec;
 import org.hatask.internal.execute.CodecException;
 import org.hatask.internal.execute.Journal;
 
-/** What a running attempt writes into its record. Progress is written by the worker now and then, a checkpoint at once. */
+/** Stores the progress and checkpoints of a running attempt. The worker writes progress periodically; a checkpoint is written at once. */
 final class AttemptJournal implements Journal {
 
     /** How long the last checkpoint of an interrupted attempt waits for the store. */
     private static final Duration LAST_CHECKPOINT_WAIT = Duration.ofSeconds(2);
 
-    private final ClaimedTask held;
+    private final ClaimedTask claimed;
     private final ChangeWriter writer;
     private final TaskStore store;
     private final ArgumentCodec codec;
     private final AtomicBoolean savedAfterInterrupt = new AtomicBoolean();
     private final Optional<Instant> scheduledTime;
 
-    AttemptJournal(
-            ClaimedTask held,
-            Optional<Instant> scheduledTime,
-            ChangeWriter writer,
-            TaskStore store,
-            ArgumentCodec codec) {
-        this.held = held;
+    AttemptJournal(ClaimedTask claimed, ChangeWriter writer, TaskStore store, ArgumentCodec codec) {
+        this.claimed = claimed;
         this.writer = writer;
         this.store = store;
         this.codec = codec;
-        this.scheduledTime = scheduledTime;
+        this.scheduledTime = claimed.record().scheduledTime();
     }
 
     @Override
@@ -48,54 +43,53 @@ final class AttemptJournal implements Journal {
 
     @Override
     public void progress(String text) {
-        held.progress(text);
+        claimed.progress(text);
     }
 
     @Override
     public <T> Optional<T> checkpoint(Class<T> type) {
-        String json = held.record().checkpoint();
+        String json = claimed.record().checkpoint();
         if (json == null) {
             return Optional.empty();
         }
         try {
-            return Optional.of(codec.readCheckpoint(held.task(), json.getBytes(StandardCharsets.UTF_8), type));
+            return Optional.of(codec.readCheckpoint(claimed.task(), json.getBytes(StandardCharsets.UTF_8), type));
         } catch (CodecException e) {
             throw new HaException(String.valueOf(e.getMessage()), e);
         }
     }
 
     @Override
-    @SuppressWarnings("ConstantValue") // Not every task is compiled with a checker of nulls.
+    @SuppressWarnings("ConstantValue") // The task may be compiled without a null checker.
     public void saveCheckpoint(Object value) {
         if (value == null) {
-            throw new IllegalArgumentException("Task " + held
-                    + " saves null as its checkpoint, which is as good as none: save a value that says from where its next"
-                    + " attempt goes on.");
+            throw new IllegalArgumentException("Task " + claimed
+                    + " saves null as its checkpoint. Save a value from which the next attempt can continue.");
         }
         String json;
         try {
-            json = new String(codec.writeCheckpoint(held.task(), value), StandardCharsets.UTF_8);
+            json = new String(codec.writeCheckpoint(claimed.task(), value), StandardCharsets.UTF_8);
         } catch (CodecException e) {
             throw new TaskStoreException(String.valueOf(e.getMessage()), e);
         }
-        boolean kept;
+        ChangeWriter.Result result;
         try {
-            kept = await(writer.change(held, record -> withCheckpoint(record, json)));
+            result = await(writer.change(claimed, record -> withCheckpoint(record, json)));
         } catch (InterruptedException | TimeoutException e) {
             Thread.currentThread().interrupt();
             throw new TaskStoreException(
-                    "Task " + held
-                            + " was told to stop while its checkpoint was written: whether it was kept is not known",
+                    "Task " + claimed
+                            + " was interrupted while its checkpoint was written. The checkpoint may not be stored.",
                     e);
         } catch (ExecutionException e) {
             throw e.getCause() instanceof TaskStoreException why
                     ? why
-                    : new TaskStoreException("The checkpoint of task " + held + " cannot be kept", e.getCause());
+                    : new TaskStoreException("The checkpoint of task " + claimed + " cannot be kept", e.getCause());
         }
-        if (!kept) {
+        if (result == ChangeWriter.Result.TOO_LATE) {
             throw new TaskStoreException(
-                    "This attempt of task " + held
-                            + " does not count any more, so that its checkpoint is not kept: it should" + " end",
+                    "The checkpoint of task " + claimed
+                            + " is not stored, because this attempt was superseded. Stop the attempt.",
                     null);
         }
     }
@@ -104,7 +98,7 @@ final class AttemptJournal implements Journal {
      * Waits for the write. An interrupted task may save one last checkpoint without an exception. Later calls throw, because a loop may
      * have no other way to notice the interrupt.
      */
-    private boolean await(Future<Boolean> written) throws InterruptedException, ExecutionException, TimeoutException {
+    private <T> T await(Future<T> written) throws InterruptedException, ExecutionException, TimeoutException {
         if (!Thread.interrupted()) {
             return written.get();
         }

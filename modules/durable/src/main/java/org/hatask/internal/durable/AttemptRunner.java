@@ -22,6 +22,7 @@ import org.hatask.NoNodeAvailableException;
 import org.hatask.Role;
 import org.hatask.TaskState;
 import org.hatask.internal.cluster.Partition;
+import org.hatask.internal.durable.ChangeWriter.Result;
 import org.hatask.internal.execute.ArgumentCodec;
 import org.hatask.internal.execute.Attempt;
 import org.hatask.internal.execute.Outcome;
@@ -36,18 +37,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Brings what is in hand to its end: writes that it begins, where the store has not done so, calls the method, and writes what became of
- * it. On the threads of whoever takes, executes and writes; what it knows of a task is in the {@link ClaimedTasks}.
+ * Drives each {@link ClaimedTask} from its start to its last change: writes the start unless the claim has done so, submits the attempt
+ * to the executor, and writes the outcome. Each step runs on the thread that completed the previous one, and ends with a transition in
+ * {@link ClaimedTasks}.
  *
- * <p>Records are changed by two {@link ChangeWriter}s, one for starts and one for all that follows, so that neither waits for the other. A
- * task is with one of them at a time.
+ * <p>One {@link ChangeWriter} writes the starts and another all later changes, so that neither waits for the other. A task uses the
+ * second only when the first is done with it.
  */
 final class AttemptRunner {
 
     private static final Logger log = LoggerFactory.getLogger(AttemptRunner.class);
 
-    /** An attempt that was told to stop at its timeout is given up after this. */
-    private static final Duration DEAF_AFTER = Duration.ofSeconds(2);
+    /** How long an attempt may ignore the interrupt at its timeout before it counts as timed out. */
+    private static final Duration TIMEOUT_GRACE = Duration.ofSeconds(2);
 
     /** The exceptions that a shutdown causes in a task: the application's executors close, and other nodes stop too. */
     private static final List<Class<? extends Throwable>> SHUTDOWN_ERRORS = List.of(
@@ -58,16 +60,16 @@ final class AttemptRunner {
 
     private final TaskStore store;
     private final WorkerLease lease;
-    private final ClaimedTasks hand;
+    private final ClaimedTasks claimedTasks;
     private final TaskManager.Parts parts;
     private final TaskExecutor executor;
     private final ArgumentCodec codec;
     private final Function<TaskRecord, @Nullable UnaryOperator<TaskRecord>> insteadOfRunning;
     private final Duration pollInterval;
     private final LongSupplier nanoTime;
-    private final Consumer<TaskRecord> ended;
-    private final Consumer<String> madeRoom;
-    private final OutcomeRules ends;
+    private final Consumer<TaskRecord> onWritten;
+    private final Consumer<String> onCapacity;
+    private final OutcomeRules rules;
     private final ChangeWriter starts;
     private final ChangeWriter writer;
     private final LongAdder superseded = new LongAdder();
@@ -87,40 +89,40 @@ final class AttemptRunner {
     private final FirstError errors = new FirstError("the bookkeeping of a durable task");
 
     /**
-     * @param ended told of tasks that ended here, on the writer's thread
-     * @param madeRoom told when there may be room for another of a task, on any thread
+     * @param onWritten receives the record after the last change of a claim, on a writer's thread
+     * @param onCapacity receives the name of a task of which this node may be able to claim more, on any thread
      */
     AttemptRunner(
             TaskStore store,
             WorkerLease lease,
-            ClaimedTasks hand,
+            ClaimedTasks claimedTasks,
             TaskManager.Parts parts,
             Function<TaskRecord, @Nullable UnaryOperator<TaskRecord>> insteadOfRunning,
             Duration pollInterval,
             LongSupplier nanoTime,
-            Consumer<TaskRecord> ended,
-            Consumer<String> madeRoom) {
+            Consumer<TaskRecord> onWritten,
+            Consumer<String> onCapacity) {
         this.store = store;
         this.lease = lease;
-        this.hand = hand;
+        this.claimedTasks = claimedTasks;
         this.parts = parts;
         this.executor = parts.executor();
         this.codec = parts.codec();
         this.insteadOfRunning = insteadOfRunning;
         this.pollInterval = pollInterval;
         this.nanoTime = nanoTime;
-        this.ended = ended;
-        this.madeRoom = madeRoom;
-        this.ends = new OutcomeRules(store, codec);
+        this.onWritten = onWritten;
+        this.onCapacity = onCapacity;
+        this.rules = new OutcomeRules(store, codec);
         this.starts = new ChangeWriter(store, "ha-durable-starts");
         this.writer = new ChangeWriter(store, "ha-durable-writer");
     }
 
-    /** Begins all for which there is a place. */
+    /** Starts all waiting tasks for which there is a slot. */
     void startMore() {
-        for (ClaimedTask next = hand.next(); next != null; next = hand.next()) {
+        for (ClaimedTask next = claimedTasks.assignSlot(); next != null; next = claimedTasks.assignSlot()) {
             try {
-                begin(next);
+                start(next);
             } catch (Error e) {
                 errors.report(e);
             }
@@ -148,42 +150,42 @@ final class AttemptRunner {
         return !leftToOthers.contains(task.name()) && executor.admits(task, partition(task));
     }
 
-    /** Groups that have a master for each key have no durable tasks. */
+    /** Returns the partition of a durable task. Groups with a master for each key have no durable tasks. */
     static Partition partition(TaskDefinition task) {
         return task.group().isEmpty() ? Partition.CLUSTER : new Partition(task.group(), 0);
     }
 
-    /** Under which a task is begun: 0 for one that is not for the master, or when this node is not the master. */
+    /** Returns the epoch for a new attempt: 0 unless the task is for the master and this node is the master. */
     long epoch(TaskDefinition task) {
         return task.role() == Role.MASTER ? parts.mastership().heldEpoch(partition(task)) : 0;
     }
 
-    private void begin(ClaimedTask held) {
-        TaskDefinition task = held.task();
-        TaskRecord given = held.record();
-        boolean begun = given.state() == TaskState.RUNNING;
+    private void start(ClaimedTask claimed) {
+        TaskDefinition task = claimed.task();
+        TaskRecord current = claimed.record();
+        boolean running = current.state() == TaskState.RUNNING;
         long epoch = epoch(task);
-        boolean entitled = task.role() != Role.MASTER || epoch != 0 && (!begun || given.epoch() == epoch);
-        if (!lease.isHeldBy(held.worker())) {
-            end(held, record -> record.givenBack(store.now()));
+        boolean entitled = task.role() != Role.MASTER || epoch != 0 && (!running || current.epoch() == epoch);
+        if (!lease.isHeldBy(claimed.worker())) {
+            finish(claimed, this::released);
         } else if (!entitled || !admits(task)) {
-            end(held, record -> record.givenBack(store.now().plus(pollInterval)));
-        } else if (begun) {
-            execute(held, epoch);
+            finish(claimed, record -> record.givenBack(store.now().plus(pollInterval)));
+        } else if (running) {
+            execute(claimed, epoch);
         } else {
-            then(starts.change(held, record -> startedInTime(record, epoch, task)), (written, error) -> {
-                if (error == null && written && held.record().state() == TaskState.RUNNING) {
-                    execute(held, epoch);
+            then(starts.change(claimed, record -> startedInTime(record, epoch, task)), (result, error) -> {
+                if (result == Result.WRITTEN && claimed.isHeld()) {
+                    execute(claimed, epoch);
                 } else {
-                    hand.leavePlace(held);
-                    letGo(held, error == null && written, error);
+                    claimedTasks.finish(claimed);
+                    remove(claimed, result, error);
                 }
                 startMore();
             });
         }
     }
 
-    /** What waited here until its time to live was over goes back, and is ended like all the others. */
+    /** Starts the task, or releases it if its time to live ran out while it waited. The {@link Housekeeper} then fails it. */
     private TaskRecord startedInTime(TaskRecord record, long epoch, TaskDefinition task) {
         Instant now = store.now();
         Instant latestStart = record.latestStart();
@@ -192,21 +194,21 @@ final class AttemptRunner {
                 : record.started(now, epoch, task.onNodeLoss());
     }
 
-    /** The record says that it runs, and now it does, unless that took so long that it must not. */
-    private void execute(ClaimedTask held, long epoch) {
-        TaskRecord record = held.record();
+    /** Submits the attempt of a RUNNING record, unless the lease was lost, the task was cancelled or the node has started to stop. */
+    private void execute(ClaimedTask claimed, long epoch) {
+        TaskRecord record = claimed.record();
         UnaryOperator<TaskRecord> instead;
         try {
             instead = insteadOfRunning.apply(record);
         } catch (RuntimeException e) {
-            log.warn("Task {} could not be started and is released: {}", held, e.getMessage());
-            instead = claimed -> claimed.givenBack(store.now());
+            log.warn("Task {} could not be started and is released: {}", claimed, e.getMessage());
+            instead = this::released;
         }
         if (instead != null) {
-            end(held, instead);
+            finish(claimed, instead);
             return;
         }
-        TaskDefinition task = held.task().asRun();
+        TaskDefinition task = claimed.task().asRun();
         long timeout = task.timeout().toNanos();
         RecordedCall call = RecordedCall.of(record);
         long deadline = nanoTime.getAsLong() + timeout;
@@ -220,20 +222,20 @@ final class AttemptRunner {
                 record.submittedBy(),
                 call.context(),
                 Trace.NONE);
-        if (!lease.isHeldBy(held.worker()) || record.cancelRequested() || !hand.begin(held, attempt)) {
-            end(held, now -> now.givenBack(store.now()));
+        if (!lease.isHeldBy(claimed.worker()) || record.cancelRequested() || !claimedTasks.start(claimed, attempt)) {
+            finish(claimed, this::released);
             return;
         }
-        excuseIfShuttingDown(held);
+        excuseIfShuttingDown(claimed);
         CompletableFuture<Outcome> outcome;
         try {
             outcome = executor.submit(
                     attempt,
                     () -> codec.readArguments(task, call.arguments().getBytes(StandardCharsets.UTF_8)),
-                    new AttemptJournal(held, record.scheduledTime(), writer, store, codec));
+                    new AttemptJournal(claimed, writer, store, codec));
         } catch (RuntimeException | Error e) {
-            log.error("Task {} could not be handed to the executor", held, e);
-            end(held, now -> now.givenBack(store.now()));
+            log.error("Task {} could not be submitted to the executor and is released", claimed, e);
+            finish(claimed, this::released);
             return;
         }
         CompletableFuture<Outcome> awaited = outcome.copy();
@@ -241,24 +243,27 @@ final class AttemptRunner {
         if (record.recurrence() == null && !task.timeout().equals(TaskDefinition.NO_LIMIT)) {
             awaited.completeOnTimeout(
                     new Outcome.Unknown("it did not end within its timeout of " + task.timeoutText(), true),
-                    timeout + DEAF_AFTER.toNanos(),
+                    timeout + TIMEOUT_GRACE.toNanos(),
                     TimeUnit.NANOSECONDS);
         }
-        then(awaited, (what, error) -> {
-            end(held, stepAfter(held, what, error), what instanceof Outcome.Failed failed ? failed.error() : error);
+        then(awaited, (result, error) -> {
+            finish(
+                    claimed,
+                    stepAfter(claimed, result, error),
+                    result instanceof Outcome.Failed failed ? failed.error() : error);
             startMore();
         });
     }
 
-    /** Results and exceptions of the application have code of their own, which may fail. */
+    /** Returns the last change for an outcome. Serializing a result or an exception runs application code, which may throw. */
     private UnaryOperator<TaskRecord> stepAfter(
-            ClaimedTask held, @Nullable Outcome outcome, @Nullable Throwable error) {
+            ClaimedTask claimed, @Nullable Outcome outcome, @Nullable Throwable error) {
         if (stopping.get() != Stopping.NO
                 && outcome instanceof Outcome.Failed failed
                 && SHUTDOWN_ERRORS.stream().anyMatch(failed::isCausedBy)) {
-            leftToOthers.add(held.task().name());
+            leftToOthers.add(claimed.task().name());
             String type = failed.error().getClass().getName();
-            return stepAfter(held, Outcome.Unknown.interrupted("the shutdown of its node caused a " + type), null);
+            return stepAfter(claimed, Outcome.Unknown.interrupted("the shutdown of its node caused a " + type), null);
         }
         boolean interrupted = outcome instanceof Outcome.Cancelled
                 || outcome instanceof Outcome.Unknown unknown && unknown.cause() == Outcome.Unknown.Cause.INTERRUPTED;
@@ -266,74 +271,74 @@ final class AttemptRunner {
             return record -> record.lost(store.now(), "The engine of its node failed.", TaskSupervisor.DEATHS_TO_PARK);
         }
         if (outcome instanceof Outcome.Failed failed && failed.error() instanceof OutOfMemoryError) {
-            held.ranOutOfMemory();
+            claimed.ranOutOfMemory();
         }
         try {
-            return ends.step(held, outcome, error);
+            return rules.step(claimed, outcome, error);
         } catch (RuntimeException | Error e) {
-            log.error("What became of task {} cannot be told", held, e);
-            return ends.step(held, null, e);
+            log.error("The outcome of task {} cannot be serialized; it is recorded as unknown", claimed, e);
+            return rules.step(claimed, null, e);
         }
     }
 
-    /** Its place is free at once: the start of the next one does not wait until this is written. */
-    private void end(ClaimedTask held, UnaryOperator<TaskRecord> step) {
-        end(held, step, null);
+    private TaskRecord released(TaskRecord record) {
+        return record.givenBack(store.now());
+    }
+
+    private void finish(ClaimedTask claimed, UnaryOperator<TaskRecord> step) {
+        finish(claimed, step, null);
     }
 
     /** @param thrown the exception of the task's method, for the log; null if there is none */
-    private void end(ClaimedTask held, UnaryOperator<TaskRecord> step, @Nullable Throwable thrown) {
-        hand.leavePlace(held);
-        writeLast(held, step, thrown);
-        madeRoom.accept(held.task().name());
+    private void finish(ClaimedTask claimed, UnaryOperator<TaskRecord> step, @Nullable Throwable thrown) {
+        claimedTasks.finish(claimed);
+        writeLast(claimed, step, thrown);
+        onCapacity.accept(claimed.task().name());
     }
 
-    /** For one in hand that has no place, and waits for one no more. */
-    void giveBack(ClaimedTask held) {
-        writeLast(held, record -> record.givenBack(store.now()), null);
+    /** Returns a finishing task that was never started to the store. */
+    void release(ClaimedTask claimed) {
+        writeLast(claimed, this::released, null);
     }
 
-    private void writeLast(ClaimedTask held, UnaryOperator<TaskRecord> step, @Nullable Throwable thrown) {
-        TaskRecord before = held.record();
-        String progress = held.takeProgress();
-        then(
-                writer.change(held, record -> step.apply(progress == null ? record : withProgress(record, progress))),
-                (written, error) -> {
-                    try {
-                        if (error == null && written) {
-                            FailureLog.changed(before, held.record(), thrown);
-                        }
-                        letGo(held, error == null && written, error);
-                    } finally {
-                        startMore();
-                    }
-                });
+    private void writeLast(ClaimedTask claimed, UnaryOperator<TaskRecord> step, @Nullable Throwable thrown) {
+        TaskRecord before = claimed.record();
+        String progress = claimed.takeProgress();
+        then(writer.change(claimed, record -> step.apply(withProgress(record, progress))), (result, error) -> {
+            try {
+                if (result == Result.WRITTEN) {
+                    FailureLog.changed(before, claimed.record(), thrown);
+                }
+                remove(claimed, result, error);
+            } finally {
+                startMore();
+            }
+        });
     }
 
-    private void letGo(ClaimedTask held, boolean written, @Nullable Throwable error) {
-        hand.letGo(held, written);
-        madeRoom.accept(held.task().name());
-        if (written) {
-            ended.accept(held.record());
+    /** @param result null if the last change failed with the error */
+    private void remove(ClaimedTask claimed, @Nullable Result result, @Nullable Throwable error) {
+        claimedTasks.remove(claimed, result == Result.WRITTEN);
+        onCapacity.accept(claimed.task().name());
+        if (result == Result.WRITTEN) {
+            onWritten.accept(claimed.record());
         } else if (error != null) {
-            log.error("What became of task {} could not be written", held, error);
-        } else if (held.attempt() != null) {
+            log.error("The last change of task {} could not be written; the task is recovered later", claimed, error);
+        } else if (claimed.attempt() != null) {
             superseded.increment();
-            log.info(
-                    "What became of task {} on this node comes too late and is dropped: the task is in other hands, or over",
-                    held);
+            log.info("The outcome of task {} is dropped, because this node's claim on the task has ended", claimed);
         } else {
-            log.debug("Task {} was taken out of this node's hands before it began", held);
+            log.debug("The claim on task {} ended before the task started", claimed);
         }
     }
 
-    /** Results that came when somebody else had the task already, and were dropped. */
+    /** Returns how many outcomes were dropped because their claim had ended. */
     long superseded() {
         return superseded.sum();
     }
 
-    void cancel(ClaimedTask held, String reason) {
-        Attempt attempt = held.attempt();
+    void cancel(ClaimedTask claimed, String reason) {
+        Attempt attempt = claimed.attempt();
         if (attempt != null) {
             executor.cancel(attempt.taskId(), attempt.number(), reason);
         }
@@ -345,15 +350,15 @@ final class AttemptRunner {
      */
     void recordShutdown() {
         stopping.compareAndSet(Stopping.NO, Stopping.IN_ORDER);
-        hand.all().forEach(this::excuseIfShuttingDown);
+        claimedTasks.all().forEach(this::excuseIfShuttingDown);
     }
 
-    private void excuseIfShuttingDown(ClaimedTask held) {
-        Attempt attempt = held.attempt();
+    private void excuseIfShuttingDown(ClaimedTask claimed) {
+        Attempt attempt = claimed.attempt();
         // A task that has called System.exit is the cause of the shutdown, and would stop one node after the other.
         if (stopping.get() == Stopping.IN_ORDER && attempt != null && !executor.isExitingJvm(attempt)) {
-            int number = held.record().attempt();
-            writer.change(held, record -> record.excused(number));
+            int number = claimed.record().attempt();
+            writeInBackground(claimed, record -> record.excused(number));
         }
     }
 
@@ -362,36 +367,40 @@ final class AttemptRunner {
         stopping.compareAndSet(Stopping.NO, Stopping.ENGINE_FAILED);
     }
 
-    /** Not more than one such write of a task at a time: in an outage there would be ever more of them. */
     void writeProgress() {
-        for (ClaimedTask held : hand.all()) {
-            String progress = held.beginProgress(nanoTime.getAsLong());
+        for (ClaimedTask claimed : claimedTasks.all()) {
+            String progress = claimed.startProgressWrite(nanoTime.getAsLong());
             if (progress != null) {
-                writer.change(held, record -> withProgress(record, progress))
-                        .whenComplete((written, error) -> held.endProgress());
+                writeInBackground(claimed, record -> withProgress(record, progress))
+                        .whenComplete((result, error) -> claimed.finishProgressWrite());
             }
         }
     }
 
-    private static TaskRecord withProgress(TaskRecord record, String progress) {
-        return record.state() == TaskState.RUNNING ? record.reported(progress, record.checkpoint()) : record;
+    private static TaskRecord withProgress(TaskRecord record, @Nullable String progress) {
+        return progress == null ? record : record.reported(progress, record.checkpoint());
     }
 
-    /** Waits no longer for what does not stop, and ends the writers. */
+    /** Writes a change for which no step of the task waits, and logs a failure. */
+    private CompletableFuture<Result> writeInBackground(ClaimedTask claimed, UnaryOperator<TaskRecord> step) {
+        return writer.change(claimed, step).whenComplete((result, error) -> {
+            if (error != null) {
+                log.warn("A change of task {} could not be written and is dropped", claimed, error);
+            }
+        });
+    }
+
+    /** Records the attempts that still run as lost, and stops the writers. */
     void close(Duration atMost) {
-        for (ClaimedTask held : hand.all()) {
-            if (held.attempt() != null) {
-                log.warn("Task {} does not stop; its node stops all the same", held);
-                TaskRecord before = held.record();
-                writer.change(
-                                held,
-                                record -> record.lost(
-                                        store.now(),
-                                        "Its node stopped and it did not end.",
-                                        TaskSupervisor.DEATHS_TO_PARK))
-                        .thenAccept(written -> {
-                            if (written) {
-                                FailureLog.changed(before, held.record(), null);
+        String reason = "Its node stopped and it did not end.";
+        for (ClaimedTask claimed : claimedTasks.all()) {
+            if (claimed.state() == ClaimedTask.State.RUNNING) {
+                log.warn("Task {} ignores its interrupt; this node stops and records the attempt as lost", claimed);
+                TaskRecord before = claimed.record();
+                writeInBackground(claimed, record -> record.lost(store.now(), reason, TaskSupervisor.DEATHS_TO_PARK))
+                        .thenAccept(result -> {
+                            if (result == Result.WRITTEN) {
+                                FailureLog.changed(before, claimed.record(), null);
                             }
                         });
             }

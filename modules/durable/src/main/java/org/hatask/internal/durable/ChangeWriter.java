@@ -1,20 +1,20 @@
 package org.hatask.internal.durable;
 
 import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
-import java.util.function.Function;
 import java.util.function.UnaryOperator;
-import java.util.stream.Collectors;
 import org.hatask.internal.supervision.EngineThreads;
 import org.hatask.internal.supervision.GuardedScheduler;
 import org.hatask.internal.supervision.Heap;
@@ -23,14 +23,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes what becomes of the tasks in hand. Its one thread owns their records: changes of different tasks that come while it
- * writes go into the next write together, those of one task follow each other. What was in a write together that failed is written
- * one by one, since one of them may be to blame: somebody keeps its row locked, say. That one is tried seldom, as all others wait
- * meanwhile for as long as the store takes to give it up.
+ * Writes changes of claimed tasks to the store in batches. Changes of different tasks that arrive during a write form the next batch;
+ * changes of one task are written in order. The changes of a failed batch are retried one by one, because a single task may be the
+ * cause, for example through a locked row.
  *
- * <p>A write whose answer did not come is made again, unchanged, until the store says what is kept: what was written is
- * recognized by being what was to be written. Where somebody else has changed the record meanwhile, the step is made from
- * that, as long as the same worker holds the task in the same attempt. Otherwise the change comes too late.
+ * <p>A write whose response was lost is repeated unchanged, and is recognized when the stored record equals the written one. If another
+ * node has changed the record, the step is applied again to the stored record, provided that the claim still exists.
+ *
+ * <p>Any thread may add a change. The writer's thread owns everything else.
  */
 final class ChangeWriter implements AutoCloseable {
 
@@ -39,323 +39,262 @@ final class ChangeWriter implements AutoCloseable {
     private static final long SHORTEST_PAUSE_MILLIS = 100;
     private static final long LONGEST_PAUSE_MILLIS = 2000;
 
-    /** How long a change is left alone that fails while others are written. */
-    private static final Duration TO_BLAME = Duration.ofSeconds(30);
+    /** The retry delay of a change that fails while others succeed. Each try blocks all other changes until the store times out. */
+    private static final Duration SUSPECT_DELAY = Duration.ofSeconds(30);
+
+    enum Result {
+        WRITTEN,
+        /** The claim has ended, or the writer has stopped. */
+        TOO_LATE
+    }
+
+    private enum State {
+        OPEN,
+        /** The thread stops when no change is pending. */
+        CLOSING,
+        STOPPED
+    }
 
     private final TaskStore store;
     private final Thread thread;
+    private final AtomicReference<State> state = new AtomicReference<>(State.OPEN);
 
-    /** What waits for the next write; its monitor guards both flags, too. */
-    private final Queue<Change> arriving = new ArrayDeque<>();
+    /** A change stays here until it has a result, so an error on the writer's thread loses no change. */
+    private final Queue<PendingChange> pending = new ConcurrentLinkedQueue<>();
 
-    private volatile boolean closing;
-    private boolean ended;
+    private final Semaphore wakeUps = new Semaphore(0);
+    private long successfulWrites;
+    private boolean singleIsNext;
 
-    /** Taken over by the thread and not settled yet, in order; belongs to the thread, as all that follows. */
-    private final List<Change> open = new ArrayList<>();
+    /** The pause after the last write; zero if that write succeeded. */
+    private long backoffMillis;
 
-    /** How many writes succeeded, and whether one that is written alone has its turn. */
-    private long writes;
+    private static final class PendingChange {
 
-    private boolean aloneIsNext;
-
-    private static final class Change {
-
-        private final ClaimedTask held;
+        private final ClaimedTask claimed;
         private final UnaryOperator<TaskRecord> step;
-        private final CompletableFuture<Boolean> written = new CompletableFuture<>();
+        private final CompletableFuture<Result> result = new CompletableFuture<>();
         private @Nullable TaskRecord from;
         private @Nullable TaskRecord to;
 
-        /** Whether it is written without others, how many writes had succeeded when it failed last, and when it is tried again. */
-        private boolean alone;
+        /** The last failed write. A change that has one is written without others. */
+        private @Nullable FailedWrite failed;
 
-        private long writesBefore;
-        private long notBeforeNanos;
-
-        Change(ClaimedTask held, UnaryOperator<TaskRecord> step) {
-            this.held = held;
+        PendingChange(ClaimedTask claimed, UnaryOperator<TaskRecord> step) {
+            this.claimed = claimed;
             this.step = step;
         }
 
-        /** The record after the step; the same one for as long as the record before is the same. */
+        /** Applies the step once for each version of the record, so that a repeated write is identical to the first. */
         TaskRecord next() {
-            TaskRecord before = held.record();
-            TaskRecord after = to;
-            if (after == null || before != from) {
-                after = step.apply(before);
-                to = after;
+            TaskRecord before = claimed.record();
+            if (to == null || before != from) {
+                to = step.apply(before);
                 from = before;
             }
-            return after;
+            return to;
         }
     }
 
+    private record FailedWrite(long successfulWrites, long retryNanos) {}
+
     ChangeWriter(TaskStore store, String name) {
         this.store = store;
-        this.thread = EngineThreads.create(name, this::runUntilClosed);
+        this.thread = EngineThreads.create(name, this::run);
         thread.start();
     }
 
     /**
-     * Changes the task's record.
+     * Queues a change of the task's record.
      *
-     * @param step makes the new record from the one that is kept; may be made more than once, on the writer's thread. To
-     *     return the record it was given means that there is nothing to change, an {@link IllegalStateException} that it
-     *     cannot be changed any more
-     * @return completes on the writer's thread: true when the change is kept, false when it came too late, exceptionally when
-     *     the store or the step cannot do it
+     * @param step derives the new record, or returns its argument if there is nothing to change. Runs on the writer's thread, possibly
+     *     several times, and only with a record that the task's worker still holds
+     * @return completes on the writer's thread; exceptionally if the step throws or the store rejects the record
      */
-    CompletableFuture<Boolean> change(ClaimedTask held, UnaryOperator<TaskRecord> step) {
-        Change change = new Change(held, step);
-        synchronized (arriving) {
-            if (!ended) {
-                arriving.add(change);
-                arriving.notifyAll();
-                return change.written;
-            }
+    CompletableFuture<Result> change(ClaimedTask claimed, UnaryOperator<TaskRecord> step) {
+        PendingChange change = new PendingChange(claimed, step);
+        pending.add(change);
+        wakeUps.release();
+        if (state.get() == State.STOPPED) {
+            complete(change, Result.TOO_LATE);
         }
-        change.written.complete(false);
-        return change.written;
+        return change.result;
     }
 
-    /** Starts over after an error outside a write. That is safe because a change stays open until the store has answered. */
-    private void runUntilClosed() {
-        while (true) {
+    private void run() {
+        while (!Thread.interrupted() && (state.get() == State.OPEN || !pending.isEmpty())) {
             try {
-                run();
-                return;
+                Heap.awaitRoom();
+                writeNextBatch();
+                wakeUps.drainPermits();
+            } catch (InterruptedException e) {
+                break;
             } catch (Throwable e) {
                 GuardedScheduler.logFailure(e);
                 LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(SHORTEST_PAUSE_MILLIS));
             }
         }
+        state.set(State.STOPPED);
+        if (!pending.isEmpty()) {
+            log.warn(
+                    "{} changes of durable tasks were not written before this node stopped; other nodes recover these tasks",
+                    pending.size());
+        }
+        pending.forEach(change -> complete(change, Result.TOO_LATE));
     }
 
-    private void run() {
-        boolean troubled = false;
-        long pause = 0;
-        while (awaitWork(pause)) {
-            Heap.awaitRoom();
-            List<Change> batch = next();
-            if (batch.isEmpty()) {
-                pause = 0;
-                awaitNews();
+    /** Writes one batch. Pauses if there is none or the write fails; a new change or {@link #close} ends the pause early. */
+    private void writeNextBatch() throws InterruptedException {
+        List<PendingChange> batch = nextBatch();
+        if (batch.isEmpty()) {
+            wakeUps.tryAcquire(LONGEST_PAUSE_MILLIS, TimeUnit.MILLISECONDS);
+            return;
+        }
+        try {
+            replace(batch.stream().filter(this::prepare).toList());
+            successfulWrites++;
+            if (backoffMillis > 0) {
+                backoffMillis = 0;
+                log.info("Changes of durable tasks are written again");
+            }
+            return;
+        } catch (StoreUnavailableException e) {
+            if (backoffMillis == 0) {
+                log.warn(
+                        "{} changes of durable tasks are not written yet; retrying: {}",
+                        pending.size(),
+                        e.getMessage());
+            }
+            backoffMillis = Math.min(LONGEST_PAUSE_MILLIS, Math.max(SHORTEST_PAUSE_MILLIS, backoffMillis * 2));
+        } catch (RuntimeException | Error e) {
+            log.error("Changes of durable tasks could not be written; retrying", e);
+            backoffMillis = LONGEST_PAUSE_MILLIS;
+        }
+        long now = System.nanoTime();
+        for (PendingChange change : batch) {
+            boolean suspect = change.failed != null && successfulWrites > change.failed.successfulWrites();
+            change.failed = new FailedWrite(successfulWrites, now + (suspect ? SUSPECT_DELAY.toNanos() : 0));
+        }
+        wakeUps.drainPermits();
+        wakeUps.tryAcquire(backoffMillis, TimeUnit.MILLISECONDS);
+    }
+
+    /** Selects the oldest change of each task. Such batches alternate with single changes that have failed before. */
+    private List<PendingChange> nextBatch() {
+        Set<ClaimedTask> seen = new HashSet<>();
+        List<PendingChange> batch = new ArrayList<>();
+        PendingChange single = null;
+        long now = System.nanoTime();
+        long shortestDelay = state.get() == State.OPEN ? 1 : Long.MAX_VALUE;
+        for (PendingChange change : pending) {
+            if (!seen.add(change.claimed)) {
                 continue;
             }
-            try {
-                write(batch);
-                writes++;
-                if (troubled) {
-                    troubled = false;
-                    log.info("What becomes of durable tasks is written again");
-                }
-                pause = 0;
-            } catch (StoreUnavailableException e) {
-                failed(batch);
-                if (!troubled) {
-                    troubled = true;
-                    log.warn(
-                            "What became of {} durable tasks is not written yet, which is tried again: {}",
-                            open.size(),
-                            e.getMessage());
-                }
-                pause = Math.min(LONGEST_PAUSE_MILLIS, Math.max(SHORTEST_PAUSE_MILLIS, pause * 2));
-            } catch (RuntimeException | Error e) {
-                // Whatever it is: without this thread nothing would ever be written.
-                log.error("Changes of durable tasks could not be written, which is tried again", e);
-                failed(batch);
-                pause = LONGEST_PAUSE_MILLIS;
+            if (change.failed == null && batch.size() < MAX_BATCH) {
+                batch.add(change);
+            } else if (change.failed != null && change.failed.retryNanos() - now < shortestDelay) {
+                single = change;
+                shortestDelay = change.failed.retryNanos() - now;
             }
         }
+        if (single != null && (singleIsNext || batch.isEmpty())) {
+            singleIsNext = false;
+            return List.of(single);
+        }
+        singleIsNext = true;
+        return batch;
     }
 
-    /** All that is open is left alone for now. */
-    private void awaitNews() {
-        synchronized (arriving) {
-            if (arriving.isEmpty() && !closing) {
-                try {
-                    TimeUnit.MILLISECONDS.timedWait(arriving, LONGEST_PAUSE_MILLIS);
-                } catch (InterruptedException e) {
-                    Thread.currentThread().interrupt(); // It is seen to when the next work is waited for.
-                }
+    /** Applies the step. Returns whether there is a record to write; if not, the change has its result. */
+    private boolean prepare(PendingChange change) {
+        try {
+            if (!change.claimed.isHeld()) {
+                complete(change, Result.TOO_LATE);
+            } else if (change.next() == change.claimed.record()) {
+                complete(change, Result.WRITTEN);
             }
+        } catch (StoreUnavailableException e) {
+            throw e;
+        } catch (RuntimeException | Error e) {
+            fail(change, e);
         }
+        return !change.result.isDone();
     }
 
-    /** Takes over what has arrived; waits for something, and for the pause. False when all is done and nothing more comes. */
-    private boolean awaitWork(long pauseMillis) {
-        synchronized (arriving) {
-            try {
-                if (pauseMillis > 0) { // Interrupted within a write that failed, it ends here.
-                    TimeUnit.MILLISECONDS.timedWait(arriving, pauseMillis);
-                } else if (Thread.interrupted()) {
-                    throw new InterruptedException();
-                }
-                while (open.isEmpty() && arriving.isEmpty() && !closing) {
-                    arriving.wait();
-                }
-            } catch (InterruptedException e) {
-                ended = true;
-            }
-            while (!arriving.isEmpty()) {
-                open.add(arriving.element());
-                arriving.remove(); // Removed last, so that an OutOfMemoryError in add loses no change.
-            }
-            ended |= open.isEmpty();
+    private void replace(List<PendingChange> changes) {
+        if (changes.isEmpty()) {
+            return;
         }
-        if (ended) {
-            giveUp();
-        }
-        return !ended;
-    }
-
-    /** One change of every task; in turn with one that is written alone, if there are such. Empty when none is to be tried now. */
-    private List<Change> next() {
-        Set<ClaimedTask> seen = new HashSet<>();
-        List<Change> firstOfEach =
-                open.stream().filter(change -> seen.add(change.held)).toList();
-        List<Change> together = firstOfEach.stream()
-                .filter(change -> !change.alone)
-                .limit(MAX_BATCH)
-                .toList();
-        long now = System.nanoTime();
-        List<Change> alone = aloneIsNext || together.isEmpty()
-                ? firstOfEach.stream()
-                        .filter(change -> change.alone && (closing || change.notBeforeNanos - now <= 0))
-                        .min(Comparator.comparing(change -> change.notBeforeNanos - now))
-                        .stream()
-                        .toList()
-                : List.of();
-        aloneIsNext = alone.isEmpty();
-        return alone.isEmpty() ? together : alone;
-    }
-
-    private void failed(List<Change> batch) {
-        long now = System.nanoTime();
-        for (Change change : batch) {
-            boolean toBlame = change.alone && writes > change.writesBefore;
-            change.notBeforeNanos = now + (toBlame ? TO_BLAME.toNanos() : 0);
-            change.writesBefore = writes;
-            change.alone = true;
-        }
-    }
-
-    private void write(List<Change> batch) {
-        List<Change> changes = new ArrayList<>();
-        List<TaskRecord> records = new ArrayList<>();
-        for (Change change : batch) {
-            try {
-                TaskRecord next = change.next();
-                if (next == change.held.record()) {
-                    settle(change, true);
-                } else {
-                    changes.add(change);
-                    records.add(next);
-                }
-            } catch (StoreUnavailableException e) {
-                throw e;
-            } catch (IllegalStateException e) {
-                log.debug("Task {} cannot be changed any more: {}", change.held, e.getMessage());
-                settle(change, false);
-            } catch (RuntimeException | Error e) {
-                fail(change, e);
-            }
-        }
-        if (!changes.isEmpty()) {
-            replace(changes, records);
-        }
-    }
-
-    private void replace(List<Change> changes, List<TaskRecord> records) {
         List<Boolean> replaced;
         try {
-            replaced = store.replace(records);
+            replaced = store.replace(changes.stream().map(PendingChange::next).toList());
         } catch (StoreUnavailableException e) {
             throw e;
         } catch (RuntimeException e) {
-            // One of them is to blame; the others must not suffer for it.
+            // A record that the store rejects must not fail the other changes.
             if (changes.size() == 1) {
                 fail(changes.get(0), e);
             } else {
-                for (int i = 0; i < changes.size(); i++) {
-                    replace(List.of(changes.get(i)), List.of(records.get(i)));
-                }
+                changes.forEach(change -> replace(List.of(change)));
             }
             return;
         }
-        List<Change> refused = new ArrayList<>();
+        List<PendingChange> conflicts = new ArrayList<>();
         for (int i = 0; i < changes.size(); i++) {
-            TaskRecord record = records.get(i);
+            PendingChange change = changes.get(i);
             if (replaced.get(i)) {
-                changes.get(i).held.kept(record.withVersion(record.version() + 1));
-                settle(changes.get(i), true);
+                change.claimed.stored(change.next().withVersion(change.next().version() + 1));
+                complete(change, Result.WRITTEN);
             } else {
-                refused.add(changes.get(i));
+                conflicts.add(change);
             }
         }
-        if (!refused.isEmpty()) {
-            try {
-                lookAgain(refused);
-            } catch (StoreUnavailableException e) {
-                throw e;
-            } catch (RuntimeException e) {
-                refused.stream().filter(open::contains).forEach(change -> fail(change, e));
-            }
+        if (!conflicts.isEmpty()) {
+            resolve(conflicts);
         }
     }
 
-    private void lookAgain(List<Change> refused) {
-        Map<String, TaskRecord> kept =
-                store
-                        .find(refused.stream()
-                                .map(change -> change.held.record().id())
-                                .toList())
-                        .stream()
-                        .collect(Collectors.toMap(TaskRecord::id, Function.identity()));
-        for (Change change : refused) {
-            ClaimedTask held = change.held;
-            TaskRecord before = held.record();
-            TaskRecord now = kept.get(before.id());
-            if (now != null && now.equals(change.next().withVersion(now.version()))) {
-                held.kept(now);
-                settle(change, true);
-            } else if (now != null && now.isHeldBy(held.worker()) && now.attempt() == before.attempt()) {
-                held.kept(now); // And so the step is made again, from this.
+    /** Reads the records that had another version than expected. */
+    private void resolve(List<PendingChange> conflicts) {
+        Map<String, TaskRecord> records = new HashMap<>();
+        try {
+            store.find(conflicts.stream().map(change -> change.next().id()).toList())
+                    .forEach(record -> records.put(record.id(), record));
+        } catch (StoreUnavailableException e) {
+            throw e;
+        } catch (RuntimeException e) {
+            conflicts.forEach(change -> fail(change, e));
+            return;
+        }
+        for (PendingChange change : conflicts) {
+            TaskRecord stored = records.get(change.next().id());
+            if (stored != null && stored.equals(change.next().withVersion(stored.version()))) {
+                change.claimed.stored(stored);
+                complete(change, Result.WRITTEN);
+            } else if (stored != null && change.claimed.isSameClaim(stored)) {
+                change.claimed.stored(stored); // The next batch applies the step to this record.
             } else {
-                settle(change, false);
+                complete(change, Result.TOO_LATE);
             }
         }
     }
 
-    private void settle(Change change, boolean kept) {
+    private void complete(PendingChange change, Result result) {
         Heap.awaitRoom();
-        change.written.complete(kept);
-        open.remove(change);
+        change.result.complete(result);
+        pending.remove(change);
     }
 
-    private void fail(Change change, Throwable error) {
+    private void fail(PendingChange change, Throwable error) {
         Heap.awaitRoom();
-        change.written.completeExceptionally(error);
-        open.remove(change);
+        change.result.completeExceptionally(error);
+        pending.remove(change);
     }
 
-    private void giveUp() {
-        if (!open.isEmpty()) {
-            log.warn(
-                    "{} changes of durable tasks were not written before the node stopped: other nodes find these tasks"
-                            + " abandoned",
-                    open.size());
-        }
-        List.copyOf(open).forEach(change -> settle(change, false));
-    }
-
-    /** Writes what is left, but not for longer than this; whether all was written. */
+    /** Writes the pending changes and stops. Returns false if that takes too long; the remaining changes are then too late. */
     boolean close(Duration atMost) {
-        synchronized (arriving) {
-            closing = true;
-            arriving.notifyAll();
-        }
+        state.compareAndSet(State.OPEN, State.CLOSING);
+        wakeUps.release();
         try {
             thread.join(Math.max(1, atMost.toMillis()));
             if (!thread.isAlive()) {

@@ -1,43 +1,63 @@
 package org.hatask.internal.durable;
 
 import java.time.Duration;
-import java.time.Instant;
-import java.util.concurrent.atomic.AtomicReference;
 import org.hatask.internal.execute.Attempt;
 import org.hatask.internal.execute.TaskDefinition;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A task that this node has in hand, from its lease to the end of its attempt. The {@link ChangeWriter} that it is with owns its
- * record.
+ * Owns this node's state of one claimed task: the {@link State}, the last stored record, the attempt and the unwritten progress.
+ * Thread-safe. Only {@link ClaimedTasks} changes the state, together with the slots; only a {@link ChangeWriter} replaces the record.
  */
 final class ClaimedTask {
 
-    private static final Duration PROGRESS_PAUSE = Duration.ofSeconds(1);
+    private static final Duration PROGRESS_INTERVAL = Duration.ofSeconds(1);
+
+    enum State {
+        /** Waits for a slot. */
+        WAITING,
+        /** Has a slot, and is not submitted to the executor yet. */
+        STARTING,
+        RUNNING,
+        /** Has no slot, and waits until its last change is written. */
+        FINISHING,
+        DONE;
+
+        boolean hasSlot() {
+            return this == STARTING || this == RUNNING;
+        }
+
+        private boolean allows(State next) {
+            return switch (this) {
+                case WAITING -> next == STARTING || next == FINISHING;
+                case STARTING -> next == RUNNING || next == FINISHING;
+                case RUNNING -> next == FINISHING;
+                case FINISHING -> next == DONE;
+                case DONE -> false;
+            };
+        }
+    }
 
     private final String worker;
     private final TaskDefinition task;
-    private final long takenNanos;
-    private final AtomicReference<@Nullable String> unwrittenProgress = new AtomicReference<>();
+    private final long claimedNanos;
+    private volatile State state = State.WAITING;
     private volatile TaskRecord record;
     private volatile @Nullable Attempt attempt;
-    private volatile boolean writingProgress;
     private volatile boolean outOfMemory;
 
-    /** These two belong to the thread that writes progress. */
-    private boolean progressWritten;
+    // Guarded by this object's monitor.
+    private @Nullable String unwrittenProgress;
+    private boolean writingProgress;
+    private long nextProgressNanos;
 
-    private long progressNanos;
-
-    /**
-     * @param worker the worker as which this node holds it
-     * @param takenNanos when it was taken in hand
-     */
-    ClaimedTask(String worker, TaskDefinition task, TaskRecord record, long takenNanos) {
+    /** @param worker the registration under which this node has claimed the task */
+    ClaimedTask(String worker, TaskDefinition task, TaskRecord record, long claimedNanos) {
         this.worker = worker;
         this.task = task;
         this.record = record;
-        this.takenNanos = takenNanos;
+        this.claimedNanos = claimedNanos;
+        this.nextProgressNanos = claimedNanos;
     }
 
     String worker() {
@@ -48,39 +68,55 @@ final class ClaimedTask {
         return task;
     }
 
-    long takenNanos() {
-        return takenNanos;
+    Duration age(long nowNanos) {
+        return Duration.ofNanos(nowNanos - claimedNanos);
     }
 
-    /** What the store's clock shows at this moment, as counted here since the task was taken, or later. */
-    Instant time(long nowNanos) {
-        return record.startedAt().plusNanos(nowNanos - takenNanos);
+    State state() {
+        return state;
     }
 
-    /** The record as it was last known to be kept. */
+    /** Changes the state. A transition that {@link State} does not allow is a bug, and throws. */
+    void moveTo(State next) {
+        if (!state.allows(next)) {
+            throw new IllegalStateException("Claimed task " + this + " cannot go from " + state + " to " + next);
+        }
+        state = next;
+    }
+
+    /** Returns the record as this node last read or wrote it. */
     TaskRecord record() {
         return record;
     }
 
-    /** By the writer. */
-    void kept(TaskRecord newRecord) {
+    void stored(TaskRecord newRecord) {
         record = newRecord;
     }
 
-    /** What was handed to the executor; null before that. */
+    /** Returns false after a change that ends the claim was written. */
+    boolean isHeld() {
+        return record.isHeldBy(worker);
+    }
+
+    /** Returns whether a newer record still belongs to this claim. The same worker may have lost the task and claimed it again. */
+    boolean isSameClaim(TaskRecord newer) {
+        return newer.isHeldBy(worker) && newer.attempt() == record.attempt() && newer.state() == record.state();
+    }
+
+    /** Returns the attempt that was submitted to the executor, or null if there is none. */
     @Nullable
     Attempt attempt() {
         return attempt;
     }
 
-    /** Whether it was executed here in the attempt of which the record tells. */
+    void started(Attempt newAttempt) {
+        attempt = newAttempt;
+    }
+
+    /** Returns whether this claim has executed the last attempt of the record. */
     boolean isAttemptOf(TaskRecord other) {
         Attempt made = attempt;
         return made != null && made.taskId().equals(other.runId()) && made.number() == other.runAttempt();
-    }
-
-    void begun(Attempt newAttempt) {
-        attempt = newAttempt;
     }
 
     void ranOutOfMemory() {
@@ -92,33 +128,29 @@ final class ClaimedTask {
         return outOfMemory;
     }
 
-    void progress(String text) {
-        unwrittenProgress.set(text);
+    synchronized void progress(String text) {
+        unwrittenProgress = text;
     }
 
-    /** The text to write now; null when there is none, the last one is still being written, or it is too soon after that. */
-    @Nullable
-    String beginProgress(long nowNanos) {
-        if (writingProgress || progressWritten && nowNanos - progressNanos < PROGRESS_PAUSE.toNanos()) {
+    /** Returns the progress to write now, or null. Allows one write at a time, so that writes do not pile up in a store outage. */
+    synchronized @Nullable String startProgressWrite(long nowNanos) {
+        if (unwrittenProgress == null || writingProgress || nowNanos - nextProgressNanos < 0) {
             return null;
         }
-        String text = takeProgress();
-        if (text != null) {
-            writingProgress = true;
-            progressWritten = true;
-            progressNanos = nowNanos;
-        }
-        return text;
+        writingProgress = true;
+        nextProgressNanos = nowNanos + PROGRESS_INTERVAL.toNanos();
+        return takeProgress();
     }
 
-    void endProgress() {
+    synchronized void finishProgressWrite() {
         writingProgress = false;
     }
 
-    /** The newest text that was not written yet; null when there is none. Whoever takes it writes it. */
-    @Nullable
-    String takeProgress() {
-        return unwrittenProgress.getAndSet(null);
+    /** Removes and returns the unwritten progress, or null. The caller must write it. */
+    synchronized @Nullable String takeProgress() {
+        String text = unwrittenProgress;
+        unwrittenProgress = null;
+        return text;
     }
 
     @Override

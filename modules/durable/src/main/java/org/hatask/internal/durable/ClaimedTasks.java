@@ -1,210 +1,190 @@
 package org.hatask.internal.durable;
 
-import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
-import java.util.function.LongSupplier;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import java.util.function.Predicate;
+import org.hatask.internal.durable.ClaimedTask.State;
 import org.hatask.internal.execute.Attempt;
 import org.hatask.internal.execute.Shares;
 import org.hatask.internal.execute.TaskExecutor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What this node has in hand, in the order in which it took it, and the places in which that is executed. Its monitor guards all of it.
+ * Tracks the tasks that this node has claimed, in claim order, and their execution slots. Every state transition of a
+ * {@link ClaimedTask} happens here, under this object's monitor, so the slots always agree with the states.
  *
- * <p>A task is in hand until its last change is written or refused. One that this node took again before it heard that the end of the
- * former attempt is written is there twice for a moment.
+ * <p>A task is tracked until its last change has a result. If this node claims the task again before then, it has two entries.
  */
 final class ClaimedTasks {
 
-    /** For each that runs, how many ends may wait to be written: a store that is slow with them holds the starts up, too. */
-    private static final int MAX_ENDING = 4;
-
-    private enum Stage {
-        /** For a place. */
-        WAITING,
-        /** It has a place, and is not with the executor yet. */
-        STARTING,
-        RUNNING,
-        /** Its last change is to be written. */
-        ENDING,
-        /** It was executed here, and the store did not take its end: not in hand any more, but remembered. */
-        REFUSED
-    }
+    /** How many tasks may be finishing for each slot. A store that writes outcomes slowly thereby also slows down the starts. */
+    private static final int MAX_FINISHING_PER_SLOT = 4;
 
     private final int concurrency;
     private final Predicate<String> isScheduled;
     private final TaskExecutor executor;
-    private final LongSupplier nanoTime;
-    private final Shares places;
-    private final Map<ClaimedTask, Stage> tasks = new LinkedHashMap<>();
-
-    /** Places by task that became free since that was asked last. */
-    private Map<String, Integer> freed = new HashMap<>();
-
+    private final Shares slots;
+    private final Set<ClaimedTask> tasks = new LinkedHashSet<>();
+    private final Set<ClaimedTask> unrecorded = new LinkedHashSet<>();
+    private Map<String, Integer> freedSlots = new HashMap<>();
+    private CompletableFuture<Void> empty = CompletableFuture.completedFuture(null);
     private boolean closed;
 
-    /** @param concurrency how many of a task have a place while there are no others */
-    ClaimedTasks(int concurrency, Predicate<String> isScheduled, TaskExecutor executor, LongSupplier nanoTime) {
+    /** @param concurrency how many slots one task name gets while no other name has any */
+    ClaimedTasks(int concurrency, Predicate<String> isScheduled, TaskExecutor executor) {
         this.isScheduled = isScheduled;
         this.concurrency = concurrency;
         this.executor = executor;
-        this.nanoTime = nanoTime;
-        this.places = new Shares(concurrency);
+        this.slots = new Shares(concurrency);
     }
 
-    /** Takes it in hand. Returns false when the node stops, so that it has to be given back. */
-    synchronized boolean take(ClaimedTask held) {
-        tasks.put(held, closed ? Stage.ENDING : Stage.WAITING);
+    /** Tracks a new claim. Returns false after {@link #close}: the task is then finishing, and the caller must release it. */
+    synchronized boolean add(ClaimedTask claimed) {
+        if (tasks.isEmpty()) {
+            empty = new CompletableFuture<>();
+        }
+        tasks.add(claimed);
+        if (closed) {
+            finish(claimed);
+        }
         return !closed;
     }
 
-    /** The next of those that wait for which there is a place, which it has now; null when there is none. */
-    @Nullable
-    synchronized ClaimedTask next() {
-        if (roomForEnds() <= 0) {
+    /** Gives a slot to the oldest waiting task that can have one. Returns that task, or null. */
+    synchronized @Nullable ClaimedTask assignSlot() {
+        if (finishingCapacity() <= 0) {
             return null;
         }
         Set<String> full = new HashSet<>();
-        for (Map.Entry<ClaimedTask, Stage> each : tasks.entrySet()) {
-            String task = each.getKey().task().name();
-            if (each.getValue() == Stage.WAITING && !full.contains(task)) {
-                if (threads(task) > 0 && freeSlots(task) > 0) {
-                    places.add(task);
-                    each.setValue(Stage.STARTING);
-                    return each.getKey();
+        for (ClaimedTask claimed : tasks) {
+            String name = claimed.task().name();
+            if (claimed.state() == State.WAITING && !full.contains(name)) {
+                if (startable(name) > 0) {
+                    claimed.moveTo(State.STARTING);
+                    slots.add(name);
+                    return claimed;
                 }
-                full.add(task);
+                full.add(name);
             }
         }
         return null;
     }
 
-    /** The attempt goes to the executor; false when it must not. Whoever closes the hand either finds it begun or is found here. */
-    synchronized boolean begin(ClaimedTask held, Attempt attempt) {
+    /** Marks the task as running, or returns false after {@link #close}. So a shutdown either finds the attempt or prevents it. */
+    synchronized boolean start(ClaimedTask claimed, Attempt attempt) {
         if (!closed) {
-            held.begun(attempt);
-            tasks.put(held, Stage.RUNNING);
+            claimed.started(attempt);
+            claimed.moveTo(State.RUNNING);
         }
         return !closed;
     }
 
-    /** It has ended, or is not to begin: its place is free for the next one, which does not wait until that is written. */
-    synchronized void leavePlace(ClaimedTask held) {
-        String task = held.task().name();
-        places.giveBack(task);
-        freed.merge(task, 1, Integer::sum);
-        tasks.put(held, Stage.ENDING);
-    }
-
-    /** Those that wait and are such do so no more, and are to be given back. */
-    synchronized List<ClaimedTask> stopWaiting(Predicate<ClaimedTask> which) {
-        List<ClaimedTask> stopped = in(Stage.WAITING).stream().filter(which).toList();
-        stopped.forEach(held -> tasks.put(held, Stage.ENDING));
-        return stopped;
-    }
-
-    /** Its last change is written, or came to nothing. */
-    synchronized void letGo(ClaimedTask held, boolean written) {
-        if (written || held.attempt() == null) {
-            tasks.remove(held);
-        } else {
-            tasks.put(held, Stage.REFUSED);
-        }
-        notifyAll();
-    }
-
-    /** From now on takes nothing in hand that would begin. Returns what waits, which is to be given back. */
-    synchronized List<ClaimedTask> close() {
-        closed = true;
-        return stopWaiting(held -> true);
-    }
-
-    synchronized void awaitEmpty(Duration atMost) throws InterruptedException {
-        long end = nanoTime.getAsLong() + atMost.toNanos();
-        while (!all().isEmpty() && end - nanoTime.getAsLong() > 0) {
-            TimeUnit.NANOSECONDS.timedWait(this, end - nanoTime.getAsLong());
+    /** Marks the task as finishing and frees its slot, so that the next task need not wait for the write of the last change. */
+    synchronized void finish(ClaimedTask claimed) {
+        boolean hadSlot = claimed.state().hasSlot();
+        claimed.moveTo(State.FINISHING);
+        if (hadSlot) {
+            slots.giveBack(claimed.task().name());
+            freedSlots.merge(claimed.task().name(), 1, Integer::sum);
         }
     }
 
-    synchronized List<ClaimedTask> all() {
-        return in(Stage.WAITING, Stage.STARTING, Stage.RUNNING, Stage.ENDING);
-    }
-
-    /** Those that were executed here and whose end the store did not take. */
-    synchronized List<ClaimedTask> refused() {
-        return in(Stage.REFUSED);
-    }
-
-    private List<ClaimedTask> in(Stage... stages) {
-        List<Stage> wanted = List.of(stages);
-        List<ClaimedTask> found = new ArrayList<>();
-        tasks.forEach((held, stage) -> {
-            if (wanted.contains(stage)) {
-                found.add(held);
-            }
-        });
+    /** Marks the matching waiting tasks as finishing and returns them. The caller must release them. */
+    synchronized List<ClaimedTask> finishWaiting(Predicate<ClaimedTask> which) {
+        List<ClaimedTask> found = tasks.stream()
+                .filter(claimed -> claimed.state() == State.WAITING && which.test(claimed))
+                .toList();
+        found.forEach(this::finish);
         return found;
     }
 
-    // For whoever takes more
+    /** Stops tracking a task whose last change has a result. */
+    synchronized void remove(ClaimedTask claimed, boolean written) {
+        claimed.moveTo(State.DONE);
+        tasks.remove(claimed);
+        if (!written && claimed.attempt() != null) {
+            unrecorded.add(claimed);
+        }
+        if (tasks.isEmpty()) {
+            empty.complete(null);
+        }
+    }
 
-    /** By task, how many more would begin at once, less than none where some wait; empty when the node stops. */
-    synchronized Map<String, Integer> places(Collection<String> names) {
+    /** Prevents further starts. Returns the tasks that were waiting; the caller must release them. */
+    synchronized List<ClaimedTask> close() {
+        closed = true;
+        return finishWaiting(claimed -> true);
+    }
+
+    /** Returns a future that completes when no task is tracked. */
+    synchronized Future<Void> whenEmpty() {
+        return empty;
+    }
+
+    synchronized List<ClaimedTask> all() {
+        return List.copyOf(tasks);
+    }
+
+    /** Returns the tasks that ran here and whose outcome was not written, until {@link Reconciliation} has handled them. */
+    synchronized List<ClaimedTask> unrecorded() {
+        return List.copyOf(unrecorded);
+    }
+
+    synchronized void reconciled(ClaimedTask claimed) {
+        unrecorded.remove(claimed);
+    }
+
+    /** Returns by name how many more claims would start at once: negative if tasks wait for a slot, and empty after {@link #close}. */
+    synchronized Map<String, Integer> capacity(Collection<String> names) {
         Map<String, Integer> free = new HashMap<>();
         if (!closed) {
-            names.forEach(
-                    task -> free.put(task, Math.min(freeSlots(task), threads(task)) - count(task, Stage.WAITING)));
+            names.forEach(name -> free.put(name, startable(name) - count(name, State.WAITING)));
         }
         return free;
     }
 
-    /** How many more may end before the store has taken the ends there are. */
-    synchronized int roomForEnds() {
-        return MAX_ENDING * concurrency - count(null, Stage.ENDING);
+    /** Returns how many more tasks may be finishing before starts and claims pause. */
+    synchronized int finishingCapacity() {
+        return MAX_FINISHING_PER_SLOT * concurrency - count(null, State.FINISHING);
     }
 
-    /** Whether it is time to take more of the task. */
-    synchronized boolean isLow(String task) {
-        return count(task, Stage.WAITING) <= concurrency / 2 && roomForEnds() > 0;
+    /** Returns whether so few tasks of this name wait that the poller should claim more. */
+    synchronized boolean needsMore(String name) {
+        return count(name, State.WAITING) <= concurrency / 2 && finishingCapacity() > 0;
     }
 
-    /** Places by task that became free since this was asked last. */
-    synchronized Map<String, Integer> freed() {
-        Map<String, Integer> since = freed;
-        freed = new HashMap<>();
+    /** Returns by name how many slots became free since the last call. */
+    synchronized Map<String, Integer> takeFreedSlots() {
+        Map<String, Integer> since = freedSlots;
+        freedSlots = new HashMap<>();
         return since;
     }
 
-    /** One scheduled run may always start, even if long durable tasks hold all slots. */
-    private int freeSlots(String task) {
-        int free = places.room(task);
+    /** Returns for how many more tasks of this name there is both a slot and a thread. */
+    private int startable(String name) {
+        int free = slots.room(name);
+        // One scheduled run may always start, even if long durable tasks hold all slots.
         boolean extra = free <= 0
-                && isScheduled.test(task)
-                && in(Stage.STARTING, Stage.RUNNING).stream()
-                        .noneMatch(held -> held.task().isPlanned());
-        return extra ? 1 : free;
+                && isScheduled.test(name)
+                && tasks.stream()
+                        .noneMatch(claimed ->
+                                claimed.state().hasSlot() && claimed.task().isPlanned());
+        return Math.min(extra ? 1 : free, executor.room(name) - count(name, State.STARTING));
     }
 
-    /** How many more of the task the executor would begin. */
-    private int threads(String task) {
-        return executor.room(task) - count(task, Stage.STARTING);
-    }
-
-    /** @param task null for all */
-    private int count(@Nullable String task, Stage stage) {
+    /** @param name null for all names */
+    private int count(@Nullable String name, State state) {
         int count = 0;
-        for (Map.Entry<ClaimedTask, Stage> each : tasks.entrySet()) {
-            if (each.getValue() == stage
-                    && (task == null || task.equals(each.getKey().task().name()))) {
+        for (ClaimedTask claimed : tasks) {
+            if (claimed.state() == state
+                    && (name == null || name.equals(claimed.task().name()))) {
                 count++;
             }
         }

@@ -15,10 +15,10 @@ import org.hatask.internal.execute.Refusal;
 import org.hatask.internal.execute.TaskDefinition;
 import org.jspecify.annotations.Nullable;
 
-/** What an outcome means for the record of a durable task. Thread-safe. */
+/** Maps the outcome of an attempt to the change of the task's record. Thread-safe. */
 final class OutcomeRules {
 
-    /** A node that refuses what it took itself is busy with other things for a moment. */
+    /** The shortest delay after the executor has refused a task that this node claimed, because it is busy. */
     private static final Duration SHORTEST_REFUSAL = Duration.ofMillis(200);
 
     /** Time for a master that the fence has refused to be notified of its demotion. */
@@ -36,12 +36,12 @@ final class OutcomeRules {
     }
 
     /**
-     * The step from RUNNING to what follows.
+     * Returns the transition of the RUNNING record.
      *
-     * @param outcome null when there is an error of the engine instead
+     * @param outcome null if the engine failed with the error
      */
-    UnaryOperator<TaskRecord> step(ClaimedTask held, @Nullable Outcome outcome, @Nullable Throwable error) {
-        TaskDefinition task = held.task();
+    UnaryOperator<TaskRecord> step(ClaimedTask claimed, @Nullable Outcome outcome, @Nullable Throwable error) {
+        TaskDefinition task = claimed.task();
         if (outcome == null) {
             return record -> record.failed(
                     store.now(), new TaskFailure(TaskFailure.Kind.OUTCOME_UNKNOWN, String.valueOf(error), null), null);
@@ -54,7 +54,7 @@ final class OutcomeRules {
         }
         if (outcome instanceof Outcome.Failed failed
                 && failed.isLostCall()
-                && held.record().rerunsOnNodeLoss()) {
+                && claimed.record().rerunsOnNodeLoss()) {
             // This counts towards the poison limit, because the call may have killed the node.
             return record ->
                     record.lost(store.now(), "A task that it had called lost its node.", TaskSupervisor.DEATHS_TO_PARK);
@@ -129,7 +129,7 @@ final class OutcomeRules {
         return record -> fitting(record.failed(store.now(), failure, again ? pause(policy, record) : null), record);
     }
 
-    /** What was thrown may be larger than the store allows; then its text alone must do. */
+    /** Drops the serialized exception and keeps its message if the record is too large for the store. */
     private TaskRecord fitting(TaskRecord after, TaskRecord before) {
         TaskFailure failure = after.failure();
         if (store.fits(after) || failure == null) {

@@ -8,8 +8,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Compares what the store says that this node holds with what it has in hand: with empty hands, too, since the answer that gave it
- * something may have been lost. On the thread that takes tasks, so that nothing is between the two. Keeps nothing.
+ * Compares the tasks that the store lists for this worker with the {@link ClaimedTasks}. Also runs when no task is tracked, because the
+ * response to a claim may have been lost. Runs on the poller's thread, so that no claim is in progress. Has no state.
  */
 final class Reconciliation {
 
@@ -17,16 +17,17 @@ final class Reconciliation {
 
     private final TaskStore store;
     private final WorkerLease lease;
-    private final ClaimedTasks hand;
+    private final ClaimedTasks claimedTasks;
     private final AttemptRunner runner;
-    private final TaskPoller intake;
+    private final TaskPoller poller;
 
-    Reconciliation(TaskStore store, WorkerLease lease, ClaimedTasks hand, AttemptRunner runner, TaskPoller intake) {
+    Reconciliation(
+            TaskStore store, WorkerLease lease, ClaimedTasks claimedTasks, AttemptRunner runner, TaskPoller poller) {
         this.store = store;
         this.lease = lease;
-        this.hand = hand;
+        this.claimedTasks = claimedTasks;
         this.runner = runner;
-        this.intake = intake;
+        this.poller = poller;
     }
 
     void reconcile() {
@@ -34,23 +35,24 @@ final class Reconciliation {
         if (worker == null) {
             return;
         }
-        List<ClaimedTask> refused = hand.refused(); // What is refused from here on was not asked for.
+        List<ClaimedTask> unrecorded =
+                claimedTasks.unrecorded(); // Read first, so that the records are at least as new.
         List<TaskRecord> records = store.heldBy(worker);
         for (TaskRecord record : records) {
-            List<ClaimedTask> held = hand.all().stream()
+            List<ClaimedTask> claimed = claimedTasks.all().stream()
                     .filter(each -> each.record().id().equals(record.id()))
                     .toList();
-            if (held.isEmpty()) {
+            if (claimed.isEmpty()) {
                 store.find(List.of(record.id())).forEach(whole -> recover(worker, whole));
             } else if (record.cancelRequested()) {
-                held.forEach(each -> runner.cancel(each, "it was cancelled"));
+                claimed.forEach(each -> runner.cancel(each, "it was cancelled"));
             }
         }
         Set<String> ids = records.stream().map(TaskRecord::id).collect(Collectors.toSet());
-        for (ClaimedTask each : refused) {
+        for (ClaimedTask each : unrecorded) {
             if ((each.hasRunOutOfMemory() || excuse(each))
                     && !ids.contains(each.record().id())) {
-                hand.letGo(each, true);
+                claimedTasks.reconciled(each);
             }
         }
     }
@@ -60,9 +62,9 @@ final class Reconciliation {
      *
      * @return false if the record has changed meanwhile, so that the next round must try again
      */
-    private boolean excuse(ClaimedTask refused) {
-        for (TaskRecord record : store.find(List.of(refused.record().id()))) {
-            TaskRecord excused = record.excused(refused.record().attempt());
+    private boolean excuse(ClaimedTask claimed) {
+        for (TaskRecord record : store.find(List.of(claimed.record().id()))) {
+            TaskRecord excused = record.excused(claimed.record().attempt());
             if (excused.nodeDeaths() < record.nodeDeaths()) {
                 return store.replace(List.of(excused)).get(0);
             }
@@ -76,7 +78,7 @@ final class Reconciliation {
             return; // It finished after the list was read.
         }
         if (record.state() == TaskState.LEASED) {
-            intake.take(worker, record);
+            poller.accept(worker, record);
         } else {
             recoverOrphan(record);
         }
@@ -87,17 +89,17 @@ final class Reconciliation {
      * claim was lost and the attempt never started.
      */
     private void recoverOrphan(TaskRecord record) {
-        boolean made = hand.refused().stream().anyMatch(held -> held.isAttemptOf(record));
-        TaskRecord right = made
+        boolean executed = claimedTasks.unrecorded().stream().anyMatch(claimed -> claimed.isAttemptOf(record));
+        TaskRecord recovered = executed
                 ? record.outcomeUnknown(store.now(), "Its node could not store the outcome.")
                 : record.givenBack(store.now());
-        // False when it has just ended: then this picture of it was old.
-        if (store.replace(List.of(right)).get(0)) {
+        // The write fails if the task has finished since the record was read.
+        if (store.replace(List.of(recovered)).get(0)) {
             log.warn(
                     "Task {} is marked RUNNING on this node but {}",
                     record,
-                    made ? "its outcome could not be stored" : "was never started; releasing it");
-            FailureLog.changed(record, right, null);
+                    executed ? "its outcome could not be stored" : "was never started; releasing it");
+            FailureLog.changed(record, recovered, null);
         }
     }
 }

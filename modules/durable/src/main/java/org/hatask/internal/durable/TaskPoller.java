@@ -15,38 +15,37 @@ import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskRegistry;
 
 /**
- * Takes tasks that are due: as many as this node has places for, and in advance as many as ended here while it took the last ones, so
- * that it does not stand still where tasks take less time than to take them. One thread takes; what it found out, others may read and
- * correct.
+ * Claims due tasks: as many as this node has slots for, plus a prefetch of as many as finished during the previous claim. The prefetch
+ * keeps the slots busy when tasks are quicker than a claim. One thread claims; any thread may read and reset the volatile fields.
  */
 final class TaskPoller {
 
-    /** How many times the poll interval a task is left to others after an attempt here. */
+    /** For how many poll intervals a task is left to other nodes after an attempt on this node. */
     private static final int LEFT_TO_OTHERS = 4;
 
     private static final int MAX_AT_ONCE = 100;
 
-    /** For each that runs, how many may be taken in advance. */
-    private static final int MAX_IN_ADVANCE = 3;
+    /** How many tasks may be prefetched for each slot. */
+    private static final int MAX_PREFETCH = 3;
 
     private final TaskStore store;
     private final WorkerLease lease;
-    private final ClaimedTasks hand;
+    private final ClaimedTasks claimedTasks;
     private final AttemptRunner runner;
     private final TaskManager.Parts parts;
     private final TaskRegistry registry;
     private final WorkerSettings settings;
     private final LongSupplier nanoTime;
 
-    /** By task. */
-    private volatile Map<String, Integer> inAdvance = Map.of();
+    /** How many tasks of each name the next claim prefetches. */
+    private volatile Map<String, Integer> prefetch = Map.of();
 
-    private volatile boolean leavesSome = true;
+    private volatile boolean hasBacklog = true;
 
     TaskPoller(
             TaskStore store,
             WorkerLease lease,
-            ClaimedTasks hand,
+            ClaimedTasks claimedTasks,
             AttemptRunner runner,
             TaskManager.Parts parts,
             TaskRegistry registry,
@@ -54,7 +53,7 @@ final class TaskPoller {
             LongSupplier nanoTime) {
         this.store = store;
         this.lease = lease;
-        this.hand = hand;
+        this.claimedTasks = claimedTasks;
         this.runner = runner;
         this.parts = parts;
         this.registry = registry;
@@ -62,53 +61,53 @@ final class TaskPoller {
         this.nanoTime = nanoTime;
     }
 
-    /** Takes what is due; whether there may be more. */
+    /** Claims due tasks, and returns whether more may be due. */
     boolean claimDue() {
         String worker = lease.worker();
         if (worker == null) {
             return false;
         }
-        leavesSome = true; // Until it is known, so that whoever makes room in this moment says so.
-        hand.freed();
+        hasBacklog = true; // Set first, so that a slot that becomes slots during the claim wakes the poller.
+        claimedTasks.takeFreedSlots();
         Map<String, ClaimRequest.Claimable> executable =
                 executable(parts.cluster().view());
-        // What comes is a mixture: no more than each task has room for, and before that more of those that have the
-        // most.
-        boolean more = take(worker, executable, true) | take(worker, executable, false);
-        Map<String, Integer> pace = hand.freed();
-        pace.replaceAll((task, ended) -> Math.min(ended, MAX_IN_ADVANCE * settings.concurrency()));
-        inAdvance = more ? pace : Map.of();
+        // A claim returns any mix of names, so the name with the least capacity limits it.
+        // A first claim therefore serves only the names with the most capacity.
+        boolean more = claim(worker, executable, true) | claim(worker, executable, false);
+        Map<String, Integer> pace = claimedTasks.takeFreedSlots();
+        pace.replaceAll((task, freed) -> Math.min(freed, MAX_PREFETCH * settings.concurrency()));
+        prefetch = more ? pace : Map.of();
         return more;
     }
 
-    private boolean take(String worker, Map<String, ClaimRequest.Claimable> executable, boolean onlyWithMostRoom) {
-        Map<String, Integer> places = hand.places(executable.keySet());
-        Map<String, Integer> room = new HashMap<>(places);
-        inAdvance.forEach((task, more) -> room.computeIfPresent(task, (same, free) -> free + more));
-        room.values().removeIf(free -> free <= 0);
-        if (room.isEmpty()) {
+    private boolean claim(String worker, Map<String, ClaimRequest.Claimable> executable, boolean onlyLargest) {
+        Map<String, Integer> free = claimedTasks.capacity(executable.keySet());
+        Map<String, Integer> capacity = new HashMap<>(free);
+        prefetch.forEach((task, more) -> capacity.computeIfPresent(task, (same, slots) -> slots + more));
+        capacity.values().removeIf(slots -> slots <= 0);
+        if (capacity.isEmpty()) {
             return false;
         }
-        int least = Collections.min(room.values());
-        int most = Collections.max(room.values());
-        if (onlyWithMostRoom && least == most) {
+        int least = Collections.min(capacity.values());
+        int most = Collections.max(capacity.values());
+        if (onlyLargest && least == most) {
             return false;
         }
-        room.values().removeIf(free -> onlyWithMostRoom && free < most);
-        int atMost = Math.min(onlyWithMostRoom ? most : least, Math.min(MAX_AT_ONCE, hand.roomForEnds()));
+        capacity.values().removeIf(slots -> onlyLargest && slots < most);
+        int atMost = Math.min(onlyLargest ? most : least, Math.min(MAX_AT_ONCE, claimedTasks.finishingCapacity()));
         if (atMost <= 0) {
             return false;
         }
         Map<String, ClaimRequest.Claimable> wanted = new HashMap<>(executable);
-        wanted.keySet().retainAll(room.keySet());
-        boolean someWait = wanted.keySet().stream().anyMatch(task -> places.getOrDefault(task, 0) < atMost);
+        wanted.keySet().retainAll(capacity.keySet());
+        boolean someWait = wanted.keySet().stream().anyMatch(task -> free.getOrDefault(task, 0) < atMost);
         Duration leaveToOthers = settings.pollInterval().multipliedBy(LEFT_TO_OTHERS);
         Lease holder = new Lease(worker, parts.cluster().view().self().id());
-        List<TaskRecord> taken =
+        List<TaskRecord> records =
                 store.claim(new ClaimRequest(holder, underAllNames(wanted), leaveToOthers, atMost, someWait));
-        taken.forEach(record -> take(worker, record));
-        leavesSome = taken.size() == atMost || wanted.size() < executable.size();
-        return taken.size() == atMost;
+        records.forEach(record -> accept(worker, record));
+        hasBacklog = records.size() == atMost || wanted.size() < executable.size();
+        return records.size() == atMost;
     }
 
     /** Adds the former names of the tasks. A renamed task is paused if any of its names is. */
@@ -127,29 +126,29 @@ final class TaskPoller {
         return all;
     }
 
-    /** Takes a task in hand that the store has given to this worker. */
-    void take(String worker, TaskRecord record) {
+    /** Tracks a task that the store has assigned to this worker, and starts it if there is a slot. */
+    void accept(String worker, TaskRecord record) {
         TaskDefinition task = registry.find(record.task()).orElseThrow();
-        ClaimedTask held = new ClaimedTask(worker, task, record, nanoTime.getAsLong());
-        if (hand.take(held)) {
+        ClaimedTask claimed = new ClaimedTask(worker, task, record, nanoTime.getAsLong());
+        if (claimedTasks.add(claimed)) {
             runner.startMore();
         } else {
-            runner.giveBack(held);
+            runner.release(claimed);
         }
     }
 
-    /** Whether more may be due than it had room for. */
-    boolean leavesSome() {
-        return leavesSome;
+    /** Returns whether more tasks may be due than the last claim had capacity for. */
+    boolean hasBacklog() {
+        return hasBacklog;
     }
 
-    /** Some that were taken in advance did not begin soon. */
-    void tookTooMany() {
-        inAdvance = Map.of();
-        leavesSome = true;
+    /** Stops prefetching, because prefetched tasks have waited too long for a slot. */
+    void resetPrefetch() {
+        prefetch = Map.of();
+        hasBacklog = true;
     }
 
-    /** The tasks that this node may execute now. */
+    /** Returns the tasks that this node may execute now. */
     private Map<String, ClaimRequest.Claimable> executable(ClusterView view) {
         Map<String, ClaimRequest.Claimable> executable = new HashMap<>();
         for (TaskDefinition task : registry.all()) {

@@ -1,6 +1,7 @@
 package org.hatask.internal.durable;
 
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
@@ -11,6 +12,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.UnaryOperator;
+import org.hatask.internal.execute.DaemonThreads;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskRegistry;
 import org.hatask.internal.supervision.GuardedScheduler;
@@ -18,26 +20,24 @@ import org.hatask.internal.supervision.Supervised;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.scheduling.concurrent.CustomizableThreadFactory;
 
 /**
- * Executes durable tasks on this node. {@link TaskPoller} takes what is due into the {@link ClaimedTasks}, {@link AttemptRunner} brings it to its
- * end, {@link Reconciliation} finds what got lost between the store and the hand; here they are called, each from its thread.
+ * Executes durable tasks on this node, and owns the threads for that. {@link TaskPoller} claims due tasks into {@link ClaimedTasks},
+ * {@link AttemptRunner} executes them, and {@link Reconciliation} repairs differences between the store and the claimed tasks.
  *
- * <p>What happens when the node dies between two lines: before the task is its own it is nobody's; LEASED, it is given back by a
- * supervisor; once it is RUNNING its method may have been called, and the supervisor goes by {@code onNodeLoss}; and when its end is written
- * it is over.
+ * <p>The node may die at any point. A {@link TaskSupervisor} then releases its LEASED tasks. The method of a RUNNING task may have been
+ * called, so the supervisor follows {@code onNodeLoss}.
  */
 final class TaskWorker {
 
     private static final Logger log = LoggerFactory.getLogger(TaskWorker.class);
 
-    /** How often the lease and what is in hand are looked at. */
+    /** How often the lease and the claimed tasks are checked. */
     private static final Duration TICK = Duration.ofMillis(250);
 
     private static final Duration RECONCILE = Duration.ofSeconds(1);
 
-    /** What was taken in advance and did not begin in this time is given back: others may be idle. */
+    /** A prefetched task that has not started after this time is released, because other nodes may be idle. */
     private static final Duration LONGEST_WAIT = Duration.ofMillis(500);
 
     private final TaskStore store;
@@ -45,20 +45,21 @@ final class TaskWorker {
     private final WorkerSettings settings;
     private final LongSupplier nanoTime;
     private final WorkerLease lease;
-    private final ClaimedTasks hand;
+    private final ClaimedTasks claimedTasks;
     private final AttemptRunner runner;
-    private final TaskPoller intake;
+    private final TaskPoller poller;
     private final Reconciliation reconciliation;
-    private final ScheduledExecutorService taker = thread("ha-durable-worker-");
-    private final ScheduledExecutorService ticks = thread("ha-durable-tick-");
-    private final Recurring taking;
+    private final ScheduledExecutorService pollerThread =
+            new GuardedScheduler(1, new DaemonThreads("ha-durable-worker-"));
+    private final ScheduledExecutorService tickThread = new GuardedScheduler(1, new DaemonThreads("ha-durable-tick-"));
+    private final Recurring polling;
     private final Recurring ticking;
     private final AtomicBoolean finished = new AtomicBoolean();
 
     /**
-     * @param insteadOfRunning asked when the record says that a task has begun, and before its method is called: what becomes of it
-     *     instead, or null when it is to run
-     * @param ended told of tasks that ended here, on the writer's thread
+     * @param insteadOfRunning called with the RUNNING record before the task's method; returns the change to write instead of calling
+     *     the method, or null
+     * @param onWritten receives the record after the last change of a claim, on a writer's thread
      */
     TaskWorker(
             TaskStore store,
@@ -68,38 +69,39 @@ final class TaskWorker {
             TaskRegistry registry,
             Function<TaskRecord, @Nullable UnaryOperator<TaskRecord>> insteadOfRunning,
             LongSupplier nanoTime,
-            Consumer<TaskRecord> ended) {
+            Consumer<TaskRecord> onWritten) {
         this.store = store;
         this.watch = watch;
         this.settings = settings;
         this.nanoTime = nanoTime;
         String incarnation = parts.cluster().view().self().incarnation();
-        taking = new Recurring(this::take, taker, watch);
-        ticking = new Recurring(this::tick, ticks, watch);
+        polling = new Recurring(this::poll, pollerThread, watch);
+        ticking = new Recurring(this::tick, tickThread, watch);
         lease = new WorkerLease(store, watch, incarnation, settings.lease(), nanoTime, this::leaseChanged);
-        hand = new ClaimedTasks(
+        claimedTasks = new ClaimedTasks(
                 settings.concurrency(),
                 task -> registry.find(task).filter(TaskDefinition::isPlanned).isPresent(),
-                parts.executor(),
-                nanoTime);
+                parts.executor());
         runner = new AttemptRunner(
-                store, lease, hand, parts, insteadOfRunning, settings.pollInterval(), nanoTime, ended, this::madeRoom);
-        intake = new TaskPoller(store, lease, hand, runner, parts, registry, settings, nanoTime);
-        reconciliation = new Reconciliation(store, lease, hand, runner, intake);
-    }
-
-    private static ScheduledExecutorService thread(String name) {
-        CustomizableThreadFactory threads = new CustomizableThreadFactory(name);
-        threads.setDaemon(true);
-        return new GuardedScheduler(1, threads);
+                store,
+                lease,
+                claimedTasks,
+                parts,
+                insteadOfRunning,
+                settings.pollInterval(),
+                nanoTime,
+                onWritten,
+                this::capacityChanged);
+        poller = new TaskPoller(store, lease, claimedTasks, runner, parts, registry, settings, nanoTime);
+        reconciliation = new Reconciliation(store, lease, claimedTasks, runner, poller);
     }
 
     void start() {
         lease.start();
-        taking.every(settings.pollInterval());
-        new Recurring(reconciliation::reconcile, taker, watch).every(RECONCILE);
+        polling.every(settings.pollInterval());
+        new Recurring(reconciliation::reconcile, pollerThread, watch).every(RECONCILE);
         ticking.every(TICK);
-        store.addListener(taking::soon);
+        store.addListener(polling::soon);
     }
 
     WorkerLease lease() {
@@ -116,37 +118,38 @@ final class TaskWorker {
 
     private void leaseChanged() {
         ticking.soon();
-        taking.soon();
+        polling.soon();
     }
 
-    /** There may be something to do. */
+    /** Polls soon, because tasks may be due. */
     void wake() {
-        taking.soon();
+        polling.soon();
     }
 
-    private void take() {
-        if (intake.claimDue()) {
-            taking.soon();
+    private void poll() {
+        if (poller.claimDue()) {
+            polling.soon();
         }
     }
 
-    private void madeRoom(String task) {
-        if (intake.leavesSome() && hand.isLow(task)) {
-            taking.soon();
+    private void capacityChanged(String task) {
+        if (poller.hasBacklog() && claimedTasks.needsMore(task)) {
+            polling.soon();
         }
     }
 
-    /** Asks nothing of the store, so that it is not late when that does not answer. */
+    /** Does not access the store, so a store outage cannot delay it. */
     private void tick() {
         watch.tick();
         dropWithoutLease();
         long now = nanoTime.getAsLong();
-        List<ClaimedTask> late = hand.stopWaiting(held -> now - held.takenNanos() > LONGEST_WAIT.toNanos());
+        List<ClaimedTask> late =
+                claimedTasks.finishWaiting(claimed -> claimed.age(now).compareTo(LONGEST_WAIT) > 0);
         if (!late.isEmpty()) {
-            intake.tookTooMany();
-            late.forEach(runner::giveBack);
+            poller.resetPrefetch();
+            late.forEach(runner::release);
         }
-        runner.startMore(); // A thread may have become free of which nobody told.
+        runner.startMore(); // The executor does not report threads that direct calls have freed.
         runner.writeProgress();
     }
 
@@ -156,20 +159,20 @@ final class TaskWorker {
      * such a task continues until its next planned time.
      */
     private void dropWithoutLease() {
-        hand.stopWaiting(held -> !lease.isHeldBy(held.worker())).forEach(runner::giveBack);
+        claimedTasks.finishWaiting(claimed -> !lease.isHeldBy(claimed.worker())).forEach(runner::release);
         Duration toStop = TICK.multipliedBy(4);
-        for (ClaimedTask held : hand.all()) {
-            if (!lease.isHeldBy(held.worker())
-                    && held.record()
-                            .mayRunElsewhere(held.time(nanoTime.getAsLong()).plus(toStop))) {
-                runner.cancel(held, "this node's lease on it could not be renewed");
+        for (ClaimedTask claimed : claimedTasks.all()) {
+            // An upper bound of the store's time, which cannot be read now.
+            Instant latest = claimed.record().startedAt().plus(claimed.age(nanoTime.getAsLong()));
+            if (!lease.isHeldBy(claimed.worker()) && claimed.record().mayRunElsewhere(latest.plus(toStop))) {
+                runner.cancel(claimed, "this node's lease on it could not be renewed");
             }
         }
     }
 
-    /** Takes nothing more, and gives back what has not begun. What runs goes on. */
+    /** Stops claiming and releases the tasks that have not started. Running tasks continue. */
     void drain() {
-        hand.close().forEach(runner::giveBack);
+        claimedTasks.close().forEach(runner::release);
         runner.recordShutdown();
     }
 
@@ -186,33 +189,33 @@ final class TaskWorker {
 
     /** Returns whether a task of this name could start on this node now. */
     boolean hasSlot(String task) {
-        return hand.places(List.of(task)).getOrDefault(task, 0) > 0;
+        return claimedTasks.capacity(List.of(task)).getOrDefault(task, 0) > 0;
     }
 
-    /** Interrupts what still runs, and waits until what became of everything in hand is written; the first time only. */
+    /** Interrupts the running tasks. The first call also waits until the last changes of all claimed tasks are written. */
     void finish(Duration atMost) {
         drain();
         long end = nanoTime.getAsLong() + atMost.toNanos();
-        hand.all().forEach(held -> runner.cancel(held, "the node stops"));
+        claimedTasks.all().forEach(claimed -> runner.cancel(claimed, "the node stops"));
         if (!finished.compareAndSet(false, true)) {
             return;
         }
         try {
-            // What is being taken in this moment is in hand then.
-            taker.submit(() -> {}).get(atMost.toNanos(), TimeUnit.NANOSECONDS);
-            hand.awaitEmpty(Duration.ofNanos(end - nanoTime.getAsLong()));
+            // Wait for a claim in progress, so that its tasks are tracked too.
+            pollerThread.submit(() -> {}).get(atMost.toNanos(), TimeUnit.NANOSECONDS);
+            claimedTasks.whenEmpty().get(end - nanoTime.getAsLong(), TimeUnit.NANOSECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (ExecutionException | TimeoutException e) {
-            log.debug("The store does not say what it has given to this node", e);
+            log.debug("Not all claimed tasks were released before the deadline", e);
         }
     }
 
-    /** Finishes, and gives the lease back last. */
+    /** Finishes the claimed tasks, stops the threads, and releases the lease last. */
     void close(Duration atMost) {
         finish(atMost);
-        taker.shutdown();
-        ticks.shutdownNow();
+        pollerThread.shutdown();
+        tickThread.shutdownNow();
         runner.close(atMost);
         lease.release();
     }

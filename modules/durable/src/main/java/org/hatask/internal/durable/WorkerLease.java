@@ -4,22 +4,20 @@ import java.time.Duration;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import org.hatask.internal.execute.DaemonThreads;
 import org.hatask.internal.supervision.GuardedScheduler;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.scheduling.concurrent.CustomizableThreadFactory;
 
 /**
- * This node's registration as a worker: as long as it is renewed, what the node holds is its own. One lease for all its tasks,
- * renewed five times in its length by a thread that does nothing else, so that neither the number of tasks nor a slow one of
- * them matters.
+ * Registers this node as a worker and renews its lease. One lease covers all claimed tasks. A dedicated thread renews it five times per
+ * lease length, so neither the number of tasks nor a slow task delays a renewal.
  *
- * <p>The store counts the lease from when it hears of the renewal, this node from when it sent it, and only two thirds of it;
- * so this node knows before anybody else that its lease is over, without a comparison of clocks. A process that was paused
- * learns it at its next question.
+ * <p>The store counts the lease from the arrival of a renewal. This node counts from sending it, and uses only two thirds of the length.
+ * So the lease ends on this node first, without a comparison of clocks, even if the process was paused.
  *
- * <p>The thread owns what is in it; everybody may ask.
+ * <p>The lease's thread owns the state; any thread may read it.
  */
 final class WorkerLease {
 
@@ -35,21 +33,21 @@ final class WorkerLease {
     private final Duration length;
     private final LongSupplier nanoTime;
     private final Runnable changed;
-    private final ScheduledExecutorService thread;
+    private final ScheduledExecutorService thread = new GuardedScheduler(1, new DaemonThreads("ha-durable-lease-"));
     private int registrations;
     private int ticksUntilRenewal;
-    private volatile @Nullable Proof proof;
+    private volatile @Nullable Renewal lastRenewal;
 
     /**
      * @param worker the registration
-     * @param provenNanos when its newest renewal that was answered had been sent
-     * @param steadySinceNanos since when it has not been interrupted
+     * @param sentNanos when the last successful renewal was sent
+     * @param steadySinceNanos since when the lease has been held without a gap
      */
-    private record Proof(String worker, long provenNanos, long steadySinceNanos) {}
+    private record Renewal(String worker, long sentNanos, long steadySinceNanos) {}
 
     /**
-     * @param watch told what becomes of the renewals
-     * @param changed told, on the lease's thread, when the lease is over, when there is another worker, and when it holds again
+     * @param watch receives the result of each renewal
+     * @param changed runs on the lease's thread when the lease has ended, is held again, or has a new worker id
      */
     WorkerLease(
             TaskStore store,
@@ -64,12 +62,9 @@ final class WorkerLease {
         this.length = length;
         this.nanoTime = nanoTime;
         this.changed = changed;
-        CustomizableThreadFactory threads = new CustomizableThreadFactory("ha-durable-lease-");
-        threads.setDaemon(true);
-        this.thread = new GuardedScheduler(1, threads);
     }
 
-    /** Which process has registered as this worker. */
+    /** Returns the incarnation that has registered as this worker. */
     static String incarnationOf(String worker) {
         int dot = worker.lastIndexOf('.');
         return dot < 0 ? worker : worker.substring(0, dot);
@@ -89,25 +84,25 @@ final class WorkerLease {
     void renew() {
         try {
             watch.asked();
-            Proof before = proof;
+            Renewal before = lastRenewal;
             long sent = nanoTime.getAsLong();
             boolean held = false;
             if (before != null && store.renew(before.worker(), length)) {
-                // Judged by when the answer came: others may have waited for theirs as long.
+                // Checked after the response, because the renewals of other nodes may have been as slow.
                 held = isHeld();
-                proof = new Proof(before.worker(), sent, held ? before.steadySinceNanos() : sent);
+                lastRenewal = new Renewal(before.worker(), sent, held ? before.steadySinceNanos() : sent);
             } else {
                 if (before != null) {
                     log.info(
-                            "This node's lease on its durable tasks is over: other nodes may have taken them. It goes on as a new"
-                                    + " worker");
-                    proof = null;
-                    changed.run(); // Another node may be executing already what runs here.
+                            "The lease of worker {} has ended, and other nodes may have claimed its durable tasks; registering again",
+                            before.worker());
+                    lastRenewal = null;
+                    changed.run(); // Another node may already be executing the tasks that run here.
                 }
                 String worker = incarnation + "." + ++registrations;
                 sent = nanoTime.getAsLong();
                 store.register(worker, length);
-                proof = new Proof(worker, sent, sent);
+                lastRenewal = new Renewal(worker, sent, sent);
             }
             ticksUntilRenewal = TICKS_PER_RENEWAL;
             watch.answered();
@@ -118,16 +113,16 @@ final class WorkerLease {
             if (e instanceof Error) {
                 GuardedScheduler.logFailure(e);
             }
-            // Whatever it is, the next renewal may do better; and without one nothing is started.
+            // The next renewal may succeed, and no task starts without one.
             watch.failed(String.valueOf(e.getMessage()));
         }
     }
 
-    /** The worker as which this node may hold tasks now; null when its lease is not certain. */
+    /** Returns the worker id under which this node may hold tasks now, or null if the lease may have ended. */
     @Nullable
     String worker() {
-        Proof current = proof;
-        return current != null && nanoTime.getAsLong() - current.provenNanos() < length.toNanos() * 2 / 3
+        Renewal current = lastRenewal;
+        return current != null && nanoTime.getAsLong() - current.sentNanos() < length.toNanos() * 2 / 3
                 ? current.worker()
                 : null;
     }
@@ -140,18 +135,18 @@ final class WorkerLease {
         return worker() != null;
     }
 
-    /** Whether this worker's lease is certain now. */
+    /** Returns whether the lease is held now under this worker id. */
     boolean isHeldBy(String worker) {
         return worker.equals(worker());
     }
 
-    /** Whether the store has answered without a gap for as long as a lease lasts, so that others could have renewed theirs. */
+    /** Returns whether the store has responded without a gap for a whole lease length, so that other nodes could renew too. */
     boolean isSteady() {
-        Proof current = proof;
+        Renewal current = lastRenewal;
         return current != null && isHeld() && nanoTime.getAsLong() - current.steadySinceNanos() >= length.toNanos();
     }
 
-    /** Ends the renewals, and then the registration. */
+    /** Stops renewing, and then removes the registration. */
     void release() {
         thread.shutdownNow();
         try {
@@ -161,15 +156,13 @@ final class WorkerLease {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
-        Proof last = proof;
-        proof = null;
+        Renewal last = lastRenewal;
+        lastRenewal = null;
         if (last != null) {
             try {
                 store.release(last.worker());
             } catch (RuntimeException e) {
-                log.warn(
-                        "The lease on this node's durable tasks could not be given back and runs out by itself: {}",
-                        e.getMessage());
+                log.warn("The worker lease could not be released and will expire instead: {}", e.getMessage());
             }
         }
     }

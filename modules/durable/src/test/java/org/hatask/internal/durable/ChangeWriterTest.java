@@ -15,6 +15,7 @@ import java.util.concurrent.TimeUnit;
 import org.hatask.NodeLoss;
 import org.hatask.TaskState;
 import org.hatask.TaskStoreException;
+import org.hatask.internal.durable.ChangeWriter.Result;
 import org.hatask.internal.durable.FlakyStore.Line;
 import org.hatask.internal.execute.TaskDefinition;
 import org.junit.jupiter.api.AfterEach;
@@ -43,7 +44,7 @@ class ChangeWriterTest {
         writer.close();
     }
 
-    private ClaimedTask held(String id) {
+    private ClaimedTask claimed(String id) {
         store.submit(List.of(
                 TaskRecord.submitted(id, "task", "()void", "[]", store.now(), "n1", null, Duration.ZERO, null, 2)));
         TaskRecord pending = kept(id);
@@ -56,125 +57,175 @@ class ChangeWriterTest {
         return store.find(List.of(id)).get(0);
     }
 
-    private CompletableFuture<Boolean> start(ClaimedTask held) {
-        return writer.change(held, record -> record.started(store.now(), 0, NodeLoss.RERUN));
+    private CompletableFuture<Result> start(ClaimedTask claimed) {
+        return writer.change(claimed, record -> record.started(store.now(), 0, NodeLoss.RERUN));
     }
 
-    private CompletableFuture<Boolean> succeed(ClaimedTask held) {
-        return writer.change(held, record -> record.succeeded(store.now(), "1"));
+    private CompletableFuture<Result> succeed(ClaimedTask claimed) {
+        return writer.change(claimed, record -> record.succeeded(store.now(), "1"));
     }
 
-    private static boolean get(CompletableFuture<Boolean> written) throws Exception {
+    private static Result get(CompletableFuture<Result> written) throws Exception {
         return written.get(20, TimeUnit.SECONDS);
     }
 
     @Test
     void changesOfOneTaskFollowEachOther() throws Exception {
-        ClaimedTask held = held("a");
-        List<CompletableFuture<Boolean>> all = new ArrayList<>();
-        all.add(start(held));
+        ClaimedTask claimed = claimed("a");
+        List<CompletableFuture<Result>> all = new ArrayList<>();
+        all.add(start(claimed));
         for (int i = 0; i < 20; i++) {
             String text = "step " + i;
-            all.add(writer.change(held, record -> record.reported(text, null)));
+            all.add(writer.change(claimed, record -> record.reported(text, null)));
         }
-        all.add(succeed(held));
+        all.add(succeed(claimed));
 
-        for (CompletableFuture<Boolean> one : all) {
-            assertThat(get(one)).isTrue();
+        for (CompletableFuture<Result> one : all) {
+            assertThat(get(one)).isEqualTo(Result.WRITTEN);
         }
         assertThat(kept("a").state()).isEqualTo(TaskState.SUCCEEDED);
         assertThat(kept("a").progress()).isEqualTo("step 19");
-        assertThat(held.record()).isEqualTo(kept("a"));
+        assertThat(claimed.record()).isEqualTo(kept("a"));
     }
 
     @Test
     void writeWhoseAnswerGotLostIsRecognizedAndNotMadeTwice() throws Exception {
-        ClaimedTask held = held("a");
+        ClaimedTask claimed = claimed("a");
         flaky.set(Line.ANSWERS_LOST, "replace"::equals);
-        CompletableFuture<Boolean> started = start(held);
+        CompletableFuture<Result> started = start(claimed);
         await().until(() -> kept("a").state() == TaskState.RUNNING);
         assertThat(started).isNotDone();
 
         flaky.set(Line.WHOLE);
 
-        assertThat(get(started)).isTrue();
+        assertThat(get(started)).isEqualTo(Result.WRITTEN);
         assertThat(kept("a").attempts()).hasSize(1);
-        assertThat(get(succeed(held))).isTrue();
+        assertThat(get(succeed(claimed))).isEqualTo(Result.WRITTEN);
         assertThat(kept("a").attempts()).hasSize(1);
     }
 
     @Test
     void whatCannotBeWrittenNowIsWrittenWhenTheStoreIsBack() throws Exception {
-        ClaimedTask held = held("a");
-        ClaimedTask other = held("b");
-        get(start(held));
+        ClaimedTask claimed = claimed("a");
+        ClaimedTask other = claimed("b");
+        get(start(claimed));
         flaky.set(Line.CUT);
-        CompletableFuture<Boolean> ended = succeed(held);
-        CompletableFuture<Boolean> begun = start(other);
+        CompletableFuture<Result> ended = succeed(claimed);
+        CompletableFuture<Result> begun = start(other);
         await().during(Duration.ofMillis(300)).until(() -> !ended.isDone() && !begun.isDone());
 
         flaky.set(Line.WHOLE);
 
-        assertThat(get(ended)).isTrue();
-        assertThat(get(begun)).isTrue();
+        assertThat(get(ended)).isEqualTo(Result.WRITTEN);
+        assertThat(get(begun)).isEqualTo(Result.WRITTEN);
         assertThat(kept("a").state()).isEqualTo(TaskState.SUCCEEDED);
         assertThat(kept("b").state()).isEqualTo(TaskState.RUNNING);
     }
 
     @Test
     void stepIsMadeFromWhatSomebodyElseHasWritten() throws Exception {
-        ClaimedTask held = held("a");
-        get(start(held));
+        ClaimedTask claimed = claimed("a");
+        get(start(claimed));
         store.replace(List.of(kept("a").cancel(store.now())));
 
         assertThat(get(writer.change(
-                        held,
+                        claimed,
                         record -> record.cancelRequested()
                                 ? record.cancelled(store.now())
                                 : record.succeeded(store.now(), "1"))))
-                .isTrue();
+                .isEqualTo(Result.WRITTEN);
         assertThat(kept("a").state()).isEqualTo(TaskState.CANCELLED);
     }
 
     @Test
     void changeOfATaskInOtherHandsComesTooLate() throws Exception {
-        ClaimedTask held = held("a");
-        get(start(held));
+        ClaimedTask claimed = claimed("a");
+        get(start(claimed));
         store.replace(List.of(kept("a").lost(store.now(), "it died", 2)));
         store.replace(List.of(kept("a").leasedTo(new Lease("other.1", "n2"))));
         TaskRecord others = kept("a");
 
-        assertThat(get(succeed(held))).isFalse();
+        assertThat(get(succeed(claimed))).isEqualTo(Result.TOO_LATE);
         assertThat(kept("a")).isEqualTo(others);
     }
 
     @Test
     void changeOfATaskThatTheSameWorkerHoldsInALaterAttemptComesTooLate() throws Exception {
-        ClaimedTask held = held("a");
-        get(start(held));
+        ClaimedTask claimed = claimed("a");
+        get(start(claimed));
         store.replace(List.of(kept("a").lost(store.now(), "it died", 2)));
         store.replace(List.of(kept("a").leasedTo(LEASE)));
         store.replace(List.of(kept("a").started(store.now(), 0, NodeLoss.RERUN)));
 
-        assertThat(get(succeed(held))).isFalse();
+        assertThat(get(succeed(claimed))).isEqualTo(Result.TOO_LATE);
         assertThat(kept("a").state()).isEqualTo(TaskState.RUNNING);
     }
 
     @Test
+    void changeOfATaskThatTheSameWorkerHasClaimedAgainComesTooLate() throws Exception {
+        ClaimedTask claimed = claimed("a");
+        get(start(claimed));
+        store.replace(List.of(kept("a").lost(store.now(), "it died", 2)));
+        store.replace(List.of(kept("a").leasedTo(LEASE)));
+
+        assertThat(get(succeed(claimed))).isEqualTo(Result.TOO_LATE);
+        assertThat(kept("a").state()).isEqualTo(TaskState.LEASED);
+    }
+
+    @Test
+    void changeAfterTheLastChangeComesTooLate() throws Exception {
+        ClaimedTask claimed = claimed("a");
+        start(claimed);
+        succeed(claimed);
+
+        assertThat(get(writer.change(claimed, record -> record.reported("late", null))))
+                .isEqualTo(Result.TOO_LATE);
+    }
+
+    @Test
+    void illegalTransitionOfAHeldTaskFailsInsteadOfComingTooLate() {
+        ClaimedTask neverStarted = claimed("a");
+
+        assertThatThrownBy(() -> get(succeed(neverStarted))).hasCauseInstanceOf(IllegalStateException.class);
+    }
+
+    @Test
+    void changesThatArriveDuringAWriteFormOneBatch() throws Exception {
+        TaskStore observed = Mockito.spy(store);
+        CompletableFuture<Void> writing = new CompletableFuture<>();
+        CompletableFuture<Void> proceed = new CompletableFuture<>();
+        try (ChangeWriter batching = new ChangeWriter(observed, "batching")) {
+            batching.change(claimed("first"), record -> {
+                writing.complete(null);
+                proceed.join();
+                return record;
+            });
+            writing.join();
+            for (int i = 0; i < 50; i++) {
+                batching.change(claimed("t" + i), record -> record.started(store.now(), 0, NodeLoss.RERUN));
+            }
+            proceed.complete(null);
+
+            assertThat(batching.close(Duration.ofSeconds(20))).isTrue();
+        }
+        Mockito.verify(observed).replace(Mockito.argThat((List<TaskRecord> batch) -> batch.size() == 50));
+    }
+
+    @Test
     void taskThatTheStoreRefusesDoesNotHoldUpTheOthers() throws Exception {
-        ClaimedTask bad = held("a");
-        ClaimedTask good = held("b");
+        ClaimedTask bad = claimed("a");
+        ClaimedTask good = claimed("b");
         get(start(bad));
         get(start(good));
         flaky.set(Line.CUT);
-        CompletableFuture<Boolean> refused = writer.change(bad, record -> {
+        CompletableFuture<Result> refused = writer.change(bad, record -> {
             throw new TaskStoreException("too large", null);
         });
-        CompletableFuture<Boolean> written = succeed(good);
+        CompletableFuture<Result> written = succeed(good);
         flaky.set(Line.WHOLE);
 
         assertThatThrownBy(() -> get(refused)).isInstanceOf(ExecutionException.class);
-        assertThat(get(written)).isTrue();
+        assertThat(get(written)).isEqualTo(Result.WRITTEN);
     }
 
     /** As where somebody keeps its row locked. */
@@ -182,49 +233,49 @@ class ChangeWriterTest {
     void whatCannotBeWrittenForNowDoesNotHoldUpTheOthers() throws Exception {
         flaky.lock("a");
         flaky.set(Line.CUT);
-        List<CompletableFuture<Boolean>> others = new ArrayList<>();
-        CompletableFuture<Boolean> never = start(held("a"));
+        List<CompletableFuture<Result>> others = new ArrayList<>();
+        CompletableFuture<Result> never = start(claimed("a"));
         for (String id : List.of("b", "c", "d")) {
-            others.add(start(held(id)));
+            others.add(start(claimed(id)));
         }
         flaky.set(Line.WHOLE);
 
-        for (CompletableFuture<Boolean> one : others) {
-            assertThat(get(one)).isTrue();
+        for (CompletableFuture<Result> one : others) {
+            assertThat(get(one)).isEqualTo(Result.WRITTEN);
         }
-        assertThat(get(start(held("e")))).isTrue();
+        assertThat(get(start(claimed("e")))).isEqualTo(Result.WRITTEN);
         assertThat(never).isNotDone();
 
         flaky.unlock();
         assertThat(writer.close(Duration.ofSeconds(20))).isTrue();
-        assertThat(get(never)).isTrue();
+        assertThat(get(never)).isEqualTo(Result.WRITTEN);
     }
 
     @Test
     void closingWritesWhatIsLeftAndThenNothingMore() throws Exception {
-        ClaimedTask held = held("a");
-        get(start(held));
+        ClaimedTask claimed = claimed("a");
+        get(start(claimed));
         flaky.set(Line.CUT);
-        CompletableFuture<Boolean> ended = succeed(held);
+        CompletableFuture<Result> ended = succeed(claimed);
         await().until(() -> kept("a").state() == TaskState.RUNNING);
         flaky.set(Line.WHOLE);
 
         assertThat(writer.close(Duration.ofSeconds(20))).isTrue();
 
-        assertThat(get(ended)).isTrue();
-        assertThat(get(start(held))).isFalse();
+        assertThat(get(ended)).isEqualTo(Result.WRITTEN);
+        assertThat(get(start(claimed))).isEqualTo(Result.TOO_LATE);
     }
 
     @Test
     void closingDoesNotWaitForEverForAStoreThatIsGone() throws Exception {
-        ClaimedTask held = held("a");
-        get(start(held));
+        ClaimedTask claimed = claimed("a");
+        get(start(claimed));
         flaky.set(Line.CUT);
-        CompletableFuture<Boolean> ended = succeed(held);
+        CompletableFuture<Result> ended = succeed(claimed);
 
         assertThat(writer.close(Duration.ofMillis(200))).isFalse();
 
-        assertThat(get(ended)).isFalse();
+        assertThat(get(ended)).isEqualTo(Result.TOO_LATE);
     }
 
     @Test
@@ -234,11 +285,11 @@ class ChangeWriterTest {
                     Thread.currentThread().interrupt();
                     throw new StoreUnavailableException("gone", null);
                 });
-        ClaimedTask held = held("a");
+        ClaimedTask claimed = claimed("a");
 
         try (ChangeWriter interrupted = new ChangeWriter(gone, "interrupted")) {
-            assertThat(get(interrupted.change(held, record -> record.started(store.now(), 0, NodeLoss.RERUN))))
-                    .isFalse();
+            assertThat(get(interrupted.change(claimed, record -> record.started(store.now(), 0, NodeLoss.RERUN))))
+                    .isEqualTo(Result.TOO_LATE);
         }
     }
 }

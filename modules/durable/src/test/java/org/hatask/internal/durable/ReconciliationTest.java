@@ -27,13 +27,13 @@ class ReconciliationTest {
         store.submit(List.of(running));
         WorkerLease lease = mock();
         when(lease.worker()).thenReturn("w.1");
-        ClaimedTask refused = mock();
-        when(refused.record()).thenReturn(running);
-        when(refused.isAttemptOf(any())).thenReturn(true);
-        ClaimedTasks hand = mock();
-        when(hand.refused()).thenReturn(List.of(refused));
+        ClaimedTask unrecorded = mock();
+        when(unrecorded.record()).thenReturn(running);
+        when(unrecorded.isAttemptOf(any())).thenReturn(true);
+        ClaimedTasks claimedTasks = mock();
+        when(claimedTasks.unrecorded()).thenReturn(List.of(unrecorded));
 
-        new Reconciliation(store, lease, hand, mock(), mock()).reconcile();
+        new Reconciliation(store, lease, claimedTasks, mock(), mock()).reconcile();
 
         assertThat(output).contains("Durable task mail d1 is FAILED");
     }

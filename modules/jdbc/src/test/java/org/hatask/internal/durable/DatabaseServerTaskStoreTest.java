@@ -92,9 +92,10 @@ abstract class DatabaseServerTaskStoreTest extends JdbcTaskStoreConformanceTest 
             assertThat(store.find(List.of(task.id()))).containsExactly(running);
             try (ChangeWriter writer = new ChangeWriter(store, "ha-durable-writer")) {
                 CompletableFuture<Void> lost = relay.loseAnswerTo(lastRequestOfAChange(task));
-                CompletableFuture<Boolean> written = writer.change(held, record -> record.succeeded(newest.now(), "1"));
+                CompletableFuture<ChangeWriter.Result> written =
+                        writer.change(held, record -> record.succeeded(newest.now(), "1"));
                 lost.get(30, TimeUnit.SECONDS);
-                assertThat(written.get(30, TimeUnit.SECONDS)).isTrue();
+                assertThat(written.get(30, TimeUnit.SECONDS)).isEqualTo(ChangeWriter.Result.WRITTEN);
             }
         }
         TaskRecord kept = find(task.id());
