@@ -419,7 +419,7 @@
       </build>
     </profile>
     <profile>
-      <!-- The formatter works on the compiler's own classes, so one JDK speaks for all. Repair with: mvn spotless:apply -pl '!:ha-bom,!:user-app-3.5,!:user-app-4.0,!:user-app-4.1,!:user-app-4.2' -->
+      <!-- The formatter works on the compiler's own classes, so one JDK speaks for all. Repair with: mvn spotless:apply -pl '!:ha-bom,!:user-app-3.5,!:user-app-4.0,!:user-app-4.1,!:user-app-4.2,!:database-only-3.5,!:database-only-4.2' -->
       <id>format</id>
       <activation>
         <jdk>[17,18)</jdk>

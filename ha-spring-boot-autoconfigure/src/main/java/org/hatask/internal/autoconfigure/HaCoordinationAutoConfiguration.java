@@ -1,6 +1,5 @@
 package org.hatask.internal.autoconfigure;
 
-import java.nio.file.Path;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -32,10 +31,6 @@ import org.hatask.internal.lifecycle.GroupRole;
 import org.hatask.internal.lifecycle.MasterRole;
 import org.hatask.internal.link.ClusterKeys;
 import org.hatask.internal.link.MemoryNetwork;
-import org.hatask.internal.zookeeper.ZooKeeperSettings;
-import org.hatask.internal.zookeeper.ZooKeeperStore;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
@@ -50,17 +45,16 @@ import org.springframework.boot.sql.init.dependency.DependsOnDatabaseInitializat
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.Primary;
 import org.springframework.core.env.Environment;
-import org.springframework.util.StringUtils;
 import org.springframework.util.function.SingletonSupplier;
 
 /** Who is in the cluster and who leads it, and by what the nodes find that out. */
 @AutoConfiguration
 @EnableConfigurationProperties(HaProperties.class)
+@Import({ZooKeeperConfigurations.ForCoordination.class, ZooKeeperConfigurations.MissingForCoordination.class})
 public class HaCoordinationAutoConfiguration {
-
-    private static final Logger log = LoggerFactory.getLogger(HaCoordinationAutoConfiguration.class);
 
     /** Whatever is configured: a node that is a cluster of its own, and those of a test, shall find nobody else. */
     @Configuration(proxyBeanMethods = false)
@@ -80,61 +74,6 @@ public class HaCoordinationAutoConfiguration {
         @Bean
         MemoryStore haCoordinationStore(ClusterName cluster, MemoryServer server) {
             return new MemoryStore(cluster.value(), server);
-        }
-    }
-
-    @Configuration(proxyBeanMethods = false)
-    @ConditionalOnMissingBean(MemoryServer.class)
-    @ConditionalOnProperty(prefix = "ha.coordination", name = "type", havingValue = "zookeeper", matchIfMissing = true)
-    static class ByZooKeeper {
-
-        @Bean
-        MeetingPlace haMeetingPlace(HaProperties properties) {
-            return CoordinationServer.place(properties);
-        }
-
-        /** Nothing is started or asked before the key is known, by which the nodes know each other. */
-        @Bean(destroyMethod = "close")
-        CoordinationServer haCoordinationServer(
-                HaProperties properties,
-                ClusterName cluster,
-                NodeIdentity identity,
-                MeetingPlace place,
-                ClusterKeys keys) {
-            HaProperties.Zookeeper zookeeper = properties.zookeeper();
-            String external = zookeeper.connectString();
-            if (StringUtils.hasText(external)) {
-                return CoordinationServer.external(zookeeper, external);
-            }
-            if (zookeeper.embedded().ensemble().isEmpty()) {
-                return CoordinationServer.development(zookeeper, place, keys);
-            }
-            Path configured = zookeeper.embedded().dataDir();
-            Path dataDir = configured != null
-                    ? configured
-                    : Path.of(System.getProperty("user.home"), ".ha-task", cluster.value(), identity.id());
-            return CoordinationServer.ensemble(zookeeper, identity.id(), dataDir, keys);
-        }
-
-        @Bean
-        ZooKeeperStore haCoordinationStore(
-                HaProperties properties, ClusterName cluster, CoordinationServer server, MeetingPlace place) {
-            if (place.isOpen() && server.login() == null) {
-                log.info(
-                        "[{}] no ha.zookeeper.auth is set: whoever reaches ZooKeeper at {} can say who is member and"
-                                + " master, and delete durable tasks",
-                        cluster.value(),
-                        server.connectString());
-            }
-            return new ZooKeeperStore(new ZooKeeperSettings(
-                    cluster.value(),
-                    server.connectString(),
-                    properties.zookeeper().sessionTimeout(),
-                    server.tickTime(),
-                    properties.zookeeper().connectionTimeout(),
-                    properties.zookeeper().auth(),
-                    server.own(),
-                    server.login()));
         }
     }
 
@@ -207,13 +146,15 @@ public class HaCoordinationAutoConfiguration {
     @Bean
     @Primary
     DeclarationGate haDeclarationGate(HaProperties properties, Store store, ClusterState cluster, BeanFactory beans) {
+        boolean inZooKeeper = properties.coordination().type() == HaProperties.Coordination.Type.ZOOKEEPER
+                && !(store instanceof MemoryStore);
         return new DeclarationGate(
                 store,
                 cluster,
                 () -> beans.getBean(TaskRegistrar.class)
                         .registry()
                         .placements(Objects.requireNonNullElse(properties.partitions(), Map.of())),
-                store instanceof ZooKeeperStore
+                inZooKeeper
                         ? properties.zookeeper().connectionTimeout()
                         : properties.coordination().sessionTimeout());
     }

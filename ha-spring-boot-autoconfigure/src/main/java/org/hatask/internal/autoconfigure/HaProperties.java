@@ -389,7 +389,7 @@ public record HaProperties(
 
         public Embedded {
             ensemble = List.copyOf(ensemble);
-            if (!ensemble.isEmpty()) {
+            if (!ensemble.isEmpty() && ZooKeeperConfigurations.isModulePresent()) {
                 EnsembleSettings.parse(ensemble, remoteClients);
             }
             require(port > 0 && port < 65536, "ha.zookeeper.embedded.port", port, "a port between 1 and 65535");

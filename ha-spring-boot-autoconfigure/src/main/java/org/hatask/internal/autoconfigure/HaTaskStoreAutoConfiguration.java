@@ -7,9 +7,6 @@ import org.hatask.internal.durable.TaskStore;
 import org.hatask.internal.jdbc.coordination.JdbcStore;
 import org.hatask.internal.jdbc.tasks.JdbcStoreSettings;
 import org.hatask.internal.jdbc.tasks.JdbcTaskStore;
-import org.hatask.internal.link.ClusterKeys;
-import org.hatask.internal.zookeeper.ZooKeeperStore;
-import org.hatask.internal.zookeeper.tasks.ZooKeeperTaskStore;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
@@ -25,6 +22,7 @@ import org.springframework.boot.sql.init.dependency.DependsOnDatabaseInitializat
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.core.env.Environment;
 
@@ -37,22 +35,10 @@ import org.springframework.core.env.Environment;
         })
 @ConditionalOnMissingBean(TaskStore.class)
 @EnableConfigurationProperties(HaProperties.class)
+@Import({ZooKeeperConfigurations.ForTasks.class, ZooKeeperConfigurations.MissingForTasks.class})
 public class HaTaskStoreAutoConfiguration {
 
     private static final String SPRING_JDBC = "org.springframework.jdbc.core.JdbcTemplate";
-
-    @Configuration(proxyBeanMethods = false)
-    @ConditionalOnProperty(prefix = "ha.task-store", name = "type", havingValue = "zookeeper", matchIfMissing = true)
-    @ConditionalOnBean(ZooKeeperStore.class)
-    static class InZooKeeper {
-
-        /** Made when it is first needed: never, where there is no durable task. */
-        @Bean
-        @Lazy
-        TaskStore haTaskStore(ZooKeeperStore clients, ClusterKeys keys) {
-            return new ZooKeeperTaskStore(clients.access(), keys.all());
-        }
-    }
 
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnProperty(prefix = "ha.task-store", name = "type", havingValue = "memory")

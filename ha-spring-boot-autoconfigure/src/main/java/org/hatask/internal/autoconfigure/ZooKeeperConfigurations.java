@@ -1,0 +1,145 @@
+package org.hatask.internal.autoconfigure;
+
+import java.nio.file.Path;
+import org.hatask.HaException;
+import org.hatask.internal.coordination.memory.MemoryServer;
+import org.hatask.internal.durable.TaskStore;
+import org.hatask.internal.link.ClusterKeys;
+import org.hatask.internal.zookeeper.ZooKeeperSettings;
+import org.hatask.internal.zookeeper.ZooKeeperStore;
+import org.hatask.internal.zookeeper.tasks.ZooKeeperTaskStore;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingClass;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Lazy;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.StringUtils;
+
+/**
+ * The beans that need {@code ha-zookeeper}. An application may exclude that module, so no other configuration may use its classes.
+ */
+final class ZooKeeperConfigurations {
+
+    private static final Logger log = LoggerFactory.getLogger(ZooKeeperConfigurations.class);
+
+    private static final String STORE = "org.hatask.internal.zookeeper.ZooKeeperStore";
+
+    private ZooKeeperConfigurations() {}
+
+    static boolean isModulePresent() {
+        return ClassUtils.isPresent(STORE, ZooKeeperConfigurations.class.getClassLoader());
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnClass(name = STORE)
+    @ConditionalOnMissingBean(MemoryServer.class)
+    @ConditionalOnProperty(prefix = "ha.coordination", name = "type", havingValue = "zookeeper", matchIfMissing = true)
+    static class ForCoordination {
+
+        @Bean
+        MeetingPlace haMeetingPlace(HaProperties properties) {
+            return CoordinationServer.place(properties);
+        }
+
+        /** Depends on the cluster key, so that no server starts if the key is missing. */
+        @Bean(destroyMethod = "close")
+        CoordinationServer haCoordinationServer(
+                HaProperties properties,
+                ClusterName cluster,
+                NodeIdentity identity,
+                MeetingPlace place,
+                ClusterKeys keys) {
+            HaProperties.Zookeeper zookeeper = properties.zookeeper();
+            String external = zookeeper.connectString();
+            if (StringUtils.hasText(external)) {
+                return CoordinationServer.external(zookeeper, external);
+            }
+            if (zookeeper.embedded().ensemble().isEmpty()) {
+                return CoordinationServer.development(zookeeper, place, keys);
+            }
+            Path configured = zookeeper.embedded().dataDir();
+            Path dataDir = configured != null
+                    ? configured
+                    : Path.of(System.getProperty("user.home"), ".ha-task", cluster.value(), identity.id());
+            return CoordinationServer.ensemble(zookeeper, identity.id(), dataDir, keys);
+        }
+
+        @Bean
+        ZooKeeperStore haCoordinationStore(
+                HaProperties properties, ClusterName cluster, CoordinationServer server, MeetingPlace place) {
+            if (place.isOpen() && server.login() == null) {
+                log.info(
+                        "[{}] no ha.zookeeper.auth is set: whoever reaches ZooKeeper at {} can say who is member and"
+                                + " master, and delete durable tasks",
+                        cluster.value(),
+                        server.connectString());
+            }
+            return new ZooKeeperStore(new ZooKeeperSettings(
+                    cluster.value(),
+                    server.connectString(),
+                    properties.zookeeper().sessionTimeout(),
+                    server.tickTime(),
+                    properties.zookeeper().connectionTimeout(),
+                    properties.zookeeper().auth(),
+                    server.own(),
+                    server.login()));
+        }
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnClass(name = STORE)
+    @ConditionalOnBean(type = STORE)
+    @ConditionalOnProperty(prefix = "ha.task-store", name = "type", havingValue = "zookeeper", matchIfMissing = true)
+    static class ForTasks {
+
+        /** Lazy, because an application without durable tasks needs no store. */
+        @Bean
+        @Lazy
+        TaskStore haTaskStore(ZooKeeperStore clients, ClusterKeys keys) {
+            return new ZooKeeperTaskStore(clients.access(), keys.all());
+        }
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnMissingClass(STORE)
+    @ConditionalOnMissingBean(MemoryServer.class)
+    @ConditionalOnProperty(prefix = "ha.coordination", name = "type", havingValue = "zookeeper", matchIfMissing = true)
+    static class MissingForCoordination {
+
+        /** A post-processor, so that it fails before any bean reports the missing store as an unsatisfied dependency. */
+        @Bean
+        static BeanFactoryPostProcessor haCoordinationModuleCheck() {
+            throw new MissingModuleException("ha.coordination.type", "zookeeper, the default");
+        }
+    }
+
+    /** Without the property, tasks are stored where the nodes coordinate. */
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnMissingClass(STORE)
+    @ConditionalOnProperty(prefix = "ha.task-store", name = "type", havingValue = "zookeeper")
+    static class MissingForTasks {
+
+        @Bean
+        static BeanFactoryPostProcessor haTaskStoreModuleCheck() {
+            throw new MissingModuleException("ha.task-store.type", "zookeeper");
+        }
+    }
+
+    private static final class MissingModuleException extends HaException {
+
+        MissingModuleException(String property, String value) {
+            super(
+                    property + " is " + value + ", but org.hatask:ha-zookeeper is not on the class path.",
+                    "Set " + property
+                            + "=jdbc to use the application's database, or remove the exclusion of ha-zookeeper from the starter.",
+                    null);
+        }
+    }
+}
