@@ -9,6 +9,7 @@ import org.hatask.internal.supervision.Supervised;
 import org.hatask.internal.zookeeper.DevelopmentServer;
 import org.hatask.internal.zookeeper.EnsemblePeer;
 import org.hatask.internal.zookeeper.EnsembleSettings;
+import org.hatask.internal.zookeeper.HostedServer;
 import org.hatask.internal.zookeeper.ServerLogin;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -23,16 +24,14 @@ import org.springframework.util.StringUtils;
  * @param own that server of it which lives in this process, {@code host:port}; null when none does
  * @param login for embedded servers; null for an external ensemble
  * @param tickTime its tick
- * @param hosted checks the server in this process
- * @param stop ends what is hosted here
+ * @param hosted the server in this process; null for an external ensemble
  */
 record CoordinationServer(
         String connectString,
         @Nullable String own,
         @Nullable ServerLogin login,
         Duration tickTime,
-        Supervised hosted,
-        Runnable stop)
+        @Nullable HostedServer hosted)
         implements AutoCloseable, Supervised {
 
     private static final Logger log = LoggerFactory.getLogger(CoordinationServer.class);
@@ -84,7 +83,7 @@ record CoordinationServer(
     }
 
     static CoordinationServer external(HaProperties.Zookeeper zookeeper, String connectString) {
-        return new CoordinationServer(connectString, null, null, zookeeper.tickTime(), () -> null, () -> {});
+        return new CoordinationServer(connectString, null, null, zookeeper.tickTime(), null);
     }
 
     static CoordinationServer ensemble(
@@ -97,7 +96,7 @@ record CoordinationServer(
         EnsemblePeer peer = new EnsemblePeer(ensemble, nodeId, dataDir, tick, login);
         peer.start();
         String own = ensemble.peerOf(nodeId).map(ensemble::clientAddress).orElse(null);
-        return new CoordinationServer(connectString, own, login, tick, peer, peer::close);
+        return new CoordinationServer(connectString, own, login, tick, peer);
     }
 
     static CoordinationServer development(HaProperties.Zookeeper zookeeper, MeetingPlace place, ClusterKeys keys) {
@@ -119,16 +118,18 @@ record CoordinationServer(
                         + " ha.zookeeper.connect-string or ha.zookeeper.embedded.ensemble to survive the loss of a machine",
                 server.connectString());
         server.start();
-        return new CoordinationServer(server.connectString(), null, login, tick, server, server::close);
+        return new CoordinationServer(server.connectString(), null, login, tick, server);
     }
 
     @Override
     public @Nullable String check() {
-        return hosted.check();
+        return hosted == null ? null : hosted.check();
     }
 
     @Override
     public void close() {
-        stop.run();
+        if (hosted != null) {
+            hosted.close();
+        }
     }
 }

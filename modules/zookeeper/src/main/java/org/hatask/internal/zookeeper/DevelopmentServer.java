@@ -11,8 +11,6 @@ import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import org.hatask.internal.coordination.OwnThread;
-import org.hatask.internal.supervision.Supervised;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -22,16 +20,12 @@ import org.slf4j.LoggerFactory;
  * data directory hosts it, the others are clients that try for the lock. When the hosting process dies the system frees the
  * lock, the next one hosts the same data on the same port, and sessions go on.
  *
- * <p>The thread {@code ha-zookeeper-server} owns the state. Is the port taken by somebody else, then this node is just a
- * client of whatever listens there.
+ * <p>If another program has the port, this node connects to that program.
  */
-public final class DevelopmentServer implements AutoCloseable, Supervised {
-
-    public static final int DEFAULT_PORT = 21810;
+public final class DevelopmentServer extends HostedServer {
 
     private static final Logger log = LoggerFactory.getLogger(DevelopmentServer.class);
     private static final Duration POLL = Duration.ofMillis(500);
-    private static final Duration CLOSE_WAIT = Duration.ofSeconds(5);
 
     /**
      * Locks held or tried by this process. Closing any channel of a file frees all locks that the process has on it, so a
@@ -44,16 +38,10 @@ public final class DevelopmentServer implements AutoCloseable, Supervised {
     private final Path lockFile;
     private final Duration tick;
     private final ServerLogin login;
-    private final OwnThread thread = new OwnThread("ha-zookeeper-server");
 
-    // Belongs to the thread; isHosting() reads.
-    private volatile @Nullable EmbeddedZooKeeper server;
     private @Nullable FileChannel channel;
     private @Nullable String reported;
     private boolean holdsPlace;
-    private boolean closed;
-
-    private final RepairTimer repair = new RepairTimer();
 
     /**
      * @param port where it listens, not 0: the other nodes must find it
@@ -62,6 +50,7 @@ public final class DevelopmentServer implements AutoCloseable, Supervised {
      * @param login required from clients
      */
     public DevelopmentServer(int port, Path dataDir, Duration tick, ServerLogin login) {
+        super(POLL);
         if (port < 1 || port > 65535) {
             throw new IllegalArgumentException("the port of the embedded ZooKeeper server is " + port
                     + ": it must be between 1 and 65535, since the other nodes of this machine must find it");
@@ -87,80 +76,41 @@ public final class DevelopmentServer implements AutoCloseable, Supervised {
         return "127.0.0.1:" + port;
     }
 
-    /** Starts to try for the lock. Returns at once. */
-    public void start() {
-        thread.execute(this::tryToHost);
-    }
-
-    /** Whether this process hosts the server now. */
-    public boolean isHosting() {
-        return server != null;
-    }
-
-    /** Restarts the server after the heap was exhausted, because the server does not replace a thread that has died. */
     @Override
-    public @Nullable String check() {
-        if (repair.isDue()) {
-            thread.execute(this::restart);
-        }
-        return thread.check();
-    }
-
-    private void restart() {
-        EmbeddedZooKeeper running = server;
-        if (running != null && !closed) {
-            log.warn(
-                    "Restarting the embedded ZooKeeper server, because the heap was exhausted. Its data and sessions are kept");
-            server = null;
-            running.close();
-            release();
-            tryToHost();
-        }
-    }
-
-    private void tryToHost() {
-        if (closed || server != null) {
-            return;
-        }
-        if (HELD_HERE.add(lockFile)) {
-            holdsPlace = true;
-            tryToLockAndHost();
-        } else {
+    @Nullable
+    EmbeddedZooKeeper tryToStart() {
+        if (!HELD_HERE.add(lockFile)) {
             report("is hosted by another application context of this process");
+            return null;
         }
-        if (server == null) {
-            release();
-            thread.schedule(POLL, this::tryToHost);
-        }
-    }
-
-    private void tryToLockAndHost() {
+        holdsPlace = true;
         try {
             Files.createDirectories(dataDir);
             FileChannel opened = FileChannel.open(lockFile, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
             channel = opened;
             if (opened.tryLock() != null) {
-                host();
-            } else {
-                report("is hosted by another process");
+                return host();
             }
+            report("is hosted by another process");
         } catch (Exception e) {
             report("cannot be hosted here, trying again: " + EmbeddedZooKeeper.reason(e));
         }
+        return null;
     }
 
-    private void host() throws Exception {
+    private @Nullable EmbeddedZooKeeper host() throws Exception {
         if (!isPortFree()) {
             report(
                     "is not hosted here, because another program has its port. This node connects to that program. If it refuses"
                             + " access, it belongs to another user or data directory: set ha.zookeeper.embedded.port to a free port");
-            return;
+            return null;
         }
-        server = EmbeddedZooKeeper.start(
+        EmbeddedZooKeeper server = EmbeddedZooKeeper.start(
                 EmbeddedZooKeeper.configuration(dataDir.resolve("data"), tick),
                 new InetSocketAddress("127.0.0.1", port),
                 new ClientPort(login));
         report("is hosted by this process, for development only; data in " + dataDir);
+        return server;
     }
 
     private boolean isPortFree() {
@@ -181,7 +131,8 @@ public final class DevelopmentServer implements AutoCloseable, Supervised {
         }
     }
 
-    private void release() {
+    @Override
+    void release() {
         FileChannel held = channel;
         channel = null;
         if (held != null) {
@@ -195,22 +146,5 @@ public final class DevelopmentServer implements AutoCloseable, Supervised {
             holdsPlace = false;
             HELD_HERE.remove(lockFile);
         }
-    }
-
-    /** Stops the server if it is hosted here, so that another process can host it. */
-    @Override
-    public void close() {
-        thread.executeAndWait(
-                () -> {
-                    closed = true;
-                    EmbeddedZooKeeper hosted = server;
-                    server = null;
-                    if (hosted != null) {
-                        hosted.close();
-                    }
-                    release();
-                },
-                CLOSE_WAIT);
-        thread.close();
     }
 }

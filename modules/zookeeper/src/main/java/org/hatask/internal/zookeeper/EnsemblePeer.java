@@ -7,8 +7,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.Properties;
-import org.hatask.internal.coordination.OwnThread;
-import org.hatask.internal.supervision.Supervised;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -18,28 +16,21 @@ import org.slf4j.LoggerFactory;
  * and tries again for ever, since a quorum needs the others and they may come later. Its data is kept, so that a restarted
  * peer goes on where it was.
  *
- * <p>The thread {@code ha-zookeeper-server} owns the state. When the process dies the quorum goes on without it while more
+ * <p>When the process dies the quorum goes on without it while more
  * than half of the peers live.
  */
-public final class EnsemblePeer implements AutoCloseable, Supervised {
+public final class EnsemblePeer extends HostedServer {
 
     private static final Logger log = LoggerFactory.getLogger(EnsemblePeer.class);
     private static final Duration RETRY = Duration.ofSeconds(1);
-    private static final Duration CLOSE_WAIT = Duration.ofSeconds(5);
 
     private final EnsembleSettings ensemble;
     private final Optional<EnsembleSettings.Peer> own;
     private final Path dataDir;
     private final Duration tick;
     private final ServerLogin login;
-    private final OwnThread thread = new OwnThread("ha-zookeeper-server");
 
-    // Belongs to the thread.
-    private @Nullable EmbeddedZooKeeper server;
     private @Nullable String reported;
-    private boolean closed;
-
-    private final RepairTimer repair = new RepairTimer();
 
     /**
      * @param nodeId the own node, which need not be listed
@@ -48,6 +39,7 @@ public final class EnsemblePeer implements AutoCloseable, Supervised {
      * @param login required from peers and clients
      */
     public EnsemblePeer(EnsembleSettings ensemble, String nodeId, Path dataDir, Duration tick, ServerLogin login) {
+        super(RETRY);
         this.ensemble = ensemble;
         this.own = ensemble.peerOf(nodeId);
         this.dataDir = dataDir;
@@ -60,10 +52,11 @@ public final class EnsemblePeer implements AutoCloseable, Supervised {
      *
      * @throws IllegalStateException when the data directory belongs to another peer
      */
+    @Override
     public void start() {
         own.ifPresent(peer -> {
             prepare(peer);
-            thread.execute(() -> tryToStart(peer));
+            super.start();
         });
     }
 
@@ -91,15 +84,15 @@ public final class EnsemblePeer implements AutoCloseable, Supervised {
         }
     }
 
-    private void tryToStart(EnsembleSettings.Peer peer) {
-        if (closed) {
-            return;
-        }
+    @Override
+    @Nullable
+    EmbeddedZooKeeper tryToStart() {
+        EnsembleSettings.Peer peer = own.orElseThrow();
         String clientAddress = ensemble.clientAddress(peer);
         try {
             InetSocketAddress named =
                     HostLookup.addresses(clientAddress).iterator().next();
-            server = EmbeddedZooKeeper.start(
+            EmbeddedZooKeeper server = EmbeddedZooKeeper.start(
                     configuration(),
                     new InetSocketAddress(named.getHostString(), named.getPort()),
                     new ClientPort(login));
@@ -109,33 +102,14 @@ public final class EnsemblePeer implements AutoCloseable, Supervised {
                     ensemble.servers(),
                     clientAddress,
                     dataDir);
+            return server;
         } catch (Exception e) {
             String problem = EmbeddedZooKeeper.reason(e);
             if (!problem.equals(reported)) {
                 reported = problem;
                 log.warn("peer {} at {} cannot start, trying again: {}", peer.number(), clientAddress, problem);
             }
-            thread.schedule(RETRY, () -> tryToStart(peer));
-        }
-    }
-
-    /** Restarts the server after the heap was exhausted, because the server does not replace a thread that has died. */
-    @Override
-    public @Nullable String check() {
-        if (repair.isDue()) {
-            thread.execute(this::restart);
-        }
-        return thread.check();
-    }
-
-    private void restart() {
-        EmbeddedZooKeeper running = server;
-        if (running != null && !closed) {
-            log.warn(
-                    "Restarting the embedded ZooKeeper server, because the heap was exhausted. Its data and sessions are kept");
-            server = null;
-            running.close();
-            own.ifPresent(this::tryToStart);
+            return null;
         }
     }
 
@@ -147,19 +121,5 @@ public final class EnsemblePeer implements AutoCloseable, Supervised {
             properties.setProperty("server." + peer.number(), peer.line());
         }
         return properties;
-    }
-
-    /** Stops the peer. */
-    @Override
-    public void close() {
-        thread.executeAndWait(
-                () -> {
-                    closed = true;
-                    if (server != null) {
-                        server.close();
-                    }
-                },
-                CLOSE_WAIT);
-        thread.close();
     }
 }

@@ -1,0 +1,92 @@
+package org.hatask.internal.zookeeper;
+
+import java.time.Duration;
+import org.hatask.internal.coordination.OwnThread;
+import org.hatask.internal.supervision.Supervised;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A ZooKeeper server that this process tries to host until it succeeds or is closed. The thread {@code ha-zookeeper-server} owns the
+ * state, including that of the subclasses.
+ */
+public abstract sealed class HostedServer implements AutoCloseable, Supervised permits DevelopmentServer, EnsemblePeer {
+
+    private static final Logger log = LoggerFactory.getLogger(HostedServer.class);
+    private static final Duration CLOSE_WAIT = Duration.ofSeconds(5);
+
+    private final OwnThread thread = new OwnThread("ha-zookeeper-server");
+    private final RepairTimer repair = new RepairTimer();
+    private final Duration retryDelay;
+    private volatile @Nullable EmbeddedZooKeeper server;
+    private boolean closed;
+
+    HostedServer(Duration retryDelay) {
+        this.retryDelay = retryDelay;
+    }
+
+    /** Starts the server, or returns null if that is not possible now. */
+    abstract @Nullable EmbeddedZooKeeper tryToStart();
+
+    /** Releases the resources that {@link #tryToStart} has acquired, after it has failed or the server has stopped. */
+    void release() {}
+
+    /** Starts trying to host the server, and returns at once. */
+    public void start() {
+        thread.execute(this::keepTrying);
+    }
+
+    private void keepTrying() {
+        if (closed || isHosting()) {
+            return;
+        }
+        server = tryToStart();
+        if (!isHosting()) {
+            release();
+            thread.schedule(retryDelay, this::keepTrying);
+        }
+    }
+
+    boolean isHosting() {
+        return server != null;
+    }
+
+    /** Restarts the server after the heap was exhausted, because the server does not replace a thread that has died. */
+    @Override
+    public @Nullable String check() {
+        if (repair.isDue()) {
+            thread.execute(this::restart);
+        }
+        return thread.check();
+    }
+
+    private void restart() {
+        if (isHosting()) {
+            log.warn(
+                    "Restarting the embedded ZooKeeper server, because the heap was exhausted. Its data and sessions are kept");
+            stop();
+            keepTrying();
+        }
+    }
+
+    private void stop() {
+        EmbeddedZooKeeper running = server;
+        server = null;
+        if (running != null) {
+            running.close();
+        }
+        release();
+    }
+
+    @Override
+    public void close() {
+        thread.executeAndWait(
+                () -> {
+                    closed = true;
+                    stop();
+                },
+                CLOSE_WAIT);
+        thread.close();
+    }
+}
