@@ -403,10 +403,7 @@ public final class Dispatcher implements AutoCloseable {
     private CompletableFuture<Outcome> start(Step.Try tried, ByValue.Arguments arguments) {
         Attempt attempt = tried.attempt();
         return isSelf(tried.node())
-                ? executor.submitLocal(
-                        attempt.withArgumentsHash(arguments.hash()),
-                        arguments::read,
-                        (read, call) -> byValue.watched(attempt.task(), read, call))
+                ? executor.submitLocal(attempt, arguments, (read, call) -> byValue.watched(attempt.task(), read, call))
                 : loads.track(tried.node(), transport.send(tried.node(), attempt, arguments.written()));
     }
 

@@ -15,7 +15,6 @@ import org.hatask.internal.cluster.Partition;
  * @param callerContext what its caller's {@link CallerContext} has captured; empty for nothing
  * @param trace to which it belongs
  * @param depth how many tasks enclose the call; see {@link Nesting}
- * @param argumentsHash a hash of the arguments of a direct call, set by the executing node; see {@link CallEstimates}
  */
 public record Attempt(
         TaskDefinition task,
@@ -27,23 +26,7 @@ public record Attempt(
         String callerNode,
         String callerContext,
         Trace trace,
-        int depth,
-        int argumentsHash) {
-
-    /** Creates an attempt without a hash of its arguments. */
-    public Attempt(
-            TaskDefinition task,
-            String taskId,
-            int number,
-            Partition partition,
-            long epoch,
-            long deadlineNanos,
-            String callerNode,
-            String callerContext,
-            Trace trace,
-            int depth) {
-        this(task, taskId, number, partition, epoch, deadlineNanos, callerNode, callerContext, trace, depth, 0);
-    }
+        int depth) {
 
     /** Creates an attempt that no task has called. */
     public Attempt(
@@ -64,46 +47,12 @@ public record Attempt(
         this(task, taskId, number, Partition.CLUSTER, epoch, deadlineNanos, callerNode, "", Trace.NONE);
     }
 
-    /** The same for a caller with this context. */
-    public Attempt by(String context) {
-        return context.equals(callerContext)
-                ? this
-                : new Attempt(
-                        task,
-                        taskId,
-                        number,
-                        partition,
-                        epoch,
-                        deadlineNanos,
-                        callerNode,
-                        context,
-                        trace,
-                        depth,
-                        argumentsHash);
-    }
-
     /** The same, as part of a trace. */
     public Attempt in(Trace other) {
         return other == trace
                 ? this
                 : new Attempt(
-                        task,
-                        taskId,
-                        number,
-                        partition,
-                        epoch,
-                        deadlineNanos,
-                        callerNode,
-                        callerContext,
-                        other,
-                        depth,
-                        argumentsHash);
-    }
-
-    /** Returns a copy with this hash of the arguments. */
-    public Attempt withArgumentsHash(int hash) {
-        return new Attempt(
-                task, taskId, number, partition, epoch, deadlineNanos, callerNode, callerContext, trace, depth, hash);
+                        task, taskId, number, partition, epoch, deadlineNanos, callerNode, callerContext, other, depth);
     }
 
     /** The attempt in messages. */

@@ -54,7 +54,7 @@ public final class ByValue {
     }
 
     /** The arguments of one call. Each attempt gets them as they were when it was made. */
-    public final class Arguments {
+    public final class Arguments implements ArgumentSource {
 
         private final TaskDefinition task;
         private final @Nullable Object[] given;
@@ -69,6 +69,7 @@ public final class ByValue {
         }
 
         /** Returns a hash of the arguments. Objects of the application count by identity, because their {@code hashCode} may fail. */
+        @Override
         public int hash() {
             if (!areShared) {
                 return Arrays.hashCode(written);
@@ -96,7 +97,8 @@ public final class ByValue {
          *
          * @throws CodecException as it would on another
          */
-        public @Nullable Object[] read() {
+        @Override
+        public @Nullable Object[] get() {
             return areShared ? given : codec.readArguments(task, written());
         }
     }

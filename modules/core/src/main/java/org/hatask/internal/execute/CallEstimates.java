@@ -6,7 +6,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,8 +29,8 @@ final class CallEstimates {
 
     private record Call(String task, int argumentsHash) {
 
-        static Call of(Attempt attempt) {
-            return new Call(attempt.task().name(), attempt.argumentsHash());
+        static Call of(RunningAttempt attempt) {
+            return new Call(attempt.taskName(), attempt.argumentsHash());
         }
     }
 
@@ -45,7 +44,7 @@ final class CallEstimates {
     private final Map<String, Duration> slowTasks = new ConcurrentHashMap<>();
 
     /** The attempts that were running when the drain started. */
-    private final Set<Attempt> initial;
+    private final Set<RunningAttempt> initial;
 
     /** The tasks with a slow attempt that started during the drain. Further slow calls of these tasks are likely. */
     private final Set<String> slowAgain = ConcurrentHashMap.newKeySet();
@@ -55,10 +54,10 @@ final class CallEstimates {
         this.running = running;
         this.durations = durations;
         this.unknown = unknown;
-        this.initial = running.stream().map(RunningAttempt::details).collect(Collectors.toSet());
+        this.initial = Set.copyOf(running);
     }
 
-    void succeeded(Attempt attempt, Duration took) {
+    void succeeded(RunningAttempt attempt, Duration took) {
         if (took.compareTo(QUICK) >= 0) {
             markSlow(attempt, took);
         } else if (quickCalls.size() < MOST_QUICK_CALLS) {
@@ -66,11 +65,11 @@ final class CallEstimates {
         }
     }
 
-    private void markSlow(Attempt attempt, Duration took) {
+    private void markSlow(RunningAttempt attempt, Duration took) {
         slowCalls.add(Call.of(attempt));
-        slowTasks.merge(attempt.task().name(), took, CallEstimates::longer);
+        slowTasks.merge(attempt.taskName(), took, CallEstimates::longer);
         if (!initial.contains(attempt)) {
-            slowAgain.add(attempt.task().name());
+            slowAgain.add(attempt.taskName());
         }
     }
 
@@ -78,13 +77,13 @@ final class CallEstimates {
         return a.compareTo(b) >= 0 ? a : b;
     }
 
-    Estimate of(Attempt attempt) {
+    Estimate of(RunningAttempt attempt) {
         Call call = Call.of(attempt);
         List<RunningAttempt> slow = running.stream()
                 .filter(entry -> entry.taskName().equals(call.task())
                         && entry.runningFor().compareTo(QUICK) >= 0)
                 .toList();
-        slow.forEach(entry -> markSlow(entry.details(), entry.runningFor()));
+        slow.forEach(entry -> markSlow(entry, entry.runningFor()));
         if (slowTasks.containsKey(call.task()) && quickCalls.contains(call) && !slowCalls.contains(call)) {
             return new Estimate(QUICK, true);
         }

@@ -136,11 +136,11 @@ final class Drain {
      *
      * @param hasSuccessor whether another node can execute the call after the drain
      */
-    boolean admits(Attempt call, boolean hasSuccessor, long now) {
+    boolean admits(RunningAttempt call, boolean hasSuccessor, long now) {
         if (isClosed()) {
             return false;
         }
-        if (call.depth() > 0 && running.stream().anyMatch(entry -> mayEnclose(entry, call))) {
+        if (call.details().depth() > 0 && running.stream().anyMatch(entry -> mayEnclose(entry, call.details()))) {
             return true;
         }
         Estimate estimate = estimates.of(call);
@@ -156,7 +156,7 @@ final class Drain {
                 .anyMatch(entry -> entry.runningFor().compareTo(CallEstimates.QUICK) >= 0 && isUnfinished(entry));
     }
 
-    void succeeded(Attempt attempt, Duration took) {
+    void succeeded(RunningAttempt attempt, Duration took) {
         estimates.succeeded(attempt, took);
     }
 
@@ -254,8 +254,8 @@ final class Drain {
     /** Interrupts the restartable attempts once only they, nested calls and quick calls are left. */
     private void restartElsewhere(List<RunningAttempt> open, Stop stop) {
         if (open.stream()
-                .filter(entry -> entry.details().depth() == 0
-                        && !estimates.of(entry.details()).mayBeQuick())
+                .filter(entry ->
+                        entry.details().depth() == 0 && !estimates.of(entry).mayBeQuick())
                 .allMatch(rules.restartable())) {
             interrupted.addAll(open);
             for (RunningAttempt entry : open) {

@@ -218,7 +218,7 @@ public final class Drains {
         awaitedTasks = names;
     }
 
-    void succeeded(Attempt attempt, long nanos) {
+    void succeeded(RunningAttempt attempt, long nanos) {
         if (isActive()) {
             active.forEach(drain -> drain.succeeded(attempt, Duration.ofNanos(nanos)));
         }
@@ -239,12 +239,13 @@ public final class Drains {
      *
      * @param stored whether it is an attempt of a durable task or a scheduled run
      */
-    Outcome.@Nullable Refused refusal(Node self, Attempt attempt, boolean stored, long now) {
+    Outcome.@Nullable Refused refusal(Node self, RunningAttempt entry, boolean stored, long now) {
+        Attempt attempt = entry.details();
         if (closed) {
             return new Outcome.Refused(Refusal.DRAINING, "node " + self.id() + " has stopped");
         }
         if (attempt.task().role() == Role.MASTER) {
-            return masterAdmits(attempt, stored, now)
+            return masterAdmits(entry, stored, now)
                     ? null
                     : new Outcome.Refused(Refusal.NOT_MASTER, "node " + self.id() + " is handing its mastership over");
         }
@@ -252,7 +253,7 @@ public final class Drains {
                 && !(stored ? awaitedTasks.contains(attempt.task().name()) : mayBeNestedHere(attempt))) {
             return new Outcome.Refused(Refusal.DRAINING, "node " + self.id() + " was drained by an operator");
         }
-        return nodeAdmits(self, attempt, stored, now)
+        return nodeAdmits(self, entry, stored, now)
                 ? null
                 : new Outcome.Refused(Refusal.DRAINING, "node " + self.id() + " is about to stop");
     }
@@ -262,7 +263,8 @@ public final class Drains {
                 .anyMatch(entry -> entry.hasBegun() && entry.details().depth() < call.depth());
     }
 
-    private boolean masterAdmits(Attempt attempt, boolean stored, long now) {
+    private boolean masterAdmits(RunningAttempt entry, boolean stored, long now) {
+        Attempt attempt = entry.details();
         HandOver handOver = handOvers.get(attempt.partition());
         if (handOver == null || handOver.epoch() != attempt.epoch()) {
             return !stored
@@ -273,13 +275,14 @@ public final class Drains {
         Shutdown current = shutdown;
         boolean hasSuccessor = current == null || current.peers().hasSuccessor();
         if (!stored) {
-            return drain.admits(attempt, hasSuccessor, now);
+            return drain.admits(entry, hasSuccessor, now);
         }
         return isAwaited(attempt.task(), drain)
                 || isRestartable(attempt.task()) && hasSuccessor && drain.isServing(now);
     }
 
-    private boolean nodeAdmits(Node self, Attempt attempt, boolean stored, long now) {
+    private boolean nodeAdmits(Node self, RunningAttempt entry, boolean stored, long now) {
+        Attempt attempt = entry.details();
         Shutdown current = shutdown;
         Drain drain = nodeDrain;
         // Web requests that this node still serves may have no other node for their calls.
@@ -288,7 +291,7 @@ public final class Drains {
         }
         return drain != null
                 && !current.peers().canExecute(attempt.task())
-                && (stored ? isAwaited(attempt.task(), drain) : drain.admits(attempt, false, now));
+                && (stored ? isAwaited(attempt.task(), drain) : drain.admits(entry, false, now));
     }
 
     private boolean isAwaited(TaskDefinition task, Drain drain) {

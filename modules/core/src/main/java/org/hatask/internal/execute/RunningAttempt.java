@@ -33,6 +33,7 @@ final class RunningAttempt implements TaskContext, FenceFloors.Source {
     }
 
     private final Attempt attempt;
+    private final ArgumentSource arguments;
     private final Mastership mastership;
     private final LongSupplier nanoTime;
     private final @Nullable Journal journal;
@@ -51,13 +52,21 @@ final class RunningAttempt implements TaskContext, FenceFloors.Source {
     private volatile List<Thread> blockedCallers = List.of();
     private volatile @Nullable Throwable engineError;
     private volatile boolean failedMasterCheck;
+    private volatile @Nullable Integer argumentsHash;
 
     /**
      * @param journal null when the task is not durable
      * @param now when it is taken on
      */
-    RunningAttempt(Attempt attempt, Mastership mastership, LongSupplier nanoTime, @Nullable Journal journal, long now) {
+    RunningAttempt(
+            Attempt attempt,
+            ArgumentSource arguments,
+            Mastership mastership,
+            LongSupplier nanoTime,
+            @Nullable Journal journal,
+            long now) {
         this.attempt = attempt;
+        this.arguments = arguments;
         this.mastership = mastership;
         this.nanoTime = nanoTime;
         this.journal = journal;
@@ -77,6 +86,21 @@ final class RunningAttempt implements TaskContext, FenceFloors.Source {
 
     Attempt details() {
         return attempt;
+    }
+
+    @Nullable
+    Object[] readArguments() {
+        return arguments.get();
+    }
+
+    /** Caches the hash, because a drain asks for it every few milliseconds. */
+    int argumentsHash() {
+        Integer hash = argumentsHash;
+        if (hash == null) {
+            hash = arguments.hash();
+            argumentsHash = hash;
+        }
+        return hash;
     }
 
     Duration age() {

@@ -129,10 +129,8 @@ public final class TaskExecutor implements AutoCloseable {
 
     /**
      * Runs the attempt on a thread of the pool. The future completes with what became of it, never exceptionally.
-     *
-     * @param arguments reads them, as part of the execution: the application's types may take long, block and fail there
      */
-    public CompletableFuture<Outcome> submit(Attempt attempt, Supplier<@Nullable Object[]> arguments) {
+    public CompletableFuture<Outcome> submit(Attempt attempt, ArgumentSource arguments) {
         return submit(attempt, arguments, null);
     }
 
@@ -142,9 +140,8 @@ public final class TaskExecutor implements AutoCloseable {
      *
      * @param journal where it writes what it says of itself; null when the task is not durable
      */
-    public CompletableFuture<Outcome> submit(
-            Attempt attempt, Supplier<@Nullable Object[]> arguments, @Nullable Journal journal) {
-        RunningAttempt entry = enter(attempt, journal);
+    public CompletableFuture<Outcome> submit(Attempt attempt, ArgumentSource arguments, @Nullable Journal journal) {
+        RunningAttempt entry = enter(attempt, arguments, journal);
         if (entry.outcome().isDone()) {
             return entry.outcome();
         }
@@ -164,7 +161,7 @@ public final class TaskExecutor implements AutoCloseable {
             }
         });
         TaskThreads.Source source = journal == null ? TaskThreads.Source.REMOTE : TaskThreads.Source.DURABLE;
-        start(entry, threads.pool(source, attempt.depth()), arguments, (read, call) -> call);
+        start(entry, threads.pool(source, attempt.depth()), (read, call) -> call);
         // A copy, because cancelling the stage itself would skip its action.
         return ended.copy();
     }
@@ -178,9 +175,8 @@ public final class TaskExecutor implements AutoCloseable {
      *
      * @return completes with the outcome, or exceptionally with an {@link HaException} if the attempt is in a deadlock with its caller
      */
-    public CompletableFuture<Outcome> submitLocal(
-            Attempt attempt, Supplier<@Nullable Object[]> arguments, Decorator decorator) {
-        RunningAttempt entry = enter(attempt, null);
+    public CompletableFuture<Outcome> submitLocal(Attempt attempt, ArgumentSource arguments, Decorator decorator) {
+        RunningAttempt entry = enter(attempt, arguments, null);
         if (entry.outcome().isDone()) {
             return entry.outcome();
         }
@@ -201,7 +197,7 @@ public final class TaskExecutor implements AutoCloseable {
         });
         // An attempt that ignores its interrupt runs on without a caller, so the pool must limit such attempts.
         boolean atOnce = blocking && attempt.depth() <= TaskThreads.SHALLOW && abandoned.get() < settings.threads();
-        start(entry, atOnce ? null : threads.pool(TaskThreads.Source.LOCAL, attempt.depth()), arguments, decorator);
+        start(entry, atOnce ? null : threads.pool(TaskThreads.Source.LOCAL, attempt.depth()), decorator);
         return result;
     }
 
@@ -215,13 +211,9 @@ public final class TaskExecutor implements AutoCloseable {
     }
 
     /** @param pool null to start the attempt at once */
-    private void start(
-            RunningAttempt entry,
-            @Nullable FairPool pool,
-            Supplier<@Nullable Object[]> arguments,
-            Decorator decorator) {
+    private void start(RunningAttempt entry, @Nullable FairPool pool, Decorator decorator) {
         String task = entry.taskName();
-        Runnable body = () -> execute(entry, arguments, decorator);
+        Runnable body = () -> execute(entry, decorator);
         // What waits for a thread and is told to stop does not begin any more, so nobody need wait for that thread.
         entry.onStop(() -> {
             if (!entry.hasBegun()) {
@@ -276,11 +268,11 @@ public final class TaskExecutor implements AutoCloseable {
     }
 
     /** Registers the attempt; its outcome is complete on return if this node refuses it. */
-    private RunningAttempt enter(Attempt attempt, @Nullable Journal journal) {
+    private RunningAttempt enter(Attempt attempt, ArgumentSource arguments, @Nullable Journal journal) {
         long now = nanoTime.getAsLong();
-        RunningAttempt entry = new RunningAttempt(attempt, mastership, nanoTime, journal, now);
+        RunningAttempt entry = new RunningAttempt(attempt, arguments, mastership, nanoTime, journal, now);
         running.add(entry);
-        Outcome.Refused refused = admit(attempt, entry.isDurable(), now);
+        Outcome.Refused refused = admit(entry, entry.isDurable(), now);
         if (refused != null) {
             endUncalled(entry, refused);
         }
@@ -294,18 +286,18 @@ public final class TaskExecutor implements AutoCloseable {
     }
 
     /** Runs on the attempt's thread, and throws nothing. */
-    private void execute(RunningAttempt entry, Supplier<@Nullable Object[]> arguments, Decorator decorator) {
+    private void execute(RunningAttempt entry, Decorator decorator) {
         try {
-            readAndRun(entry, arguments, decorator);
+            readAndRun(entry, decorator);
         } catch (RuntimeException | Error e) {
             entry.end();
             entry.engineFailed(e);
         }
     }
 
-    private void readAndRun(RunningAttempt entry, Supplier<@Nullable Object[]> arguments, Decorator decorator) {
+    private void readAndRun(RunningAttempt entry, Decorator decorator) {
         long now = nanoTime.getAsLong();
-        Outcome.Refused refused = admit(entry.details(), entry.isDurable(), now);
+        Outcome.Refused refused = admit(entry, entry.isDurable(), now);
         if (refused != null || !entry.begin(now)) {
             endUncalled(entry, refused != null ? refused : notStarted(entry));
             return;
@@ -313,7 +305,7 @@ public final class TaskExecutor implements AutoCloseable {
         threadState.prepare();
         @Nullable Object[] read;
         try {
-            read = arguments.get();
+            read = entry.readArguments();
         } catch (RuntimeException | Error e) {
             threadState.clear();
             endUncalled(entry, entry.stopped() == null ? unreadable(entry, e) : notStarted(entry));
@@ -321,7 +313,7 @@ public final class TaskExecutor implements AutoCloseable {
         }
         // That may have taken long, and what was allowed before it is not any more.
         now = nanoTime.getAsLong();
-        refused = admit(entry.details(), entry.isDurable(), now);
+        refused = admit(entry, entry.isDurable(), now);
         if (refused != null || entry.stopped() != null) {
             threadState.clear();
             endUncalled(entry, refused != null ? refused : notStarted(entry));
@@ -412,7 +404,7 @@ public final class TaskExecutor implements AutoCloseable {
         if (what instanceof Outcome.Succeeded) {
             runs.computeIfAbsent(entry.taskName(), name -> new LastDurations(RUNS_KEPT))
                     .add(took);
-            drains.succeeded(entry.details(), took);
+            drains.succeeded(entry, took);
         } else if (what instanceof Outcome.Failed failed && origin(entry) == TaskObserver.Origin.REMOTE) {
             tellWhere(entry.details(), failed);
         }
@@ -469,7 +461,8 @@ public final class TaskExecutor implements AutoCloseable {
     }
 
     /** Whether this node may start the attempt now; null when it may. */
-    private Outcome.@Nullable Refused admit(Attempt attempt, boolean stored, long now) {
+    private Outcome.@Nullable Refused admit(RunningAttempt entry, boolean stored, long now) {
+        Attempt attempt = entry.details();
         Node node = self.get();
         if (!node.acceptsTasks()) {
             return new Outcome.Refused(Refusal.NOT_ACCEPTING, "node " + node.id() + " executes no tasks");
@@ -479,7 +472,7 @@ public final class TaskExecutor implements AutoCloseable {
                     Refusal.NOT_ACCEPTING,
                     "node " + node.id() + " is out of the cluster, because it declares tasks differently; see its log");
         }
-        Outcome.Refused drained = drains.refusal(node, attempt, stored, now);
+        Outcome.Refused drained = drains.refusal(node, entry, stored, now);
         if (drained != null) {
             return drained;
         }
@@ -513,7 +506,8 @@ public final class TaskExecutor implements AutoCloseable {
                 self.get().id(),
                 "",
                 Trace.NONE);
-        return admit(probe, true, now) == null;
+        return admit(new RunningAttempt(probe, () -> new Object[0], mastership, nanoTime, null, now), true, now)
+                == null;
     }
 
     /** What tasks know of their caller beside the arguments. */

@@ -1,6 +1,5 @@
 package org.hatask.internal.link;
 
-import java.util.Arrays;
 import java.util.Collection;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -11,6 +10,7 @@ import java.util.stream.Collectors;
 import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.cluster.Placements;
 import org.hatask.internal.execute.ArgumentCodec;
+import org.hatask.internal.execute.ArgumentSource;
 import org.hatask.internal.execute.Attempt;
 import org.hatask.internal.execute.Nesting;
 import org.hatask.internal.execute.Outcome;
@@ -99,11 +99,10 @@ public final class TaskReceiver {
                 callerNode,
                 call.headers().getOrDefault(PendingCall.CONTEXT, ""),
                 Trace.of(call.headers()),
-                depth(call),
-                Arrays.hashCode(call.arguments()));
+                depth(call));
         CompletableFuture<Outcome> running;
         try {
-            running = executor.submit(attempt, () -> codec.readArguments(task, call.arguments()));
+            running = executor.submit(attempt, new ArgumentSource.Serialized(codec, task, call.arguments()));
         } catch (RuntimeException | Error e) {
             // Whether it began is not known.
             running = CompletableFuture.failedFuture(e);

@@ -34,9 +34,9 @@ class ByValueTest {
         ByValue.Arguments arguments = byValue.arguments(put, new Object[] {basket, "apple"});
         basket.things.add("later");
 
-        Basket first = (Basket) arguments.read()[0];
+        Basket first = (Basket) arguments.get()[0];
         first.things.add("changed");
-        Basket second = (Basket) arguments.read()[0];
+        Basket second = (Basket) arguments.get()[0];
 
         assertThat(first).isNotSameAs(basket);
         assertThat(second.things).isEmpty();
@@ -46,7 +46,7 @@ class ByValueTest {
     void whatNobodyCanChangePassesAsItIs() {
         Object[] given = {null, new String("apple")};
 
-        assertThat(byValue.arguments(put, given).read()).isSameAs(given);
+        assertThat(byValue.arguments(put, given).get()).isSameAs(given);
         assertThat(byValue.returned(put, new Outcome.Succeeded("apple"))).isEqualTo(new Outcome.Succeeded("apple"));
     }
 
@@ -55,7 +55,7 @@ class ByValueTest {
         Desk desk = new Desk();
         for (int i = 0; i < 2; i++) {
             Object[] arguments =
-                    byValue.arguments(put, new Object[] {new Basket(), "apple"}).read();
+                    byValue.arguments(put, new Object[] {new Basket(), "apple"}).get();
             byValue.watched(put, arguments, () -> desk.put((Basket) arguments[0], "apple"))
                     .call();
         }
@@ -67,7 +67,7 @@ class ByValueTest {
     @Test
     void anArgumentThatStaysAsItWasIsNotTold(CapturedOutput output) throws Exception {
         Object[] arguments =
-                byValue.arguments(put, new Object[] {new Basket(), "apple"}).read();
+                byValue.arguments(put, new Object[] {new Basket(), "apple"}).get();
 
         byValue.watched(put, arguments, () -> "nothing").call();
 

@@ -79,6 +79,14 @@ class DrainsTest {
 
     private final Drains drains = new Drains(running.keySet(), durations::get, this::nanos);
 
+    private record Hashed(int hash) implements ArgumentSource {
+
+        @Override
+        public Object[] get() {
+            return new Object[0];
+        }
+    }
+
     private long nanos() {
         return now * 1_000_000;
     }
@@ -86,22 +94,13 @@ class DrainsTest {
     private boolean start(String task, long takes, int depth) {
         TaskDefinition definition = tasks.computeIfAbsent(task, method -> Tasks.of(Desk.class, method));
         Attempt attempt = new Attempt(
-                definition,
-                "t" + ++calls,
-                1,
-                Partition.CLUSTER,
-                7,
-                Long.MAX_VALUE / 2,
-                "n2",
-                "",
-                Trace.NONE,
-                depth,
-                sameArguments ? 0 : uniqueArguments ? calls : (int) takes);
-        if (drains.refusal(self, attempt, definition.isDurable(), nanos()) != null) {
+                definition, "t" + ++calls, 1, Partition.CLUSTER, 7, Long.MAX_VALUE / 2, "n2", "", Trace.NONE, depth);
+        int hash = sameArguments ? 0 : uniqueArguments ? calls : (int) takes;
+        RunningAttempt entry = new RunningAttempt(
+                attempt, new Hashed(hash), () -> 7, this::nanos, definition.isDurable() ? journal : null, nanos());
+        if (drains.refusal(self, entry, definition.isDurable(), nanos()) != null) {
             return false;
         }
-        RunningAttempt entry =
-                new RunningAttempt(attempt, () -> 7, this::nanos, definition.isDurable() ? journal : null, nanos());
         entry.begin(nanos());
         entry.end(); // The test's thread must not get the interrupt.
         running.put(entry, new Call(task, takes, depth, now));
@@ -132,7 +131,7 @@ class DrainsTest {
             durations
                     .computeIfAbsent(entry.taskName(), name -> new LastDurations(64))
                     .add(call.takes() * 1_000_000);
-            drains.succeeded(entry.details(), call.takes() * 1_000_000);
+            drains.succeeded(entry, call.takes() * 1_000_000);
             running.remove(entry);
             if (loops) {
                 held.add(new Call(call.task(), call.takes(), call.depth(), now));
