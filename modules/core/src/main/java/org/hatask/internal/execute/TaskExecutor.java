@@ -8,10 +8,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -27,14 +24,13 @@ import org.hatask.TaskContext;
 import org.hatask.internal.cluster.Mastership;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.Partition;
-import org.hatask.internal.supervision.Heap;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Runs the attempts of this node, of other nodes and of durable tasks, all in the same way and never on the caller's thread. They differ only
- * in the limit that applies to them; see {@link TaskThreads}.
+ * in the limit that applies to them; see {@link TaskThreads}. This class admits, tracks and stops attempts; {@link MethodCaller} calls their methods.
  *
  * <p>Every attempt is entered into {@link #running} <em>before</em> it is admitted. Whoever forbids something (a drain, the
  * end of a mastership) first makes the condition true that admission checks, and then goes through the running ones: so an
@@ -55,16 +51,11 @@ public final class TaskExecutor implements AutoCloseable {
     private final ExecutorSettings settings;
     private final TaskThreads threads;
     private final ThreadState threadState;
+    private final MethodCaller methods;
     private final DeadlockDetector deadlocks;
     private final Thread watchdog;
     private final Drains drains;
     private final CallerContext callerContext;
-
-    /**
-     * For what the application hangs on its futures, which may block: a thread for each of those that do, none otherwise. Not
-     * closed, as attempts that were begun before are still told to stop afterwards.
-     */
-    private final ExecutorService cancellations = Executors.newCachedThreadPool(new DaemonThreads("ha-cancel-"));
 
     private final Set<RunningAttempt> running = ConcurrentHashMap.newKeySet();
 
@@ -76,7 +67,6 @@ public final class TaskExecutor implements AutoCloseable {
 
     private final Map<String, Pace> paces = new ConcurrentHashMap<>();
     private final Map<String, LastDurations> runs = new ConcurrentHashMap<>();
-    private final TaskObserver observer;
     private volatile boolean closed;
     private volatile @Nullable String suspicion;
 
@@ -109,13 +99,13 @@ public final class TaskExecutor implements AutoCloseable {
             LongSupplier nanoTime,
             TaskObserver observer,
             CallerContext callerContext) {
-        this.observer = observer;
         this.callerContext = callerContext;
         this.mastership = mastership;
         this.masterTasks = new MasterAdmission(mastership);
         this.self = self;
         this.invoker = invoker;
         this.threadState = new ThreadState(invoker.classLoader(), callerContext);
+        this.methods = new MethodCaller(self, nanoTime, observer, callerContext, threadState, this::finish);
         this.nanoTime = nanoTime;
         this.settings = settings;
         this.admitted =
@@ -319,7 +309,7 @@ public final class TaskExecutor implements AutoCloseable {
             endUncalled(entry, refused != null ? refused : notStarted(entry));
             return;
         }
-        run(
+        methods.run(
                 entry,
                 now,
                 decorator.decorate(read, () -> invoker.invoke(entry.details().task(), read)));
@@ -339,125 +329,14 @@ public final class TaskExecutor implements AutoCloseable {
                 Refusal.BAD_ARGUMENTS, "reading them ended with " + e.getClass().getName());
     }
 
-    private void run(RunningAttempt entry, long begun, Callable<@Nullable Object> body) {
-        Ran ran;
-        try {
-            ran = call(entry, body);
-        } catch (RuntimeException | Error e) {
-            // No doing of the method's, whose errors are in what it ran to.
-            ran = new Ran(TaskObserver.Run.NONE, null, e, entry.stopped());
-        } finally {
-            entry.end();
-            threadState.clear();
-        }
-        if (ran.error() == null
-                && entry.details().task().async()
-                && ran.result() instanceof CompletableFuture<?> future) {
-            followUp(entry, begun, future, ran);
-        } else {
-            end(entry, begun, outcome(entry, ran.stop(), ran.result(), ran.error()), ran.observed());
-        }
-    }
-
-    /** Who called from another node has given up when the time was over, so whoever called here must not have the result either. */
-    private static Outcome inTime(RunningAttempt entry, Outcome ended, long now) {
-        return !(ended instanceof Outcome.Succeeded) || entry.isDurable() || !entry.isOverdue(now)
-                ? ended
-                : new Outcome.Unknown(
-                        "it returned after its timeout of "
-                                + entry.details().task().timeoutText(),
-                        true);
-    }
-
-    /** The observer of a method, its result or exception, and why the attempt was stopped before the method finished. */
-    private record Ran(
-            TaskObserver.Run observed,
-            @Nullable Object result,
-            @Nullable Throwable error,
-            RunningAttempt.@Nullable Stop stop) {}
-
-    /** What observers open on the thread, such as the scope of a trace, is there for the method alone, too. */
-    private Ran call(RunningAttempt entry, Callable<@Nullable Object> body) {
-        Attempt attempt = entry.details();
-        TaskObserver.Run observed = observer.begun(attempt, origin(entry));
-        Object result = null;
-        Throwable error = null;
-        try {
-            if (!attempt.callerContext().isEmpty()) {
-                callerContext.restore(attempt.callerContext());
-            }
-            LogContext.name(attempt);
-            result = TaskContext.callWith(entry, body);
-        } catch (Throwable e) {
-            error = e;
-        }
-        RunningAttempt.Stop stop = entry.stoppedAtFinish(error != null);
-        Heap.awaitRoom(); // Otherwise the outcome could be lost while another task fills the heap.
-        observed.returned();
-        return new Ran(observed, result, error, stop);
-    }
-
-    private void end(RunningAttempt entry, long begun, Outcome ended, TaskObserver.Run observed) {
-        long now = nanoTime.getAsLong();
-        long took = now - begun;
-        Outcome what = inTime(entry, ended, now);
-        if (what instanceof Outcome.Succeeded) {
+    private void finish(RunningAttempt entry, Outcome outcome, long tookNanos) {
+        if (outcome instanceof Outcome.Succeeded) {
             runs.computeIfAbsent(entry.taskName(), name -> new LastDurations(RUNS_KEPT))
-                    .add(took);
-            drains.succeeded(entry, took);
-        } else if (what instanceof Outcome.Failed failed && origin(entry) == TaskObserver.Origin.REMOTE) {
-            tellWhere(entry.details(), failed);
+                    .add(tookNanos);
+            drains.succeeded(entry, tookNanos);
         }
-        observed.ended(what, took);
         running.remove(entry);
-        entry.complete(what);
-    }
-
-    /** Its caller decides what the failure means, but may be far from this log. */
-    private static void tellWhere(Attempt attempt, Outcome.Failed failed) {
-        StackTraceElement[] trace = failed.error().getStackTrace();
-        log.info(
-                "Task {} of node {} failed with {} at {}",
-                attempt,
-                attempt.callerNode(),
-                failed.typeNames().get(0),
-                trace.length == 0 ? "an unknown place" : trace[0]);
-    }
-
-    private TaskObserver.Origin origin(RunningAttempt entry) {
-        if (entry.isDurable()) {
-            return TaskObserver.Origin.DURABLE;
-        }
-        return entry.details().callerNode().equals(self.get().id())
-                ? TaskObserver.Origin.LOCAL
-                : TaskObserver.Origin.REMOTE;
-    }
-
-    /** The method has returned a future: the attempt runs until that completes; to stop it means to cancel the future. */
-    private void followUp(RunningAttempt entry, long begun, CompletableFuture<?> future, Ran ran) {
-        boolean doneOnReturn = future.isDone() && !future.isCompletedExceptionally();
-        entry.onStop(() -> cancellations.execute(() -> cancel(entry, future)));
-        future.whenComplete((value, error) -> {
-            try {
-                RunningAttempt.Stop stop = doneOnReturn ? ran.stop() : entry.stoppedAtFinish(error != null);
-                end(entry, begun, outcome(entry, stop, value, error == null ? null : unwrap(error)), ran.observed());
-            } catch (RuntimeException | Error e) {
-                entry.engineFailed(e);
-            }
-        });
-    }
-
-    /** What the application hangs on its future runs here, and may block: not where others are stopped. */
-    private static void cancel(RunningAttempt entry, CompletableFuture<?> future) {
-        try {
-            future.cancel(true);
-        } catch (RuntimeException e) {
-            log.warn("The future of task {} could not be cancelled", entry.details(), e);
-        }
-    }
-
-    private static Throwable unwrap(Throwable error) {
-        return error instanceof CompletionException && error.getCause() != null ? error.getCause() : error;
+        entry.complete(outcome);
     }
 
     /** Whether this node may start the attempt now; null when it may. */
@@ -548,41 +427,6 @@ public final class TaskExecutor implements AutoCloseable {
                 entry.isDurable()
                         ? new Outcome.Refused(Refusal.TOO_LATE, "it was told to stop before it could start")
                         : new Outcome.Cancelled();
-        };
-    }
-
-    /** A stopped attempt has no outcome of its own: a method that returns after an interrupt may have left its work unfinished. */
-    private Outcome outcome(
-            RunningAttempt entry,
-            RunningAttempt.@Nullable Stop stop,
-            @Nullable Object result,
-            @Nullable Throwable error) {
-        Attempt attempt = entry.details();
-        // A task that fills the heap causes the loss of a lease itself, and must not move from node to node for ever.
-        if (stop == null || error instanceof OutOfMemoryError) {
-            return error == null ? new Outcome.Succeeded(result) : Outcome.Failed.of(error);
-        }
-        if (error != null) {
-            log.debug("Task {} threw after it was stopped ({})", attempt, stop, error);
-        }
-        return switch (stop) {
-            case TIMED_OUT ->
-                new Outcome.Unknown(
-                        "it was interrupted after its timeout of "
-                                + attempt.task().timeoutText(),
-                        true);
-            case MASTERSHIP_LOST ->
-                Outcome.Unknown.interrupted("it was interrupted on node "
-                        + self.get().id() + ", whose mastership of epoch " + attempt.epoch() + " ended");
-            case SHUTDOWN ->
-                Outcome.Unknown.interrupted(
-                        "it was interrupted by the stop of node " + self.get().id());
-            case CALLER_GONE ->
-                new Outcome.Unknown(
-                        "it was interrupted on node " + self.get().id() + ", as its caller had left the cluster",
-                        false);
-            case CALLER_GAVE_UP -> new Outcome.Cancelled();
-            case DEADLOCKED -> Outcome.Failed.of(new HaException(entry.deadlock(), error));
         };
     }
 
