@@ -1,4 +1,4 @@
-package org.hatask.internal.execute;
+package org.hatask.internal.codec;
 
 import java.lang.ref.Reference;
 import java.lang.ref.ReferenceQueue;
