@@ -6,10 +6,4 @@ package org.hatask.internal.execute;
  * @param queueCapacity how many more of it may wait, 0 or more; beyond that they are refused as busy
  * @param virtualThreads whether attempts run on virtual threads, which needs Java 21
  */
-public record ExecutorSettings(int threads, int queueCapacity, boolean virtualThreads) {
-
-    /** Creates settings for platform threads. */
-    public ExecutorSettings(int threads, int queueCapacity) {
-        this(threads, queueCapacity, false);
-    }
-}
+public record ExecutorSettings(int threads, int queueCapacity, boolean virtualThreads) {}

@@ -60,11 +60,6 @@ public final class StateCodec implements ArgumentCodec {
         this.format = new StateFormat(maxMessageSize - ENVELOPE, packages, isBean);
     }
 
-    /** Creates a codec for use without an application context. */
-    public StateCodec(int maxMessageSize, Collection<String> packages) {
-        this(maxMessageSize, packages, value -> false);
-    }
-
     private Forms forms(TaskDefinition task) {
         Forms known = forms.get(task.name());
         return known != null ? known : forms.computeIfAbsent(task.name(), name -> makeForms(task));

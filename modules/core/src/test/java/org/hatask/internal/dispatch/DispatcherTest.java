@@ -71,7 +71,7 @@ class DispatcherTest {
     DispatcherTest() {
         cluster.setMembers(List.of(node("n2")), Orders.NONE);
         executor = new TaskExecutor(
-                new ExecutorSettings(1, 1),
+                new ExecutorSettings(1, 1, false),
                 () -> 0,
                 () -> self,
                 new TaskInvoker(new StaticListableBeanFactory(Map.of("bean", desk))),

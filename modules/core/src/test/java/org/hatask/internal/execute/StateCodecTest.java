@@ -37,7 +37,7 @@ class StateCodecTest {
         public void nothing() {}
     }
 
-    private final StateCodec codec = new StateCodec(1024 * 1024, List.of());
+    private final StateCodec codec = new StateCodec(1024 * 1024, List.of(), value -> false);
     private final TaskDefinition book = Tasks.of(Desk.class, "book");
     private final TaskDefinition note = Tasks.of(Desk.class, "note");
     private final TaskDefinition nothing = Tasks.of(Desk.class, "nothing");

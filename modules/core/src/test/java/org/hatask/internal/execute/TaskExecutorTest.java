@@ -110,7 +110,7 @@ class TaskExecutorTest {
     TaskExecutorTest() {
         beans.addBean("bean", desk);
         executor = new TaskExecutor(
-                new ExecutorSettings(1, 1),
+                new ExecutorSettings(1, 1, false),
                 heldEpoch::get,
                 () -> self,
                 new TaskInvoker(beans),
@@ -839,7 +839,7 @@ class TaskExecutorTest {
             StaticListableBeanFactory bean = new StaticListableBeanFactory();
             bean.addBean("bean", counting);
             TaskExecutor closing = new TaskExecutor(
-                    new ExecutorSettings(4, 100),
+                    new ExecutorSettings(4, 100, false),
                     heldEpoch::get,
                     () -> self,
                     new TaskInvoker(bean),
@@ -949,7 +949,7 @@ class TaskExecutorTest {
     void anObserverIsToldHowLongAMethodRan() {
         AtomicLong nanos = new AtomicLong();
         try (TaskExecutor timed = new TaskExecutor(
-                new ExecutorSettings(1, 1),
+                new ExecutorSettings(1, 1, false),
                 () -> 0,
                 () -> self,
                 new TaskInvoker(beans),

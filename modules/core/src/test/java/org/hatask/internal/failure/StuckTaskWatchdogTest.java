@@ -76,7 +76,7 @@ class StuckTaskWatchdogTest {
         beans.addBean("bean", desk);
         Node self = aNode("n1", "i1").build();
         executor = new TaskExecutor(
-                new ExecutorSettings(2, 4),
+                new ExecutorSettings(2, 4, false),
                 () -> 0,
                 () -> self,
                 new TaskInvoker(beans),

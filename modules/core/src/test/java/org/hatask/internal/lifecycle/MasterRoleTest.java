@@ -69,7 +69,7 @@ class MasterRoleTest {
     private final AtomicLong held = new AtomicLong();
     private final Node self = aNode("n1", "i1").at("http://localhost:1").build();
     private final TaskExecutor executor = new TaskExecutor(
-            new ExecutorSettings(2, 2),
+            new ExecutorSettings(2, 2, false),
             held::get,
             () -> self,
             new TaskInvoker(new StaticListableBeanFactory()),

@@ -60,7 +60,7 @@ final class SmallNode {
         TaskRegistry registry = new TaskRegistry(List.of(ECHO, HOLD, RELEASE));
         LinkSettings settings = LinkSettings.defaults();
         TaskExecutor executor = new TaskExecutor(
-                new ExecutorSettings(16, 1000),
+                new ExecutorSettings(16, 1000, false),
                 () -> 0,
                 () -> self,
                 new TaskInvoker(beans),

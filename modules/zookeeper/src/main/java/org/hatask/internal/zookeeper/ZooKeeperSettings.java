@@ -53,17 +53,6 @@ public record ZooKeeperSettings(
         }
     }
 
-    /** For servers that all live elsewhere. */
-    public ZooKeeperSettings(
-            String cluster,
-            String connectString,
-            Duration sessionTimeout,
-            Duration tickTime,
-            Duration connectionTimeout,
-            @Nullable String auth) {
-        this(cluster, connectString, sessionTimeout, tickTime, connectionTimeout, auth, null, null);
-    }
-
     private static void requirePositive(String property, Duration value) {
         if (value.isNegative() || value.toMillis() == 0) {
             throw new IllegalArgumentException(property + " is " + value + ": it must be at least 1 ms");

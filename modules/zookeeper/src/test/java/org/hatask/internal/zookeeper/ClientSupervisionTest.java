@@ -36,7 +36,14 @@ class ClientSupervisionTest {
     void connect() throws Exception {
         server = TestZooKeeper.start(100);
         store = new ZooKeeperStore(new ZooKeeperSettings(
-                "test", server.getConnectString(), TestNode.SESSION, TestNode.TICK, Duration.ofSeconds(1), null));
+                "test",
+                server.getConnectString(),
+                TestNode.SESSION,
+                TestNode.TICK,
+                Duration.ofSeconds(1),
+                null,
+                null,
+                null));
         store.start();
         first = await().until(store::session, Objects::nonNull);
     }

@@ -36,8 +36,8 @@ final class TestNode extends ElectionNode {
     TestNode(Node node, String connectString, String auth, Duration session, Strategy strategy, boolean operated) {
         this(
                 node,
-                new ZooKeeperStore(
-                        new ZooKeeperSettings("test", connectString, session, TICK, Duration.ofSeconds(1), auth)),
+                new ZooKeeperStore(new ZooKeeperSettings(
+                        "test", connectString, session, TICK, Duration.ofSeconds(1), auth, null, null)),
                 strategy,
                 operated);
     }

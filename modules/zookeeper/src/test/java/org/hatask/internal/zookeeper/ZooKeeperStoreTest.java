@@ -29,7 +29,14 @@ class ZooKeeperStoreTest extends StoreConformanceTest {
     @Override
     protected Store newStore(String nodeId) {
         ZooKeeperStore store = new ZooKeeperStore(new ZooKeeperSettings(
-                "test", server.getConnectString(), sessionTimeout, TestNode.TICK, Duration.ofSeconds(1), null));
+                "test",
+                server.getConnectString(),
+                sessionTimeout,
+                TestNode.TICK,
+                Duration.ofSeconds(1),
+                null,
+                null,
+                null));
         store.start();
         return store;
     }

@@ -569,7 +569,9 @@ class ZooKeeperTaskStoreTest {
                     Duration.ofSeconds(3),
                     Duration.ofMillis(200),
                     Duration.ofSeconds(1),
-                    cluster + ":secret"));
+                    cluster + ":secret",
+                    null,
+                    null));
             try (clients;
                     ZooKeeperTaskStore store = new ZooKeeperTaskStore(
                             clients.access(), StoreScene.KEYS, StoreScene.PATIENT, System::nanoTime)) {
