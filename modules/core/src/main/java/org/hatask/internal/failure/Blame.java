@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -91,12 +92,9 @@ final class Blame {
 
     /** The tasks that are to blame themselves, as far as remembered. */
     List<SickTask> sickTasks() {
-        List<SickTask> sick = new ArrayList<>();
-        for (Case known : cases.values()) {
-            if (known.sick != null) {
-                sick.add(known.sick);
-            }
-        }
-        return sick;
+        return cases.values().stream()
+                .map(known -> known.sick)
+                .filter(Objects::nonNull)
+                .toList();
     }
 }

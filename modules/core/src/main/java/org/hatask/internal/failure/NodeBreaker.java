@@ -2,9 +2,10 @@ package org.hatask.internal.failure;
 
 import io.github.resilience4j.circuitbreaker.CircuitBreaker;
 import io.github.resilience4j.circuitbreaker.CircuitBreaker.State;
+import io.github.resilience4j.circuitbreaker.CircuitBreaker.StateTransition;
 import io.github.resilience4j.circuitbreaker.CircuitBreakerConfig;
 import io.github.resilience4j.circuitbreaker.CircuitBreakerConfig.SlidingWindowType;
-import java.time.Duration;
+import io.github.resilience4j.circuitbreaker.IllegalStateTransitionException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -14,83 +15,93 @@ import org.hatask.internal.cluster.Node;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The judgement of one process: a circuit breaker of Resilience4j, and around it what that lacks. Created once for a process,
- * dropped with it. Its monitor guards everything; nothing is called from within but the breaker.
+ * Tracks the health of one node incarnation with a Resilience4j circuit breaker. The monitor of this object guards all state.
  *
  * <ul>
- *   <li>Every bad answer is an error to the breaker, slow or not, so there is one rate and not two.
- *   <li>Durations are normalised so that each task's own threshold is the breaker's.
- *   <li>Every change of the breaker's state begins a new generation, and an outcome counts only in the generation in which
- *       its call began: what was sent before the opening does not decide the return.
- *   <li>Time is the one passed in: the window and the quarantine are the breaker's, moved on by {@link #tick}.
+ *   <li>{@link #update} makes every change to the circuit breaker, and {@link #setPhase} every change to the status.
+ *   <li>An operator can change the circuit breaker at any time, without the monitor. Every decision therefore starts with {@link
+ *       #refresh}, and {@link #update} restores a forced state that a concurrent transition has overwritten.
+ *   <li>Slow calls and unanswered calls are both recorded as errors, so one failure rate covers both.
+ *   <li>Every state of the circuit breaker is a new generation, and a call counts only in the generation in which the call
+ *       started. Calls from before the breaker opened thus do not count as probes.
  * </ul>
  */
 final class NodeBreaker {
 
-    /** The node gets no work now. */
+    /** Result of {@link #acquire}: the node gets no calls now. */
     static final int DENIED = -1;
 
-    /** The call is made for want of a better node, and tells nothing. */
-    static final int UNCOUNTED = 0;
+    /** Result of {@link #acquire}: the call is made because there is no better node, and its outcome is not recorded. */
+    private static final int UNCOUNTED = 0;
 
-    private static final Duration UNREACHABLE_AFTER = Duration.ofSeconds(1);
+    /** A node that shuts down normally is unreachable for a moment, which is not reported. */
+    private static final long UNREACHABLE_AFTER_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** A status, and why it is not up. */
+    private static final long SLOW_NANOS = NodeBreakers.SLOW.toNanos();
+
+    private static final Phase UP = new Phase(Status.UP, null);
+    private static final Phase UNREACHABLE = new Phase(
+            Status.UNREACHABLE, "this node could not reach it the last time it tried, or heard nothing of it");
+
+    /** A status with its reason, which is null for {@link Status#UP}. */
     record Phase(Status status, @Nullable String reason) {}
 
     private final Node node;
-    private final FailureSettings settings;
-    private final LongSupplier nanoTime;
     private final CircuitBreaker breaker;
     private final CircuitBreakerConfig config;
+    private final long rampNanos;
+    private final LongSupplier nanoTime;
 
-    /** What has ended since {@link #takePhases}: calls and the timer move it on without waiting until that is told. */
-    private final List<Phase> ended = new ArrayList<>();
+    /** Phases that ended since the last {@link #takePhases}, so that listeners do not miss a short one. */
+    private final List<Phase> endedPhases = new ArrayList<>();
 
-    /** The breaker's as it was last seen: people may change it at any time. */
+    /** The state of the circuit breaker at the last {@link #update}. */
     private State state = State.CLOSED;
 
-    /** Whether it is open because a task on it does not end. */
-    private boolean suspect;
+    /** The forced state that the running {@link #update} has overwritten, if any. */
+    private @Nullable State overwritten;
 
+    /** The health by calls and stuck tasks, regardless of {@link #unreachable}. Also read without the monitor. */
+    private volatile Phase phase = UP;
+
+    private boolean unreachable;
     private int generation = 1;
     private int probesLeft;
     private long sickSince;
-    private @Nullable String reason;
-    private boolean ramping;
-    private long rampBegan;
+    private long rampStart;
     private int rampCredit;
     private long lastReached;
-    private boolean unreachable;
 
-    /** Written under the monitor of {@link NodeHealth} only. */
+    /** The decision of the {@link EjectionGuard}. Written under the monitor of {@link NodeHealth}. */
     private volatile boolean ejected;
-
-    /** Whether nothing at all is wrong with it, readable without the monitor. */
-    private volatile boolean plain = true;
 
     NodeBreaker(Node node, CircuitBreaker breaker, FailureSettings settings, LongSupplier nanoTime) {
         this.node = node;
         this.breaker = breaker;
         this.config = breaker.getCircuitBreakerConfig();
-        this.settings = settings;
+        this.rampNanos = settings.ramp().toNanos();
         this.nanoTime = nanoTime;
         this.lastReached = nanoTime.getAsLong();
+        breaker.getEventPublisher().onStateTransition(event -> detectOverwrite(event.getStateTransition()));
     }
 
     Node node() {
         return node;
     }
 
+    CircuitBreaker circuitBreaker() {
+        return breaker;
+    }
+
     // --- calls
 
     /**
-     * A call is about to be made.
+     * Asks for permission to make a call.
      *
-     * @param anyway whether it is made in any case
-     * @return its generation, {@link #UNCOUNTED} or {@link #DENIED}
+     * @param anyway whether the call is made in any case
+     * @return the generation of the call, {@link #UNCOUNTED} or {@link #DENIED}
      */
-    synchronized int begin(boolean anyway) {
+    synchronized int acquire(boolean anyway) {
         if (!isSick()) {
             return generation;
         }
@@ -98,54 +109,63 @@ final class NodeBreaker {
             probesLeft--;
             return generation;
         }
-        return anyway || !ejected ? UNCOUNTED : DENIED;
+        return anyway || !isEjected() ? UNCOUNTED : DENIED;
     }
 
-    /**
-     * What a call of this generation told.
-     *
-     * @return whether that changed the state
-     */
-    synchronized boolean record(int callGeneration, boolean bad, long tookNanos, long slowAfterNanos) {
+    /** Records the outcome of a call, and returns whether the state of the circuit breaker changed. */
+    synchronized boolean record(int callGeneration, Evidence evidence, long tookNanos, long slowAfterNanos) {
+        boolean changed = refresh();
         if (callGeneration != generation) {
+            return changed;
+        }
+        if (evidence == Evidence.NONE) {
+            if (state == State.HALF_OPEN) {
+                breaker.releasePermission();
+                probesLeft++;
+            }
             return false;
         }
-        // With the task's own threshold as the unit.
-        double normalised = (double) tookNanos / slowAfterNanos * NodeBreakers.SLOW.toNanos();
-        long nanos = normalised < Long.MAX_VALUE ? (long) normalised : Long.MAX_VALUE;
-        if (bad) {
-            long counted = tookNanos > slowAfterNanos ? Math.max(nanos, NodeBreakers.SLOW.toNanos() + 1) : nanos;
-            breaker.onError(counted, TimeUnit.NANOSECONDS, BadAnswer.INSTANCE);
-        } else {
-            breaker.onSuccess(Math.min(nanos, NodeBreakers.SLOW.toNanos()), TimeUnit.NANOSECONDS);
-        }
-        return moved();
+        // Scale the duration so that the task's own threshold equals the threshold of the circuit breaker.
+        long scaled = (long) ((double) tookNanos / slowAfterNanos * SLOW_NANOS);
+        long nanos = tookNanos > slowAfterNanos ? Math.max(scaled, SLOW_NANOS + 1) : Math.min(scaled, SLOW_NANOS);
+        return evidence == Evidence.BAD
+                ? update(() -> breaker.onError(nanos, TimeUnit.NANOSECONDS, BadAnswer.INSTANCE), null)
+                : update(() -> breaker.onSuccess(nanos, TimeUnit.NANOSECONDS), null);
     }
 
-    /** A call of this generation told nothing: another may take its place as a probe. */
-    synchronized void giveBack(int callGeneration) {
-        if (callGeneration == generation && state == State.HALF_OPEN) {
-            breaker.releasePermission();
-            probesLeft++;
+    /** Returns whether the node may get the next call. While the node ramps up, each query uses up part of its share. */
+    boolean admitsCall() {
+        if (isHealthy()) {
+            return true;
+        }
+        synchronized (this) {
+            return isAvailable() && (phase.status() != Status.RAMPING || consumeShare());
         }
     }
 
-    /** Whether the node may get work now. A node that ramps up says so as often as is its share. */
-    boolean takesNow() {
-        return plain || takesNow(nanoTime.getAsLong());
+    /** Returns whether the node gets any calls, whatever its share is. */
+    synchronized boolean isAvailable() {
+        return !isSick() || !isEjected() || state == State.HALF_OPEN && probesLeft > 0;
     }
 
-    private synchronized boolean takesNow(long now) {
-        return isOpenForWork() && (!ramping || takesItsShare(now));
+    /** Returns whether an operator has forced the circuit breaker open. */
+    boolean isForcedOpen() {
+        if (isHealthy()) {
+            return false;
+        }
+        synchronized (this) {
+            refresh();
+            return state == State.FORCED_OPEN;
+        }
     }
 
-    /** The same, whatever its share is. */
-    synchronized boolean isOpenForWork() {
-        return !isSick() || !ejected || state == State.HALF_OPEN && probesLeft > 0;
+    /** Checks for the common case without taking the monitor. */
+    private boolean isHealthy() {
+        return phase.status() == Status.UP && breaker.getState() == State.CLOSED;
     }
 
-    private boolean takesItsShare(long now) {
-        rampCredit += share(now);
+    private boolean consumeShare() {
+        rampCredit += sharePercent();
         if (rampCredit < 100) {
             return false;
         }
@@ -153,236 +173,220 @@ final class NodeBreaker {
         return true;
     }
 
-    private int share(long now) {
-        return (int) Math.min(
-                100,
-                Math.max(
-                        FailureSettings.RAMP_START,
-                        (now - rampBegan) * 100 / settings.ramp().toNanos()));
+    private int sharePercent() {
+        long elapsedPercent = (nanoTime.getAsLong() - rampStart) * 100 / rampNanos;
+        return (int) Math.min(100, Math.max(FailureSettings.RAMP_START, elapsedPercent));
     }
 
-    // --- the passing of time, and what others know
+    // --- changes
 
-    /** Lets time pass: answers leave the window, quarantines and ramps end. Whether that changed the state. */
-    synchronized boolean tick() {
-        boolean moved = moved();
+    /** Applies the passing of time: calls leave the window, and quarantines and ramps end. */
+    synchronized void tick() {
+        refresh();
         if (state == State.CLOSED && breaker.getMetrics().getFailureRate() >= config.getFailureRateThreshold()) {
-            // The breaker itself looks only when an answer comes, and not when good ones leave the window.
-            breaker.transitionToOpenState();
-        } else if (state == State.OPEN && !suspect && breaker.tryAcquirePermission()) {
+            // Resilience4j checks the rate only when it records a call, not when good calls leave the window.
+            update(breaker::transitionToOpenState, null);
+        } else if (phase.status() == Status.SICK && state == State.OPEN) {
+            update(this::halfOpenIfQuarantineIsOver, null);
+        } else if (phase.status() == Status.RAMPING && sharePercent() >= 100) {
+            update(() -> {}, UP);
+        }
+    }
+
+    private void halfOpenIfQuarantineIsOver() {
+        if (breaker.tryAcquirePermission()) {
             breaker.releasePermission();
         }
-        moved |= moved();
-        if (ramping && share(nanoTime.getAsLong()) >= 100) {
-            endPhase();
-            ramping = false;
-            settle();
-            return true;
-        }
-        return moved;
     }
 
-    /** A task on it does not end: no work until {@link #acquit}. What people have ordered is stronger. */
-    synchronized void condemn(String why) {
-        if (isOrdered()) {
-            return;
-        }
-        if (state != State.OPEN) {
-            breaker.transitionToOpenState();
-            moved();
-        } else if (!suspect) {
-            endPhase();
-        }
-        suspect = true;
-        reason = why;
-    }
-
-    /** What it was condemned for has ended: it returns through probes. */
-    synchronized void acquit(String why) {
-        moved(); // What people have ordered meanwhile has ended the suspicion.
-        if (suspect) {
-            breaker.transitionToHalfOpenState();
-            moved();
-            reason = why;
+    /** Stops calls to the node until {@link #clearSuspect}, because a task is stuck there. */
+    synchronized void markSuspect(String reason) {
+        if (!isForced()) {
+            update(state == State.OPEN ? () -> {} : breaker::transitionToOpenState, new Phase(Status.SUSPECT, reason));
         }
     }
 
-    /** It was given up: no work for the time of a quarantine. */
-    synchronized void quarantine(String why) {
-        if (!isOrdered() && (state != State.OPEN || suspect)) {
-            breaker.transitionToOpenState();
-            if (!moved()) {
-                endPhase();
-            }
-            suspect = false;
-            reason = why;
+    /** Lets a suspect node return through probes. */
+    synchronized void clearSuspect(String reason) {
+        if (!isForced() && phase.status() == Status.SUSPECT) {
+            update(breaker::transitionToHalfOpenState, new Phase(Status.PROBING, reason));
         }
     }
 
-    /** It is a new process in place of one that people wanted to get no work. */
-    synchronized void bar() {
-        breaker.transitionToForcedOpenState();
-        moved();
-    }
-
-    /** It is a new process in place of one that was not well: begins with probes. */
-    synchronized void beginProbing(String why) {
-        breaker.transitionToForcedOpenState();
-        breaker.transitionToHalfOpenState();
-        sickSince = nanoTime.getAsLong();
-        moved();
-        reason = why;
-    }
-
-    /** Notices what the breaker has done. */
-    private boolean moved() {
-        State now = breaker.getState();
-        if (now == state) {
-            return false;
+    /** Starts a quarantine, unless one is running. */
+    synchronized void quarantine(String reason) {
+        if (!isForced() && phase.status() != Status.SICK) {
+            update(breaker::transitionToOpenState, new Phase(Status.SICK, reason));
         }
-        endPhase();
+    }
+
+    /** Makes a new incarnation start with probes. */
+    synchronized void startProbing(String reason) {
+        if (!isForced()) {
+            // Resilience4j has no transition from closed to half-open.
+            Runnable halfOpen = () -> {
+                breaker.transitionToOpenState();
+                breaker.transitionToHalfOpenState();
+            };
+            update(halfOpen, new Phase(Status.PROBING, reason));
+            ejected = true;
+        }
+    }
+
+    synchronized void markReachable() {
+        lastReached = nanoTime.getAsLong();
+        setPhase(phase, false);
+    }
+
+    synchronized void markUnreachable() {
+        if (nanoTime.getAsLong() - lastReached >= UNREACHABLE_AFTER_NANOS) {
+            setPhase(phase, true);
+        }
+    }
+
+    /** Adopts an operator's change to the circuit breaker, and returns whether there was one. */
+    private boolean refresh() {
+        return breaker.getState() != state && update(() -> {}, null);
+    }
+
+    /**
+     * Runs an action on the circuit breaker and derives the status from the resulting state.
+     *
+     * @param intended the phase that the action is meant to start, or null to derive the phase from the new state. Ignored if an
+     *     operator has chosen a different state in the meantime.
+     * @return whether the state of the circuit breaker changed
+     */
+    private boolean update(Runnable action, @Nullable Phase intended) {
+        try {
+            action.run();
+        } catch (IllegalStateTransitionException e) {
+            // An operator has changed the state since the last refresh, and the operator's state stays.
+        }
+        if (overwritten != null) {
+            NodeBreakers.applyIfForced(overwritten, breaker);
+            overwritten = null;
+        }
         State before = state;
-        state = now;
-        generation++;
-        suspect = false;
-        probesLeft = now == State.HALF_OPEN ? config.getPermittedNumberOfCallsInHalfOpenState() : 0;
-        if (before == State.CLOSED) {
-            sickSince = nanoTime.getAsLong();
-        }
-        ramping = before == State.HALF_OPEN && now == State.CLOSED;
-        if (ramping) {
-            rampBegan = nanoTime.getAsLong();
+        state = breaker.getState();
+        if (state != before) {
+            generation++;
+            probesLeft = state == State.HALF_OPEN ? config.getPermittedNumberOfCallsInHalfOpenState() : 0;
+            rampStart = nanoTime.getAsLong();
             rampCredit = 0;
-            reason = "it has answered its probes, its share of the work grows";
-        } else if (now == State.FORCED_OPEN) {
-            reason = "its circuit breaker was forced open by hand";
-        } else if (now == State.HALF_OPEN) {
-            reason = reason == null || before != State.OPEN ? "" : "its quarantine is over after " + reason;
-        } else if (now == State.OPEN) {
-            reason = badAnswers(before);
+            sickSince = before == State.CLOSED ? nanoTime.getAsLong() : sickSince;
         }
-        settle();
-        return true;
+        if (intended != null && state == stateFor(intended.status())) {
+            setPhase(intended, unreachable);
+        } else if (state != before) {
+            setPhase(phaseAfter(before), unreachable);
+        }
+        return state != before;
     }
 
-    private void endPhase() {
-        if (!unreachable) {
-            ended.add(new Phase(status(), reason));
-        }
-    }
-
-    private void settle() {
-        plain = !isSick() && !ramping;
-        if (plain) {
-            reason = null;
+    /**
+     * Notes that {@link #update} has replaced a forced state. Resilience4j has no compare-and-set, so an operator's command can
+     * arrive between reading the state and a transition, also inside {@code onError}. The event reveals the state that was really
+     * replaced, and is delivered on the thread that made the transition.
+     */
+    private void detectOverwrite(StateTransition transition) {
+        if (Thread.holdsLock(this) && NodeBreakers.isForced(transition.getFromState())) {
+            overwritten = transition.getFromState();
         }
     }
 
-    /** In words, from the window that the breaker keeps after opening. */
-    private String badAnswers(State before) {
+    private void setPhase(Phase next, boolean nowUnreachable) {
+        Phase before = visiblePhase();
+        phase = next;
+        unreachable = nowUnreachable;
+        if (visiblePhase().status() != before.status()) {
+            endedPhases.add(before);
+        }
+    }
+
+    private Phase visiblePhase() {
+        return unreachable ? UNREACHABLE : phase;
+    }
+
+    private static State stateFor(Status status) {
+        return switch (status) {
+            case SUSPECT, SICK -> State.OPEN;
+            case PROBING -> State.HALF_OPEN;
+            default -> State.CLOSED;
+        };
+    }
+
+    private Phase phaseAfter(State before) {
+        return switch (state) {
+            case FORCED_OPEN -> new Phase(Status.SICK, "its circuit breaker was forced open by hand");
+            case OPEN -> new Phase(Status.SICK, describeBadCalls(before));
+            case HALF_OPEN ->
+                new Phase(Status.PROBING, before == State.OPEN ? "its quarantine is over after " + phase.reason() : "");
+            case CLOSED ->
+                before == State.HALF_OPEN
+                        ? new Phase(Status.RAMPING, "it has answered its probes, its share of the work grows")
+                        : UP;
+            case DISABLED, METRICS_ONLY -> UP;
+        };
+    }
+
+    /** Describes the window, which the circuit breaker keeps after opening. */
+    private String describeBadCalls(State before) {
         CircuitBreaker.Metrics metrics = breaker.getMetrics();
         int bad = metrics.getNumberOfFailedCalls();
         int slow = metrics.getNumberOfSlowFailedCalls();
-        String what = bad + " of " + metrics.getNumberOfBufferedCalls();
-        String kinds = " were bad (" + slow + " too slow, " + (bad - slow) + " without an answer)";
-        return before == State.HALF_OPEN
-                ? what + " probes" + kinds
-                : what + (isTimed() ? " calls within " + config.getSlidingWindowSize() + " s" : " last calls") + kinds;
+        String window = config.getSlidingWindowType() == SlidingWindowType.TIME_BASED
+                ? " calls within " + config.getSlidingWindowSize() + " s"
+                : " last calls";
+        return bad + " of " + metrics.getNumberOfBufferedCalls() + (before == State.HALF_OPEN ? " probes" : window)
+                + " were bad (" + slow + " too slow, " + (bad - slow) + " without an answer)";
     }
 
-    private boolean isTimed() {
-        return config.getSlidingWindowType() == SlidingWindowType.TIME_BASED;
-    }
+    // --- queries
 
-    // --- for the guard and for people
-
-    /** Whether it would be left out, were it not for the guard. */
+    /** Returns whether the node is a candidate for ejection. */
     synchronized boolean isSick() {
-        return switch (state) {
-            case OPEN, HALF_OPEN, FORCED_OPEN -> true;
-            case CLOSED, DISABLED, METRICS_ONLY -> false;
-        };
+        refresh();
+        return state == State.OPEN || state == State.HALF_OPEN || state == State.FORCED_OPEN;
     }
 
-    /** Whether people have decided, so that neither the judgement nor the guard does. */
-    private boolean isOrdered() {
-        return switch (breaker.getState()) {
-            case FORCED_OPEN, DISABLED, METRICS_ONLY -> true;
-            case CLOSED, OPEN, HALF_OPEN -> false;
-        };
+    private boolean isForced() {
+        refresh();
+        return NodeBreakers.isForced(state);
     }
 
-    /** Whether people want it to get no work, whatever that means for the tasks. */
-    synchronized boolean isBarred() {
-        return state == State.FORCED_OPEN;
-    }
-
-    CircuitBreaker breaker() {
-        return breaker;
-    }
-
-    /** Whether nothing at all is wrong with it. */
-    boolean isPlain() {
-        return plain;
-    }
-
-    synchronized long sickSince() {
-        return sickSince;
+    private boolean isEjected() {
+        return ejected || state == State.FORCED_OPEN;
     }
 
     void setEjected(boolean ejected) {
         this.ejected = ejected;
     }
 
-    /** It may be reached, or need not be. */
-    synchronized void reached() {
-        lastReached = nanoTime.getAsLong();
-        unreachable = false;
-    }
-
-    /** It cannot be reached. Known as such when that lasts: a node that stops in order is out of reach for a moment. */
-    synchronized void notReached() {
-        if (nanoTime.getAsLong() - lastReached >= UNREACHABLE_AFTER.toNanos()) {
-            endPhase();
-            unreachable = true;
-        }
+    synchronized long sickSince() {
+        return sickSince;
     }
 
     synchronized boolean isUnreachable() {
         return unreachable;
     }
 
-    /** Every phase since this was last asked, in their order; the last is the present one. */
+    /** Returns the phases since the last call, in order. The last element is the current phase. */
     synchronized List<Phase> takePhases() {
-        List<Phase> phases = new ArrayList<>(ended);
-        phases.add(new Phase(status(), reason()));
-        ended.clear();
+        Phase current = currentPhase();
+        List<Phase> phases = new ArrayList<>(endedPhases);
+        phases.add(current);
+        endedPhases.clear();
         return phases;
     }
 
-    private Status status() {
-        if (unreachable) {
-            return Status.UNREACHABLE;
-        }
-        return switch (state) {
-            case FORCED_OPEN -> Status.SICK;
-            case OPEN -> suspect ? Status.SUSPECT : Status.SICK;
-            case HALF_OPEN -> Status.PROBING;
-            default -> ramping ? Status.RAMPING : Status.UP;
-        };
+    synchronized Phase currentPhase() {
+        return isSick() && !isEjected() && !unreachable
+                ? new Phase(
+                        phase.status(), phase.reason() + "; it gets work all the same, as too many would be left out")
+                : visiblePhase();
     }
 
-    synchronized @Nullable String reason() {
-        if (unreachable) {
-            return "this node could not reach it the last time it tried, or heard nothing of it";
-        }
-        String why = reason;
-        return why != null && isSick() && !ejected
-                ? why + "; it gets work all the same, as too many would be left out"
-                : why;
-    }
-
-    /** What the breaker is told of a bad answer; without a stack trace, as it is made once. */
+    /** The error that is recorded for a bad call. Shared, so without a stack trace. */
     private static final class BadAnswer extends Exception {
 
         static final BadAnswer INSTANCE = new BadAnswer();

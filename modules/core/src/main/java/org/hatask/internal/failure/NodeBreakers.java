@@ -1,6 +1,7 @@
 package org.hatask.internal.failure;
 
 import io.github.resilience4j.circuitbreaker.CircuitBreaker;
+import io.github.resilience4j.circuitbreaker.CircuitBreaker.State;
 import io.github.resilience4j.circuitbreaker.CircuitBreakerConfig;
 import io.github.resilience4j.circuitbreaker.CircuitBreakerConfig.SlidingWindowSynchronizationStrategy;
 import io.github.resilience4j.circuitbreaker.CircuitBreakerConfig.SlidingWindowType;
@@ -11,19 +12,21 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.time.ZoneOffset;
+import java.util.Optional;
 import java.util.function.LongSupplier;
 import org.hatask.internal.cluster.Node;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The nodes' circuit breakers in a registry of Resilience4j, beside those of the application. Its monitor guards which process a
- * node's name stands for.
+ * Registers the nodes' circuit breakers in the application's Resilience4j registry, and carries an operator's forced state over to
+ * each new circuit breaker of the same name. The monitor of this object guards the changes to the registry.
  */
 public final class NodeBreakers {
 
-    /** Name of the configuration that they share, and beginning of their names. */
+    /** Name of the shared configuration, and prefix of the names of the circuit breakers. */
     public static final String SHARED = "ha-task";
 
-    /** What one second of a breaker's time stands for is each task's own threshold. */
+    /** The slow-call threshold of the circuit breakers. Durations are scaled so that it equals each task's own threshold. */
     static final Duration SLOW = Duration.ofSeconds(1);
 
     private final CircuitBreakerRegistry registry;
@@ -32,7 +35,7 @@ public final class NodeBreakers {
     /**
      * @param registry may hold a configuration named {@link #SHARED}, which then counts instead of the settings
      * @param nanoTime monotonic clock of windows and quarantines
-     * @param clock for people, who read when something happened
+     * @param clock wall clock for the timestamps of events
      */
     public NodeBreakers(CircuitBreakerRegistry registry, FailureSettings settings, LongSupplier nanoTime, Clock clock) {
         this.registry = registry;
@@ -54,7 +57,7 @@ public final class NodeBreakers {
                 .build();
     }
 
-    /** With all that is not a matter of taste: what counts as an answer, and when the breaker looks at the clock. */
+    /** Copies the settings that an application may choose, and adds the settings that the engine relies on. */
     private static CircuitBreakerConfig complete(CircuitBreakerConfig wanted, Clock clock) {
         CircuitBreakerConfig.Builder config = CircuitBreakerConfig.custom()
                 .slidingWindowType(wanted.getSlidingWindowType())
@@ -73,8 +76,8 @@ public final class NodeBreakers {
     }
 
     /**
-     * What Resilience4j has since 2.3. An application that imports Spring Cloud's BOM gets 2.2, whose windows are always
-     * synchronised and which reads the system's clock; that only a test must be able to replace.
+     * Uses options that exist since Resilience4j 2.3. Spring Cloud's BOM selects 2.2, whose windows are always synchronised and
+     * which reads the system clock. Only tests need a different clock.
      */
     private static final class SinceVersion23 {
 
@@ -85,44 +88,66 @@ public final class NodeBreakers {
         }
     }
 
-    /** The name under which people find the breaker of a node. */
+    /** Returns the name of a node's circuit breaker in the registry. */
     static String nameOf(Node node) {
         return SHARED + "-" + node.id();
     }
 
-    /** Whether the breaker is that of a node, and not one of the application's own. */
+    /** Returns whether the circuit breaker belongs to a node, not to the application. */
     public static boolean isOfNode(CircuitBreaker breaker) {
         return breaker.getName().startsWith(SHARED + "-");
     }
 
-    /** A new one for a new process. It takes the place of that of the node's former process, and of whatever has its name. */
-    synchronized CircuitBreaker add(Node node) {
-        registry.remove(nameOf(node));
-        return registry.circuitBreaker(nameOf(node), config);
+    /** Returns whether only an operator enters and leaves this state. */
+    static boolean isForced(State state) {
+        return state == State.FORCED_OPEN || state == State.DISABLED || state == State.METRICS_ONLY;
     }
 
-    /** One that people do not find. */
+    static void applyIfForced(State state, CircuitBreaker breaker) {
+        switch (state) {
+            case FORCED_OPEN -> breaker.transitionToForcedOpenState();
+            case DISABLED -> breaker.transitionToDisabledState();
+            case METRICS_ONLY -> breaker.transitionToMetricsOnlyState();
+            case CLOSED, OPEN, HALF_OPEN -> {}
+        }
+    }
+
+    /**
+     * Registers a circuit breaker for a new incarnation. The new breaker inherits a forced state from its predecessor, or from a
+     * breaker that an operator created under the same name while the node was away.
+     */
+    synchronized CircuitBreaker add(Node node, @Nullable CircuitBreaker predecessor) {
+        Optional<CircuitBreaker> replaced = registry.remove(nameOf(node));
+        CircuitBreaker created = registry.circuitBreaker(nameOf(node), config);
+        if (predecessor != null) {
+            applyIfForced(predecessor.getState(), created);
+        }
+        replaced.ifPresent(other -> applyIfForced(other.getState(), created));
+        return created;
+    }
+
+    /** Creates a circuit breaker that is not in the registry. */
     CircuitBreaker unlisted(Node node) {
         return CircuitBreaker.of(nameOf(node), config);
     }
 
-    /** The application may have made its registry anew, as it does when its configuration is refreshed. */
+    /** Registers the circuit breaker again if the application has cleared the registry, as a configuration refresh does. */
     synchronized void keep(CircuitBreaker breaker) {
-        String name = breaker.getName();
-        if (registry.find(name).isEmpty()) {
-            registry.circuitBreaker(name, config);
-            registry.replace(name, breaker);
+        CircuitBreaker listed = registry.circuitBreaker(breaker.getName(), config);
+        if (listed != breaker) {
+            registry.replace(breaker.getName(), breaker);
+            applyIfForced(listed.getState(), breaker);
         }
     }
 
-    /** The process has gone; another one of that name may have come already. */
+    /** Removes the circuit breaker, unless another one has taken its name. */
     synchronized void remove(CircuitBreaker breaker) {
         if (registry.find(breaker.getName()).filter(known -> known == breaker).isPresent()) {
             registry.remove(breaker.getName());
         }
     }
 
-    /** Begins at the time of day and then goes on with the monotonic clock. */
+    /** Returns a clock that starts at the wall-clock time and advances with the monotonic clock. */
     private static Clock clock(LongSupplier nanoTime, Clock clock) {
         Instant begin = clock.instant();
         long beginNanos = nanoTime.getAsLong();

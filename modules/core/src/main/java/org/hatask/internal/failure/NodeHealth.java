@@ -1,5 +1,6 @@
 package org.hatask.internal.failure;
 
+import io.github.resilience4j.circuitbreaker.CircuitBreaker;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -21,121 +22,129 @@ import org.hatask.internal.cluster.NodeState;
 import org.hatask.internal.execute.Attempt;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.TaskDefinition;
+import org.hatask.internal.failure.NodeBreaker.Phase;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What this node thinks of all nodes, itself included: by the calls it makes, by what they say over the links, and by
- * whether they can be reached.
+ * Tracks the health of all members, including this node, by the outcomes of calls, the members' own reports and their reachability.
  *
- * <p>A call enters {@link #inFlight} when it begins and leaves it when it ends; {@link #tick}, called a few times a second by
- * one timer, goes through them, so that a call is judged while it still hangs and none needs a timer of its own. The monitor of this
- * object guards which nodes are known, who is left out and what is overdue; it is taken by the timer, and by a call only when that
- * meets an unknown node or changes the state of one. Order of monitors: this one, a call's, a node's.
+ * <p>The health timer calls {@link #tick} several times a second. Each tick checks the calls in flight, so a hanging call counts as
+ * slow without a timer of its own.
+ *
+ * <p>Each {@link NodeBreaker} owns the status of one node. The monitor of this object guards the set of known nodes, the departures,
+ * the ejections and the overdue tasks. A calling thread takes the monitor only for an unknown node, or when its call changes the
+ * state of a node. Lock order: this object, a {@link TrackedCall}, a {@link NodeBreaker}.
  */
 public final class NodeHealth implements Fitness {
 
-    /** A timed-out attempt has had its full timeout if it lacks no more than this. */
-    private static final Duration CLOSE = Duration.ofSeconds(1);
+    /** An attempt that times out at most this much too early still counts as having used its full timeout. */
+    private static final Duration TIMEOUT_TOLERANCE = Duration.ofSeconds(1);
 
-    private static final int REMEMBERED_RESTARTS = 100;
+    private static final int MAX_DEPARTURES = 100;
 
     /**
-     * What a new process of the same name begins with: probes, or no work while people do not want it to have any.
+     * What a node that has left passes on to its next incarnation.
+     *
+     * @param breaker read only when the successor joins, because an operator's command may still be under way
+     * @param sickReason null unless the successor must start with probes
      */
-    private record Departure(String reason, boolean barred) {}
+    private record Departure(
+            CircuitBreaker breaker, @Nullable String sickReason) {}
 
     private final FailureSettings settings;
-    private final NodeBreakers registered;
+    private final NodeBreakers registry;
     private final Supplier<ClusterView> view;
     private final Predicate<Node> reachable;
-    private final Supplier<? extends Collection<SelfReport>> words;
+    private final Supplier<? extends Collection<SelfReport>> reports;
     private final HealthListener listener;
     private final LongSupplier nanoTime;
     private final Clock clock;
     private final Blame blame;
 
+    private final Set<TrackedCall> inFlight = ConcurrentHashMap.newKeySet();
+
+    /** By incarnation. */
     private final Map<String, NodeBreaker> breakers = new ConcurrentHashMap<>();
-    private final Set<WatchedCall> inFlight = ConcurrentHashMap.newKeySet();
-    private final Map<String, Condition> shown = new ConcurrentHashMap<>();
 
-    /** By the ids of nodes that left while they got no work. */
-    private final Map<String, Departure> leftUnwell = new LinkedHashMap<>();
+    /** The conditions that the listener has been notified of, by incarnation. */
+    private final Map<String, Condition> published = new ConcurrentHashMap<>();
 
-    private volatile boolean calm = true;
-    private volatile boolean anyBarred;
+    /** By node id, oldest first. */
+    private final Map<String, Departure> departures = new LinkedHashMap<>();
+
     private volatile boolean panic;
     private volatile List<SickTask> sickTasks = List.of();
 
     /**
-     * @param registered where the nodes' circuit breakers are
-     * @param longestTask the default timeout of a call; what is overdue is remembered for twice as long
-     * @param view the cluster as it is now
-     * @param reachable whether another node could be reached lately
-     * @param words what the other nodes, and this one, have said of themselves last; one for each node that says anything
-     * @param nanoTime monotonic clock, the one of the attempts' deadlines
-     * @param clock for people
+     * @param registry holds the nodes' circuit breakers
+     * @param longestTask the default timeout of a call; an overdue task is remembered for twice as long
+     * @param view returns the current cluster view
+     * @param reachable tests whether another node was reachable recently
+     * @param reports returns the latest report of each node that has sent one, including this node
+     * @param nanoTime the monotonic clock of the attempts' deadlines
+     * @param clock wall clock for the timestamps of conditions
      */
     public NodeHealth(
             FailureSettings settings,
-            NodeBreakers registered,
+            NodeBreakers registry,
             Duration longestTask,
             Supplier<ClusterView> view,
             Predicate<Node> reachable,
-            Supplier<? extends Collection<SelfReport>> words,
+            Supplier<? extends Collection<SelfReport>> reports,
             HealthListener listener,
             LongSupplier nanoTime,
             Clock clock) {
         this.settings = settings;
-        this.registered = registered;
+        this.registry = registry;
         this.view = view;
         this.reachable = reachable;
-        this.words = words;
+        this.reports = reports;
         this.listener = listener;
         this.nanoTime = nanoTime;
         this.clock = clock;
         this.blame = new Blame(longestTask.multipliedBy(2), clock);
     }
 
-    // --- for the dispatch
+    // --- dispatch
 
     @Override
     public List<Node> notBarred(List<Node> nodes) {
-        return anyBarred
-                ? nodes.stream().filter(node -> !breaker(node).isBarred()).toList()
-                : nodes;
+        return filter(nodes, node -> !breaker(node).isForcedOpen());
     }
 
     @Override
     public List<Node> fit(List<Node> nodes) {
-        boolean allWell = calm;
-        Node self = view.get().self();
-        List<Node> fit = null;
-        for (int i = 0; i < nodes.size(); i++) {
-            Node node = nodes.get(i);
-            boolean takes = isReachable(node, self) && (allWell || breaker(node).takesNow());
-            if (!takes && fit == null) {
-                fit = new ArrayList<>(nodes.subList(0, i));
-            } else if (takes && fit != null) {
-                fit.add(node);
-            }
-        }
-        return fit == null ? nodes : fit;
+        return filter(onlyReachable(nodes), node -> breaker(node).admitsCall());
     }
 
     @Override
     public List<Node> couldBeFit(List<Node> nodes) {
-        Node self = view.get().self();
-        return nodes.stream()
-                .filter(node -> isReachable(node, self) && breaker(node).isOpenForWork())
-                .toList();
+        return filter(onlyReachable(nodes), node -> breaker(node).isAvailable());
     }
 
     @Override
     public List<Node> lastResort(List<Node> nodes) {
-        Node self = view.get().self();
-        List<Node> usable =
-                nodes.stream().filter(node -> isReachable(node, self)).toList();
+        List<Node> usable = onlyReachable(nodes);
         return usable.isEmpty() ? nodes : usable;
+    }
+
+    private List<Node> onlyReachable(List<Node> nodes) {
+        Node self = view.get().self();
+        return filter(nodes, node -> isReachable(node, self));
+    }
+
+    /** Tests each node once. Returns the same list if all nodes pass, because every call comes through here. */
+    private static List<Node> filter(List<Node> nodes, Predicate<Node> test) {
+        List<Node> passed = null;
+        for (int i = 0; i < nodes.size(); i++) {
+            boolean passes = test.test(nodes.get(i));
+            if (!passes && passed == null) {
+                passed = new ArrayList<>(nodes.subList(0, i));
+            } else if (passes && passed != null) {
+                passed.add(nodes.get(i));
+            }
+        }
+        return passed == null ? nodes : passed;
     }
 
     private boolean isReachable(Node node, Node self) {
@@ -145,62 +154,49 @@ public final class NodeHealth implements Fitness {
     @Override
     public @Nullable Trial begin(Node node, Attempt attempt, boolean anyway, long now) {
         NodeBreaker breaker = breaker(node);
-        int generation = breaker.begin(anyway);
+        int generation = breaker.acquire(anyway);
         if (generation == NodeBreaker.DENIED) {
             return null;
         }
-        WatchedCall call = new WatchedCall(breaker, attempt, generation, now);
+        TrackedCall call = new TrackedCall(breaker, attempt, generation, now);
         inFlight.add(call);
         return call;
     }
 
     private NodeBreaker breaker(Node node) {
         NodeBreaker known = breakers.get(node.incarnation());
-        return known != null ? known : meet(node);
+        return known != null ? known : breakerOfUnknown(node);
     }
 
-    /** It has joined since the last tick; or it has left since the caller chose it, and then what it answers tells nothing. */
-    private synchronized NodeBreaker meet(Node node) {
-        followMembers();
+    /** Handles a node that joined after the last tick, or left after the caller chose it. The latter gets a throwaway breaker. */
+    private synchronized NodeBreaker breakerOfUnknown(Node node) {
+        syncMembers();
         NodeBreaker member = breakers.get(node.incarnation());
-        return member != null ? member : new NodeBreaker(node, registered.unlisted(node), settings, nanoTime);
+        return member != null ? member : new NodeBreaker(node, registry.unlisted(node), settings, nanoTime);
     }
 
-    private NodeBreaker newBreaker(Node node) {
-        NodeBreaker created = new NodeBreaker(node, registered.add(node), settings, nanoTime);
-        Departure former = leftUnwell.remove(node.id());
-        if (former != null && former.barred()) {
-            created.bar();
-            anyBarred = true;
-            calm = false;
-        } else if (former != null) {
-            created.beginProbing("it was started again after " + former.reason());
-            created.setEjected(true);
-            calm = false;
-        }
-        return created;
-    }
-
-    /** A call under way. Its monitor guards what it has told already. */
-    private final class WatchedCall implements Trial {
+    /** A call in flight. Its monitor guards {@code recorded}. */
+    private final class TrackedCall implements Trial {
 
         private final NodeBreaker breaker;
         private final Attempt attempt;
         private final int generation;
-        private final long begunNanos;
-        private boolean told;
+        private final long startNanos;
+        private final long slowAfterNanos;
+        private boolean recorded;
 
-        WatchedCall(NodeBreaker breaker, Attempt attempt, int generation, long begunNanos) {
+        TrackedCall(NodeBreaker breaker, Attempt attempt, int generation, long startNanos) {
             this.breaker = breaker;
             this.attempt = attempt;
             this.generation = generation;
-            this.begunNanos = begunNanos;
+            this.startNanos = startNanos;
+            this.slowAfterNanos = attempt.task().slowAfter().toNanos();
         }
 
-        /** Its identity counts; its time tells where it stands in a set, cheaper than the object's own hash. */
+        /** Hashes the start time, which is cheaper than the identity hash. */
         @Override
         public int hashCode() {
-            return Long.hashCode(begunNanos);
+            return Long.hashCode(startNanos);
         }
 
         @Override
@@ -209,240 +205,221 @@ public final class NodeHealth implements Fitness {
         }
 
         @Override
-        public void ended(Outcome ended, long now) {
+        public void ended(Outcome outcome, long now) {
             if (!inFlight.remove(this)) {
                 return;
             }
-            long took = now - begunNanos;
-            Evidence evidence = Evidence.of(ended, took, slowAfter(), allotted(), timeout());
-            boolean moved = tell(evidence, took);
-            if (ended instanceof Outcome.Unknown unknown
+            long took = now - startNanos;
+            long timeout = attempt.task().timeout().toNanos();
+            long allotted = attempt.deadlineNanos() - startNanos;
+            boolean changed = record(Evidence.of(outcome, took, slowAfterNanos, allotted, timeout), took);
+            if (outcome instanceof Outcome.Unknown unknown
                     && unknown.timedOut()
-                    && took + CLOSE.toNanos() >= timeout()
-                    && timeout() >= TaskDefinition.LONG_TIMEOUT.toNanos()) {
-                longCallTimedOut(this, took);
-                moved = true;
-            }
-            if (moved) {
-                judge();
+                    && took + TIMEOUT_TOLERANCE.toNanos() >= timeout
+                    && timeout >= TaskDefinition.LONG_TIMEOUT.toNanos()) {
+                onLongCallTimeout(breaker, attempt, took);
+            } else if (changed) {
+                ejectAndPublish();
             }
         }
 
         @Override
         public void abandoned() {
             if (inFlight.remove(this)) {
-                tell(Evidence.NONE, 0);
+                record(Evidence.NONE, 0);
             }
         }
 
-        /** Counts once, whatever becomes of it later; whether that changed the node's state. */
-        private synchronized boolean tell(Evidence evidence, long took) {
-            if (told) {
+        void recordIfSlow(long now) {
+            if (now - startNanos > slowAfterNanos) {
+                record(Evidence.BAD, now - startNanos);
+            }
+        }
+
+        /** Records the call at most once, and returns whether the state of the node changed. */
+        private synchronized boolean record(Evidence evidence, long took) {
+            if (recorded) {
                 return false;
             }
-            told = true;
-            if (evidence == Evidence.NONE) {
-                breaker.giveBack(generation);
-                return false;
-            }
-            return breaker.record(generation, evidence == Evidence.BAD, took, slowAfter());
-        }
-
-        void watch(long now) {
-            long runs = now - begunNanos;
-            if (runs > slowAfter()) {
-                tell(Evidence.BAD, runs);
-            }
-        }
-
-        private long slowAfter() {
-            return attempt.task().slowAfter().toNanos();
-        }
-
-        private long timeout() {
-            return attempt.task().timeout().toNanos();
-        }
-
-        private long allotted() {
-            return attempt.deadlineNanos() - begunNanos;
-        }
-
-        Overdue overdue(long runningNanos) {
-            return new Overdue(
-                    attempt.task().name(), attempt.taskId(), breaker.node().id(), runningNanos / 1_000_000);
+            recorded = true;
+            return breaker.record(generation, evidence, took, slowAfterNanos);
         }
     }
 
-    // --- the passing of time
+    // --- evaluation
 
-    /** Judges everything anew. Called by one timer, a few times a second. */
+    /** Re-evaluates all nodes. Called by the health timer. */
     public synchronized void tick() {
         long now = nanoTime.getAsLong();
-        followMembers();
-        inFlight.forEach(call -> call.watch(now));
-        judgeOverdue(now);
+        syncMembers();
+        inFlight.forEach(call -> call.recordIfSlow(now));
+        applyReports(now);
         breakers.values().forEach(NodeBreaker::tick);
-        judge();
+        ejectAndPublish();
     }
 
-    private void followMembers() {
+    private void syncMembers() {
         List<Node> members = view.get().members();
-        breakers.values().removeIf(breaker -> {
+        for (NodeBreaker breaker : breakers.values()) {
             if (members.stream().anyMatch(breaker.node()::isSameProcessAs)) {
-                registered.keep(breaker.breaker());
-                return false;
+                registry.keep(breaker.circuitBreaker());
+            } else {
+                onDeparture(breaker);
             }
-            registered.remove(breaker.breaker());
-            if (breaker.isSick()) {
-                remember(breaker);
-            }
-            show(breaker);
-            shown.remove(breaker.node().incarnation());
-            return true;
-        });
-        // Only now: a new process begins with what the former of its name has left.
+        }
+        // Departures come first, because a new incarnation inherits from its predecessor.
         members.forEach(node -> breakers.computeIfAbsent(node.incarnation(), incarnation -> newBreaker(node)));
     }
 
-    private void remember(NodeBreaker breaker) {
-        leftUnwell.put(breaker.node().id(), new Departure(String.valueOf(breaker.reason()), breaker.isBarred()));
-        if (leftUnwell.size() > REMEMBERED_RESTARTS) {
-            leftUnwell.remove(leftUnwell.keySet().iterator().next());
+    private void onDeparture(NodeBreaker breaker) {
+        Node node = breaker.node();
+        registry.remove(breaker.circuitBreaker());
+        String sickReason = breaker.isSick() ? breaker.currentPhase().reason() : null;
+        departures.put(node.id(), new Departure(breaker.circuitBreaker(), sickReason));
+        if (departures.size() > MAX_DEPARTURES) {
+            departures.values().stream()
+                    .filter(departure ->
+                            !NodeBreakers.isForced(departure.breaker().getState()))
+                    .findFirst()
+                    .ifPresent(departures.values()::remove);
+        }
+        publish(breaker);
+        published.remove(node.incarnation());
+        breakers.remove(node.incarnation());
+    }
+
+    private NodeBreaker newBreaker(Node node) {
+        Departure former = departures.remove(node.id());
+        CircuitBreaker circuitBreaker = registry.add(node, former == null ? null : former.breaker());
+        NodeBreaker created = new NodeBreaker(node, circuitBreaker, settings, nanoTime);
+        if (former != null && former.sickReason() != null) {
+            created.startProbing("it was started again after " + former.sickReason());
+        }
+        return created;
+    }
+
+    /** Marks the nodes with a stuck task as suspect, clears the suspicion of the others, and updates the reachability. */
+    private void applyReports(long now) {
+        Collection<SelfReport> latest = reports.get();
+        updateBlame(List.of(), latest, now);
+        Map<String, SelfReport> byIncarnation = new HashMap<>();
+        latest.forEach(report -> byIncarnation.put(report.incarnation(), report));
+        for (NodeBreaker breaker : breakers.values()) {
+            SelfReport report = byIncarnation.get(breaker.node().incarnation());
+            String reason = report == null ? null : suspectReason(report);
+            if (reason != null) {
+                breaker.markSuspect(reason);
+            } else {
+                breaker.clearSuspect("the task that was stuck on it has ended");
+            }
+            updateReachability(breaker, report != null);
         }
     }
 
-    /** Condemns nodes on which a task is overdue, and acquits them when it has ended. */
-    private void judgeOverdue(long now) {
-        Collection<SelfReport> said = words.get();
-        List<Overdue> all = new ArrayList<>();
-        said.forEach(word -> all.addAll(word.overdue()));
+    private @Nullable String suspectReason(SelfReport report) {
+        if (report.suspect() != null) {
+            return report.suspect();
+        }
+        return report.overdue().stream()
+                .filter(entry -> entry.nodeId().equals(report.nodeId()) && blame.isBlamed(entry.task(), entry.nodeId()))
+                .findFirst()
+                .map(NodeHealth::describe)
+                .orElse(null);
+    }
+
+    private static String describe(Overdue entry) {
+        return "task " + entry.task() + " (" + entry.taskId() + ") has not ended within its timeout";
+    }
+
+    private void updateBlame(List<Overdue> observed, Collection<SelfReport> latest, long now) {
+        List<Overdue> all = new ArrayList<>(observed);
+        latest.forEach(report -> all.addAll(report.overdue()));
         blame.update(all, now).forEach(listener::sickTask);
         sickTasks = blame.sickTasks();
-
-        Map<String, SelfReport> words = new HashMap<>();
-        said.forEach(word -> words.put(word.incarnation(), word));
-        for (NodeBreaker breaker : breakers.values()) {
-            String id = breaker.node().id();
-            SelfReport word = words.get(breaker.node().incarnation());
-            String why = word == null ? null : word.suspect();
-            if (word != null) {
-                for (Overdue entry : word.overdue()) {
-                    why = why == null ? guilt(entry, id) : why;
-                }
-            }
-            if (why != null) {
-                breaker.condemn(why);
-            } else {
-                breaker.acquit("the task that was stuck on it has ended");
-            }
-            heard(breaker, word != null);
-        }
-    }
-
-    private @Nullable String guilt(Overdue entry, String nodeId) {
-        return entry.nodeId().equals(nodeId) && blame.isBlamed(entry.task(), nodeId)
-                ? "task " + entry.task() + " (" + entry.taskId() + ") has not ended within its timeout"
-                : null;
     }
 
     /** Quarantines the node, unless the task is to blame. Long calls are too rare to fill the window of a circuit breaker. */
-    private synchronized void longCallTimedOut(WatchedCall call, long tookNanos) {
-        List<Overdue> all = new ArrayList<>();
-        all.add(call.overdue(tookNanos));
-        words.get().forEach(word -> all.addAll(word.overdue()));
-        blame.update(all, nanoTime.getAsLong()).forEach(listener::sickTask);
-        sickTasks = blame.sickTasks();
-        String why = guilt(call.overdue(tookNanos), call.breaker.node().id());
-        if (why != null) {
-            call.breaker.quarantine(why);
+    private synchronized void onLongCallTimeout(NodeBreaker breaker, Attempt attempt, long tookNanos) {
+        Overdue overdue = new Overdue(
+                attempt.task().name(), attempt.taskId(), breaker.node().id(), tookNanos / 1_000_000);
+        updateBlame(List.of(overdue), reports.get(), nanoTime.getAsLong());
+        if (blame.isBlamed(overdue.task(), overdue.nodeId())) {
+            breaker.quarantine(describe(overdue));
         }
+        ejectAndPublish();
     }
 
-    /** It is reachable again when a link is there, and not just because it may be tried again. */
-    private void heard(NodeBreaker breaker, boolean speaks) {
-        ClusterView now = view.get();
-        boolean leaving = now.members().stream()
+    /** An unreachable node counts as reachable again only once it reports over a link, not when the next dial is allowed. */
+    private void updateReachability(NodeBreaker breaker, boolean hasReport) {
+        ClusterView current = view.get();
+        boolean leaving = current.members().stream()
                 .anyMatch(node -> node.isSameProcessAs(breaker.node()) && node.state() == NodeState.DRAINING);
-        if (!isReachable(breaker.node(), now.self()) && !leaving) {
-            breaker.notReached();
-        } else if (speaks || leaving || !breaker.isUnreachable()) {
-            breaker.reached();
+        if (!isReachable(breaker.node(), current.self()) && !leaving) {
+            breaker.markUnreachable();
+        } else if (hasReport || leaving || !breaker.isUnreachable()) {
+            breaker.markReachable();
         }
     }
 
-    /** Decides who is left out, and says what has changed. */
-    private synchronized void judge() {
+    /** Decides which sick nodes get no calls, and notifies the listener of all changes. */
+    private synchronized void ejectAndPublish() {
         List<EjectionGuard.Standing> living = new ArrayList<>();
         for (Node node : view.get().members()) {
             NodeBreaker breaker = breakers.get(node.incarnation());
-            if (breaker != null && node.takesTasks() && !breaker.isUnreachable() && !breaker.isBarred()) {
+            if (breaker != null && node.takesTasks() && !breaker.isUnreachable() && !breaker.isForcedOpen()) {
                 living.add(new EjectionGuard.Standing(node.incarnation(), breaker.isSick(), breaker.sickSince()));
             }
         }
         EjectionGuard.Verdict verdict = EjectionGuard.judge(living, settings.maxEjected());
-        boolean well = true;
-        boolean barred = false;
-        for (NodeBreaker breaker : breakers.values()) {
-            breaker.setEjected(breaker.isBarred()
-                    || verdict.ejected().contains(breaker.node().incarnation()));
-            well &= breaker.isPlain();
-            barred |= breaker.isBarred();
-        }
-        calm = well;
-        anyBarred = barred;
+        breakers.forEach(
+                (incarnation, breaker) -> breaker.setEjected(verdict.ejected().contains(incarnation)));
         if (verdict.panic() != panic) {
             panic = verdict.panic();
             int sick =
                     (int) living.stream().filter(EjectionGuard.Standing::sick).count();
             listener.panicChanged(panic, sick, living.size());
         }
-        breakers.values().forEach(this::show);
+        breakers.values().forEach(this::publish);
     }
 
-    private void show(NodeBreaker breaker) {
-        breaker.takePhases().forEach(phase -> show(breaker.node(), phase.status(), phase.reason()));
-    }
-
-    private void show(Node node, Status status, @Nullable String reason) {
-        String incarnation = node.incarnation();
-        Condition before = shown.get(incarnation);
-        if (before == null) {
-            before = new Condition(Status.UP, null, clock.instant());
-            shown.put(incarnation, before);
-        }
-        if (before.status() != status) {
-            Condition after = new Condition(status, reason, clock.instant());
-            shown.put(incarnation, after);
-            listener.healthChanged(node, before, after);
-        } else if (reason != null && !reason.equals(before.reason())) {
-            shown.put(incarnation, new Condition(status, reason, before.since()));
+    private void publish(NodeBreaker breaker) {
+        String incarnation = breaker.node().incarnation();
+        for (Phase phase : breaker.takePhases()) {
+            Condition before =
+                    published.computeIfAbsent(incarnation, key -> new Condition(Status.UP, null, clock.instant()));
+            boolean changed = before.status() != phase.status();
+            Condition after = new Condition(phase.status(), phase.reason(), changed ? clock.instant() : before.since());
+            published.put(incarnation, after);
+            if (changed) {
+                listener.healthChanged(breaker.node(), before, after);
+            }
         }
     }
 
-    // --- for others
+    // --- queries
 
     @Override
     public Condition condition(Node node) {
-        Condition known = shown.get(node.incarnation());
+        Condition known = published.get(node.incarnation());
         return known != null ? known : new Condition(Status.UP, null, Instant.EPOCH);
     }
 
-    /** Whether so many nodes look sick that all are used. */
+    /** Returns whether so many nodes look sick that none is ejected. */
     public boolean isPanic() {
         return panic;
     }
 
-    /** Tasks that were overdue on several nodes lately. */
+    /** Returns the tasks that were recently overdue on several nodes. */
     public List<SickTask> sickTasks() {
         return sickTasks;
     }
 
-    /** Whether a task that is overdue here is so by the fault of this node, and not the task's own or another node's. */
+    /** Returns whether an overdue task is attributed to the given node, and not to the task itself or another node. */
     public synchronized boolean isBlamed(String task, String nodeId) {
         return blame.isBlamed(task, nodeId);
     }
 
-    /** Whether there is another node that can take the work of this one. */
+    /** Returns whether another node can take over the work of this node. */
     public boolean hasHealthyOthers() {
         ClusterView now = view.get();
         return now.members().stream()

@@ -63,6 +63,7 @@ final class Judge implements HealthListener {
     boolean panic;
     long nanos = -5_000_000_000L;
 
+    Runnable onClockRead = () -> {};
     private Runnable meanwhile = () -> {};
     private int tasks;
 
@@ -82,7 +83,7 @@ final class Judge implements HealthListener {
         }
         health = new NodeHealth(
                 settings,
-                new NodeBreakers(registry, settings, () -> nanos, Clock.fixed(Instant.EPOCH, ZoneOffset.UTC)),
+                new NodeBreakers(registry, settings, this::breakerTime, Clock.fixed(Instant.EPOCH, ZoneOffset.UTC)),
                 Duration.ofMinutes(10),
                 this::view,
                 node -> !unreachable.contains(node.id()),
@@ -99,6 +100,11 @@ final class Judge implements HealthListener {
             meanwhile = () -> {};
             step.run();
         };
+    }
+
+    private long breakerTime() {
+        onClockRead.run();
+        return nanos;
     }
 
     private ClusterView view() {
