@@ -23,13 +23,14 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.context.ConfigurableApplicationContext;
-import org.springframework.context.annotation.Configuration;
-import org.springframework.context.annotation.Import;
 import org.springframework.stereotype.Component;
 
 /** Tasks and calls while a node drains or hands over, with default settings. Node n2 is the master and n1 the worker. */
-@HaClusterTest(nodes = 2, classes = DrainTest.Application.class)
+@HaClusterTest(
+        nodes = 2,
+        classes = {EngineAlone.Application.class, DrainTest.Desk.class})
 @Timeout(120)
 class DrainTest {
 
@@ -38,20 +39,12 @@ class DrainTest {
     private static volatile CountDownLatch entered;
     private static volatile CountDownLatch proceed;
 
-    @Configuration(proxyBeanMethods = false)
-    @EngineAlone
-    @Import(Desk.class)
-    static class Application {}
-
     /** Each task returns the nodes on which it and its nested calls ran. */
     @Component("desk")
     static class Desk {
 
-        private final BeanFactory beans;
-
-        Desk(BeanFactory beans) {
-            this.beans = beans;
-        }
+        @Autowired
+        private BeanFactory beans;
 
         private String here() {
             return beans.getBean(HaCluster.class).self().id();

@@ -11,25 +11,18 @@ import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.springframework.context.annotation.Configuration;
-import org.springframework.context.annotation.Import;
 import org.springframework.stereotype.Component;
 
 /** A node whose threads are taken by something else than it counts on. */
 @HaClusterTest(
         nodes = 1,
-        classes = DurablePlacesTest.Application.class,
+        classes = {EngineAlone.Application.class, DurablePlacesTest.Desk.class},
         properties = {"ha.durable.poll-interval=50ms", "ha.durable.concurrency=4", "ha.executor.threads=1"})
 @Timeout(120)
 class DurablePlacesTest {
 
     private static final CountDownLatch GATE = new CountDownLatch(1);
     private static final List<String> RAN = new CopyOnWriteArrayList<>();
-
-    @Configuration(proxyBeanMethods = false)
-    @EngineAlone
-    @Import(Desk.class)
-    static class Application {}
 
     @Component("desk")
     static class Desk {

@@ -13,6 +13,7 @@ import org.springframework.boot.autoconfigure.availability.ApplicationAvailabili
 import org.springframework.boot.autoconfigure.task.TaskSchedulingAutoConfiguration;
 import org.springframework.cloud.commons.util.UtilAutoConfiguration;
 import org.springframework.cloud.loadbalancer.config.LoadBalancerAutoConfiguration;
+import org.springframework.context.annotation.Configuration;
 
 /** An application for the test kit, without all else that the class path has: that would take most of a test's time. */
 @Target(ElementType.TYPE)
@@ -27,4 +28,10 @@ import org.springframework.cloud.loadbalancer.config.LoadBalancerAutoConfigurati
     LoadBalancerAutoConfiguration.class,
     UtilAutoConfiguration.class
 })
-public @interface EngineAlone {}
+public @interface EngineAlone {
+
+    /** An application without beans. A test lists its own beans next to this class. */
+    @Configuration(proxyBeanMethods = false)
+    @EngineAlone
+    class Application {}
+}

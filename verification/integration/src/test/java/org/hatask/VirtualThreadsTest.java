@@ -7,24 +7,17 @@ import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.springframework.context.annotation.Configuration;
-import org.springframework.context.annotation.Import;
 import org.springframework.stereotype.Component;
 
 /** Attempts run on virtual threads if the application asks for them and the JDK has them. */
 @HaClusterTest(
         nodes = 2,
-        classes = VirtualThreadsTest.Application.class,
+        classes = {EngineAlone.Application.class, VirtualThreadsTest.Desk.class},
         properties = {"spring.threads.virtual.enabled=true", "ha.dispatch.balance=round-robin"})
 @Timeout(120)
 class VirtualThreadsTest {
 
     private static final InheritableThreadLocal<String> USER = new InheritableThreadLocal<>();
-
-    @Configuration(proxyBeanMethods = false)
-    @EngineAlone
-    @Import(Desk.class)
-    static class Application {}
 
     @Component("desk")
     static class Desk {

@@ -9,33 +9,24 @@ import org.hatask.test.HaTestCluster;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.springframework.beans.factory.BeanFactory;
-import org.springframework.context.annotation.Configuration;
-import org.springframework.context.annotation.Import;
+import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.stereotype.Component;
 
 /** Durable tasks wait for the results of durable tasks, on a node with two slots. */
 @HaClusterTest(
         nodes = 1,
-        classes = WaitingParentsTest.Application.class,
+        classes = {EngineAlone.Application.class, WaitingParentsTest.Desk.class},
         properties = {"ha.durable.concurrency=2", "ha.durable.poll-interval=50ms"})
 @Timeout(120)
 class WaitingParentsTest {
 
     private static final Duration LONG = Duration.ofSeconds(60);
 
-    @Configuration(proxyBeanMethods = false)
-    @EngineAlone
-    @Import(Desk.class)
-    static class Application {}
-
     @Component("desk")
     static class Desk {
 
-        private final BeanFactory beans;
-
-        Desk(BeanFactory beans) {
-            this.beans = beans;
-        }
+        @Autowired
+        private BeanFactory beans;
 
         /** Waits in both ways: by blocking, and by returning the future. */
         @HaTask(delivery = Delivery.DURABLE, timeout = "10m")
