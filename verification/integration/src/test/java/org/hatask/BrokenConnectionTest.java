@@ -24,7 +24,7 @@ import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.link.LinkInfo;
 import org.hatask.internal.link.LinkTransport;
 import org.hatask.support.Proof;
-import org.hatask.support.net.FreezableProxy;
+import org.hatask.support.net.TcpProxy;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -77,7 +77,7 @@ class BrokenConnectionTest {
 
     private static final ExecutorService CALLERS = Executors.newCachedThreadPool();
     private static TestNodes nodes;
-    private static FreezableProxy proxy;
+    private static TcpProxy proxy;
     private static Desk desk;
 
     @BeforeAll
@@ -87,7 +87,7 @@ class BrokenConnectionTest {
         nodes.start("caller", "ha.node.accepts-tasks=false", "ha.election.crash-takeover=false");
         nodes.start("n1", "ha.executor.threads=2");
         nodes.awaitAgreement();
-        proxy = new FreezableProxy(nodes.port("n1"));
+        proxy = new TcpProxy(nodes.port("n1"));
         URI behindProxy = URI.create("http://127.0.0.1:" + proxy.port());
         ClusterState state = nodes.bean("n1", ClusterState.class);
         Node n1 = state.view().self();

@@ -14,8 +14,8 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.apache.zookeeper.ZooKeeper;
 import org.hatask.internal.durable.TaskManager;
-import org.hatask.support.zookeeper.LossyZooKeeper;
-import org.hatask.support.zookeeper.LossyZooKeeper.LostSession;
+import org.hatask.support.zookeeper.ZooKeeperProxy;
+import org.hatask.support.zookeeper.ZooKeeperProxy.LostSession;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -32,7 +32,7 @@ class DurableMastersTest {
     private static final String SUBMITTER = "d";
     private static final Map<String, List<Receipt>> RUNS = new ConcurrentHashMap<>();
     private static final Map<String, CountDownLatch> GATES = new ConcurrentHashMap<>();
-    private static final Map<String, LossyZooKeeper> WAYS = new ConcurrentHashMap<>();
+    private static final Map<String, ZooKeeperProxy> WAYS = new ConcurrentHashMap<>();
     private static TestNodes nodes;
 
     @Configuration(proxyBeanMethods = false)
@@ -84,7 +84,7 @@ class DurableMastersTest {
         nodes = new TestNodes(
                 Application.class, "ha.durable.poll-interval=50ms", "ha.durable.lease=6s", "ha.durable.concurrency=1");
         for (String id : List.of("a", "b", "c")) {
-            WAYS.put(id, new LossyZooKeeper(nodes.zooKeeper().getPort(), ""));
+            WAYS.put(id, new ZooKeeperProxy(nodes.zooKeeper().getPort(), ""));
             // Twice the same: a client that has tried all its servers waits for a second.
             String address = "127.0.0.1:" + WAYS.get(id).port();
             nodes.start(id, "ha.zookeeper.connect-string=" + address + "," + address);
@@ -96,13 +96,13 @@ class DurableMastersTest {
     @AfterAll
     static void stop() throws Exception {
         nodes.close();
-        WAYS.values().forEach(LossyZooKeeper::close);
+        WAYS.values().forEach(ZooKeeperProxy::close);
     }
 
     @AfterEach
     void rise() {
         GATES.values().forEach(CountDownLatch::countDown);
-        WAYS.values().forEach(LossyZooKeeper::comeBack);
+        WAYS.values().forEach(ZooKeeperProxy::comeBack);
         nodes.awaitAgreement();
     }
 

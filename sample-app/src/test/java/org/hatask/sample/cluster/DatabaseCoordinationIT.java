@@ -11,7 +11,7 @@ import org.hatask.support.Proof;
 import org.hatask.support.jdbc.DatabaseKind;
 import org.hatask.support.jdbc.DatabaseServer;
 import org.hatask.support.jdbc.NeedsDatabase;
-import org.hatask.support.net.FreezableProxy;
+import org.hatask.support.net.TcpProxy;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -30,10 +30,10 @@ class DatabaseCoordinationIT extends ProcessTest {
         DatabaseServer server = open(DatabaseServer.postgreSql());
         Database database = new Database(server.url(), server.user(), "");
         int port = server.port();
-        List<FreezableProxy> cables = new ArrayList<>();
+        List<TcpProxy> cables = new ArrayList<>();
         List<Database> ways = new ArrayList<>();
         for (int i = 0; i < size; i++) {
-            FreezableProxy cable = open(new FreezableProxy(port));
+            TcpProxy cable = open(new TcpProxy(port));
             cables.add(cable);
             ways.add(new Database(
                     server.url().replace(":" + port, ":" + cable.port()) + "?socketTimeout=5", server.user(), ""));
@@ -50,7 +50,7 @@ class DatabaseCoordinationIT extends ProcessTest {
         stopLoadAndJudge();
 
         Sighting master = awaitAgreement();
-        FreezableProxy cable = cables.get(cluster.nodes().indexOf(cluster.node(master.master())));
+        TcpProxy cable = cables.get(cluster.nodes().indexOf(cluster.node(master.master())));
         Instant cut = Instant.now();
         cable.freeze();
         Sighting next = awaitMasterAfter(master.epoch());
@@ -58,7 +58,7 @@ class DatabaseCoordinationIT extends ProcessTest {
                 "FIGURE %d nodes, master cut off from the database, session %d s: new master seen after %s",
                 size, SESSION.toSeconds(), millis(cut, next.began()));
         assertThat(next.master()).isNotEqualTo(master.master());
-        cable.thaw();
+        cable.resume();
         cable.cut();
         awaitAgreementAfter(master.epoch());
         assertThat(watch.masters().values()).allMatch(masters -> masters.size() == 1);

@@ -27,7 +27,7 @@ import org.hatask.internal.dispatch.RetryBudget;
 import org.hatask.internal.execute.ByValue;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.TaskObserver;
-import org.hatask.support.net.FreezableProxy;
+import org.hatask.support.net.TcpProxy;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -46,7 +46,7 @@ class AskAfterBreakTest {
     private final ExecutorService threads = Executors.newCachedThreadPool();
     private TestNode a;
     private TestNode b;
-    private FreezableProxy proxy;
+    private TcpProxy proxy;
     private Node behindProxy;
     private ClusterState state;
     private Dispatcher dispatcher;
@@ -58,7 +58,7 @@ class AskAfterBreakTest {
     void start() {
         a = keep(TestNode.start("a", TestNode.patient(Duration.ofSeconds(3))));
         b = keep(TestNode.start("b"));
-        proxy = keep(new FreezableProxy(b.port()));
+        proxy = keep(new TcpProxy(b.port()));
         behindProxy = b.behind(proxy.port());
         b.tasks.behaviours.put("echo", (attempt, argument) -> ending);
         state = new ClusterState(a.node(), threads);
@@ -132,7 +132,7 @@ class AskAfterBreakTest {
         proxy.hold();
         ending.complete(outcome);
         await().until(() -> proxy.heldBytes() > 4000);
-        proxy.pass();
+        proxy.resume();
         proxy.cut();
     }
 
@@ -197,7 +197,7 @@ class AskAfterBreakTest {
         CompletableFuture<Object> result = call("x".repeat(4 * Outbox.PART));
         await().until(() -> proxy.heldBytes() > Outbox.PART);
 
-        proxy.pass();
+        proxy.resume();
         proxy.cut();
 
         assertThat(result).succeedsWithin(SOON).isEqualTo("done");
@@ -211,15 +211,15 @@ class AskAfterBreakTest {
         proxy.hold();
         CompletableFuture<Object> result = call(argument);
         await().until(() -> proxy.heldBytes() > argument.length());
-        proxy.pass();
-        proxy.cutCallers();
+        proxy.resume();
+        proxy.cutClients();
         // Asked for in vain, it was sent once more.
         awaitExecuted(1);
         LinkInfo old = b.transport.links().stream()
                 .min(Comparator.comparing(LinkInfo::since))
                 .orElseThrow();
 
-        proxy.release();
+        proxy.releaseHeld();
 
         await().until(() -> b.transport.links().stream()
                 .anyMatch(link -> link.since().equals(old.since())

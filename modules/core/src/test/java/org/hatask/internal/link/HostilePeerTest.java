@@ -29,7 +29,7 @@ import java.util.concurrent.TimeoutException;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.Refusal;
-import org.hatask.support.net.FreezableProxy;
+import org.hatask.support.net.TcpProxy;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -190,7 +190,7 @@ class HostilePeerTest {
     /** A member's record in ZooKeeper leads to somebody who passes everything on. */
     @Test
     void aRelayBetweenTwoNodesIsRefused(CapturedOutput output) {
-        try (FreezableProxy relay = new FreezableProxy(server.port());
+        try (TcpProxy relay = new TcpProxy(server.port());
                 TestNode caller = TestNode.start("b")) {
             Node changed = TestNode.node(server.node(), relay.port());
 

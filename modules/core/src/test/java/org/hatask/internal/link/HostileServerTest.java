@@ -18,6 +18,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.support.RawHttp;
+import org.hatask.support.net.TcpProxy;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -108,30 +109,15 @@ class HostileServerTest {
 
     @Test
     void aTextMessageClosesTheLinkOfTheNodeThatDialled(CapturedOutput output) throws Exception {
-        ServerSocket relay = keep(new ServerSocket(0, 50, InetAddress.getByName("localhost")));
-        CompletableFuture<Outcome> call = node.call(honest.behind(relay.getLocalPort()), "hello");
-        Socket dialler = keep(relay.accept());
-        Socket acceptor = keep(new Socket("localhost", honest.port()));
-        forward(dialler, acceptor);
-        forward(acceptor, dialler);
+        TcpProxy proxy = keep(new TcpProxy(honest.port()));
+        CompletableFuture<Outcome> call = node.call(honest.behind(proxy.port()), "hello");
         assertThat(TestTasks.get(call)).isEqualTo(new Outcome.Succeeded("hello"));
 
-        dialler.getOutputStream().write(new byte[] {(byte) 0x81, 1, 'x'}); // One WebSocket frame with a text.
+        byte[] textFrame = {(byte) 0x81, 1, 'x'};
+        proxy.connections().get(0).send(TcpProxy.Direction.TO_CLIENT, textFrame);
 
         await().atMost(20, TimeUnit.SECONDS).until(() -> node.transport.links().isEmpty());
         assertThat(output).contains("the peer sent a text message");
-    }
-
-    private static void forward(Socket from, Socket to) {
-        Thread thread = new Thread(() -> {
-            try {
-                from.getInputStream().transferTo(to.getOutputStream());
-            } catch (IOException e) {
-                // The link or the test has ended.
-            }
-        });
-        thread.setDaemon(true);
-        thread.start();
     }
 
     /** A first link may take longer than it is waited for. To a third node, so that the honest one is still to be dialled. */

@@ -24,7 +24,7 @@ import org.hatask.internal.cluster.Node;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.Refusal;
 import org.hatask.support.RawHttp;
-import org.hatask.support.net.FreezableProxy;
+import org.hatask.support.net.TcpProxy;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -304,7 +304,7 @@ class LinkTransportTest {
         // Time enough to make two large calls between the last sign of life and the end of the link.
         TestNode a = start("a", TestNode.unhurried(Duration.ofSeconds(2), 3));
         TestNode b = start("b");
-        FreezableProxy proxy = keep(new FreezableProxy(b.port()));
+        TcpProxy proxy = keep(new TcpProxy(b.port()));
         Node behindProxy = b.behind(proxy.port());
         b.tasks.behaviours.put("echo", (attempt, argument) -> new CompletableFuture<>());
         CompletableFuture<Outcome> sent = a.call(behindProxy, "x");
@@ -329,8 +329,8 @@ class LinkTransportTest {
     void silentPeerIsAvoidedAlsoWhereItOpenedALinkItself() {
         TestNode a = start("a", QUICK);
         TestNode b = start("b", QUICK);
-        FreezableProxy toB = keep(new FreezableProxy(b.port()));
-        FreezableProxy toA = keep(new FreezableProxy(a.port()));
+        TcpProxy toB = keep(new TcpProxy(b.port()));
+        TcpProxy toA = keep(new TcpProxy(a.port()));
         Node behindProxy = b.behind(toB.port());
         Node behindAnother = a.behind(toA.port());
         // On a busy machine one of the two may have been silent for too long already when the other stands.
@@ -356,7 +356,7 @@ class LinkTransportTest {
     void aMemberThatWasSilentIsFoundAgainWithoutACall() {
         TestNode a = start("a", QUICK);
         TestNode b = start("b", QUICK);
-        FreezableProxy proxy = keep(new FreezableProxy(b.port()));
+        TcpProxy proxy = keep(new TcpProxy(b.port()));
         Node behindProxy = b.behind(proxy.port());
         a.transport.retainOnly(List.of(a.node(), behindProxy));
         a.awaitLink(behindProxy);
@@ -364,7 +364,7 @@ class LinkTransportTest {
         await().until(() -> !a.transport.isReachable(behindProxy));
         assertThat(a.transport.links()).isEmpty();
 
-        proxy.thaw();
+        proxy.resume();
 
         await().until(() -> a.transport.links().size() == 1);
         assertThat(a.transport.isReachable(behindProxy)).isTrue();
@@ -374,7 +374,7 @@ class LinkTransportTest {
     void whileASilentPeerIsTriedAgainNobodyElseWaitsForIt() {
         TestNode a = start("a", QUICK);
         TestNode b = start("b", QUICK);
-        FreezableProxy proxy = keep(new FreezableProxy(b.port()));
+        TcpProxy proxy = keep(new TcpProxy(b.port()));
         Node behindProxy = b.behind(proxy.port());
         a.awaitLink(behindProxy);
         proxy.freeze();
@@ -393,7 +393,7 @@ class LinkTransportTest {
     void aCallWaitsNoLongerForAConnectionToANodeThatHasLeft() {
         TestNode a = start("a");
         TestNode b = start("b");
-        FreezableProxy proxy = keep(new FreezableProxy(b.port()));
+        TcpProxy proxy = keep(new TcpProxy(b.port()));
         Node frozen = b.behind(proxy.port());
         proxy.freeze();
         a.transport.retainOnly(List.of(frozen));
@@ -408,7 +408,7 @@ class LinkTransportTest {
     void fullQueueMeansNotSent() {
         TestNode a = start("a", TestNode.unhurried(Duration.ofSeconds(5), 6));
         TestNode b = start("b");
-        FreezableProxy proxy = keep(new FreezableProxy(b.port()));
+        TcpProxy proxy = keep(new TcpProxy(b.port()));
         Node behindProxy = b.behind(proxy.port());
         TestTasks.get(a.call(behindProxy, "x"));
         proxy.freeze();

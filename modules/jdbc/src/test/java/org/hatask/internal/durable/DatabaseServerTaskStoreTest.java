@@ -18,8 +18,8 @@ import org.hatask.internal.jdbc.ConnectionPool;
 import org.hatask.internal.jdbc.ConnectionSource;
 import org.hatask.internal.jdbc.tasks.JdbcTaskStore;
 import org.hatask.support.Proof;
+import org.hatask.support.jdbc.DatabaseProxy;
 import org.hatask.support.jdbc.DatabaseServer;
-import org.hatask.support.jdbc.LossyRelay;
 import org.junit.jupiter.api.Test;
 
 /** What else holds where the database is a process of its own. */
@@ -86,7 +86,7 @@ abstract class DatabaseServerTaskStoreTest extends JdbcTaskStoreConformanceTest 
         TaskRecord running =
                 change(change(task.leasedTo(new Lease("w.1", "n1"))).started(newest.now(), 0, NodeLoss.RERUN));
         ClaimedTask held = new ClaimedTask("w.1", mock(TaskDefinition.class), running, 0);
-        try (LossyRelay relay = new LossyRelay(server);
+        try (DatabaseProxy relay = new DatabaseProxy(server);
                 HikariDataSource lossy = newPool(relay.dataSource())) {
             JdbcTaskStore store = open(lossy, settings());
             assertThat(store.find(List.of(task.id()))).containsExactly(running);
@@ -108,7 +108,7 @@ abstract class DatabaseServerTaskStoreTest extends JdbcTaskStoreConformanceTest 
     void aSubmissionWhoseAnswerIsLostWithTheConnectionSaysThatNobodyKnows() throws Exception {
         TaskRecord plain = task("mail").build(newest);
         TaskRecord keyed = task("mail").key("k").build(newest);
-        try (LossyRelay relay = new LossyRelay(server);
+        try (DatabaseProxy relay = new DatabaseProxy(server);
                 HikariDataSource lossy = newPool(relay.dataSource())) {
             JdbcTaskStore store = open(lossy, settings());
             assertThat(store.find(List.of(plain.id()))).isEmpty();

@@ -21,8 +21,8 @@ import org.hatask.internal.jdbc.Database;
 import org.hatask.internal.jdbc.tasks.JdbcStoreSettings;
 import org.hatask.internal.jdbc.tasks.JdbcTaskStore;
 import org.hatask.support.jdbc.DatabaseKind;
+import org.hatask.support.jdbc.DatabaseProxy;
 import org.hatask.support.jdbc.DatabaseServer;
-import org.hatask.support.jdbc.LossyRelay;
 import org.hatask.support.jdbc.NeedsDatabase;
 import org.hatask.support.jdbc.ReadOnlySessions;
 import org.junit.jupiter.api.Test;
@@ -141,7 +141,7 @@ class PostgreSqlTaskStoreTest extends DatabaseServerTaskStoreTest {
     void allWhoShareACommitWhoseAnswerIsLostAreToldThatNobodyKnows() {
         List<TaskRecord> group =
                 List.of(task("mail").build(newest), task("mail").build(newest));
-        try (LossyRelay relay = new LossyRelay(server);
+        try (DatabaseProxy relay = new DatabaseProxy(server);
                 HikariDataSource lossy = newPool(relay.dataSource())) {
             relay.loseAnswerTo(group.get(1).id());
 

@@ -22,7 +22,7 @@ import org.hatask.internal.coordination.Records;
 import org.hatask.internal.coordination.StoreElection;
 import org.hatask.support.Proof;
 import org.hatask.support.TestZooKeeper;
-import org.hatask.support.net.FreezableProxy;
+import org.hatask.support.net.TcpProxy;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -48,10 +48,10 @@ class CutOffServerTest {
     private final List<Integer> clientPorts = new ArrayList<>();
 
     /** Of each server, its way to the leader; null for the leader itself. */
-    private final List<FreezableProxy> waysToLeader = new ArrayList<>();
+    private final List<TcpProxy> waysToLeader = new ArrayList<>();
 
     /** Between the leader and the others, for what servers say when they elect a leader. */
-    private final List<FreezableProxy> electionWays = new ArrayList<>();
+    private final List<TcpProxy> electionWays = new ArrayList<>();
 
     @TempDir
     Path directory;
@@ -61,7 +61,7 @@ class CutOffServerTest {
         List<Integer> ports = TestZooKeeper.freePorts(SERVERS * 3 + 1);
         for (int i = 0; i < SERVERS; i++) {
             clientPorts.add(ports.get(3 * i));
-            waysToLeader.add(i == LEADER ? null : open(new FreezableProxy(ports.get(3 * LEADER + 1))));
+            waysToLeader.add(i == LEADER ? null : open(new TcpProxy(ports.get(3 * LEADER + 1))));
         }
         // The first two elect the one with the larger number; the third finds it in office.
         for (int i = 0; i < SERVERS; i++) {
@@ -103,7 +103,7 @@ class CutOffServerTest {
         if (self < other) {
             return ports.get(ports.size() - 1);
         }
-        FreezableProxy way = open(new FreezableProxy(real));
+        TcpProxy way = open(new TcpProxy(real));
         electionWays.add(way);
         return way.port();
     }
@@ -145,8 +145,8 @@ class CutOffServerTest {
         awaitSettled(master, next, false);
 
         ZooKeeper reader = reader(LEADER);
-        List.of(wayToLeader(0), wayToLeader(2)).forEach(FreezableProxy::freeze);
-        electionWays.forEach(FreezableProxy::freeze);
+        List.of(wayToLeader(0), wayToLeader(2)).forEach(TcpProxy::freeze);
+        electionWays.forEach(TcpProxy::freeze);
 
         stopsBeforeTheNextOneStarts(master, next, reader, "the leader");
     }
@@ -163,7 +163,7 @@ class CutOffServerTest {
             TestNode master = first.isMaster() ? first : second;
             TestNode next = master == first ? second : first;
             int server = master == first ? 0 : 2;
-            FreezableProxy way = wayToLeader(server);
+            TcpProxy way = wayToLeader(server);
             ZooKeeper reader = reader(server);
 
             way.freeze();
@@ -171,13 +171,13 @@ class CutOffServerTest {
             // To this moment its server knows of nothing.
             assertThat(epochOf(reader)).isLessThan(nextEpoch);
 
-            way.thaw();
+            way.resume();
             way.cut();
         }
         awaitSettled(first, second, firstReturns);
     }
 
-    private FreezableProxy wayToLeader(int server) {
+    private TcpProxy wayToLeader(int server) {
         return Objects.requireNonNull(waysToLeader.get(server));
     }
 

@@ -13,7 +13,7 @@ import org.apache.zookeeper.Op;
 import org.apache.zookeeper.ZooDefs;
 import org.hatask.internal.cluster.Coordination;
 import org.hatask.support.Proof;
-import org.hatask.support.zookeeper.LossyZooKeeper;
+import org.hatask.support.zookeeper.ZooKeeperProxy;
 import org.junit.jupiter.api.Test;
 
 @Proof
@@ -73,7 +73,7 @@ class LatchElectionTest extends ZooKeeperElectionTest {
     /** As by a server that has lost its quorum: the connection stands, and only the clock tells. */
     @Test
     void aMasterWhoseWritesAreNotAnsweredStopsWithItsLeaseWhileItsConnectionStands() {
-        try (LossyZooKeeper way = new LossyZooKeeper(server.getPort(), "")) {
+        try (ZooKeeperProxy way = new ZooKeeperProxy(server.getPort(), "")) {
             TestNode n1 = add(new TestNode(
                             TestNode.node("n1", 1, true), "127.0.0.1:" + way.port(), null, session(), strategy()))
                     .start();

@@ -25,9 +25,9 @@ import org.hatask.internal.cluster.OperatorAction.Result;
 import org.hatask.internal.coordination.Paths;
 import org.hatask.support.Proof;
 import org.hatask.support.TestZooKeeper;
-import org.hatask.support.zookeeper.LossyZooKeeper;
-import org.hatask.support.zookeeper.LossyZooKeeper.Lost;
-import org.hatask.support.zookeeper.LossyZooKeeper.LostSession;
+import org.hatask.support.zookeeper.ZooKeeperProxy;
+import org.hatask.support.zookeeper.ZooKeeperProxy.Lost;
+import org.hatask.support.zookeeper.ZooKeeperProxy.LostSession;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DynamicTest;
@@ -129,7 +129,7 @@ class LostWritesTest {
     private String play(Write write, Lost lost, boolean expired, String chroot) {
         try (Scene scene = new Scene(server.getPort(), chroot, write.strategy(), write.strategy() == ASSIGNED)) {
             write.before().play(scene);
-            LossyZooKeeper way = scene.way(write.loser());
+            ZooKeeperProxy way = scene.way(write.loser());
             CompletableFuture<LostSession> lostSession = way.lose(lost, write.which(), expired);
             write.trigger().play(scene);
             LostSession session = lostSession.get(BOUND.toSeconds(), TimeUnit.SECONDS);

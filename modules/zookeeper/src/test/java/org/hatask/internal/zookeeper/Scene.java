@@ -28,7 +28,7 @@ import org.hatask.internal.cluster.OperatorAction;
 import org.hatask.internal.cluster.OperatorAction.Kind;
 import org.hatask.internal.coordination.Paths;
 import org.hatask.internal.coordination.Records;
-import org.hatask.support.zookeeper.LossyZooKeeper;
+import org.hatask.support.zookeeper.ZooKeeperProxy;
 
 /**
  * A cluster below a chroot of its own, each node with its own way to the server, under the eyes of an observer. What a
@@ -50,7 +50,7 @@ final class Scene implements AutoCloseable {
     private final boolean operated;
     private final Paths paths = new Paths("test");
     private final Map<String, TestNode> nodes = new LinkedHashMap<>();
-    private final Map<String, LossyZooKeeper> ways = new LinkedHashMap<>();
+    private final Map<String, ZooKeeperProxy> ways = new LinkedHashMap<>();
     private final List<Thread> stops = new ArrayList<>();
     private final ZooKeeper eye;
     private final Thread observer = new Thread(this::observe, "observer");
@@ -94,8 +94,8 @@ final class Scene implements AutoCloseable {
     }
 
     /** The way of this node, which need not have been started yet. */
-    LossyZooKeeper way(String id) {
-        return ways.computeIfAbsent(id, any -> new LossyZooKeeper(port, chroot));
+    ZooKeeperProxy way(String id) {
+        return ways.computeIfAbsent(id, any -> new ZooKeeperProxy(port, chroot));
     }
 
     void start(String id) {
@@ -155,7 +155,7 @@ final class Scene implements AutoCloseable {
     }
 
     /** What a stranger does who knows the session. */
-    void end(LossyZooKeeper.LostSession session) throws Exception {
+    void end(ZooKeeperProxy.LostSession session) throws Exception {
         ZooKeeper twin = new ZooKeeper(serverAddress, 10_000, event -> {}, session.id(), session.password());
         try {
             // It may have ended by itself meanwhile.
@@ -364,7 +364,7 @@ final class Scene implements AutoCloseable {
             stop.join();
         }
         nodes.values().forEach(TestNode::close);
-        ways.values().forEach(LossyZooKeeper::close);
+        ways.values().forEach(ZooKeeperProxy::close);
         eye.close();
         observer.join();
     }

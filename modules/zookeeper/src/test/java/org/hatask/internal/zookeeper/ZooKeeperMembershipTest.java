@@ -19,7 +19,7 @@ import org.hatask.internal.cluster.NodeState;
 import org.hatask.internal.coordination.Paths;
 import org.hatask.internal.coordination.Records;
 import org.hatask.support.TestZooKeeper;
-import org.hatask.support.zookeeper.LossyZooKeeper;
+import org.hatask.support.zookeeper.ZooKeeperProxy;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -135,7 +135,7 @@ class ZooKeeperMembershipTest {
     @Test
     void aNodeJoinsAgainAfterItsSessionWasKilled() throws Exception {
         TestNode n1 = start("n1", 1);
-        try (LossyZooKeeper way = new LossyZooKeeper(server.getPort(), "");
+        try (ZooKeeperProxy way = new ZooKeeperProxy(server.getPort(), "");
                 TestNode n2 = start("n2", 2, "127.0.0.1:" + way.port())) {
             awaitMembers(n1, "n1", "n2");
             ZooKeeper victim = n2.handle();
@@ -227,7 +227,7 @@ class ZooKeeperMembershipTest {
     void whoFindsBackLaterThanOthersIsNotForgottenForIt() throws Exception {
         int port = server.getPort();
         String twice = server.getConnectString() + "," + server.getConnectString();
-        try (LossyZooKeeper way = new LossyZooKeeper(port, "")) {
+        try (ZooKeeperProxy way = new ZooKeeperProxy(port, "")) {
             TestNode n1 = start("n1", 1, twice);
             String late = "127.0.0.1:" + way.port() + ",127.0.0.1:" + way.port();
             TestNode n2 = start("n2", 2, late);

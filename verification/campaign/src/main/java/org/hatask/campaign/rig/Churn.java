@@ -4,6 +4,8 @@ import java.time.Duration;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
+import org.hatask.support.Waiting;
+import org.hatask.support.process.JavaProcess;
 
 /** Starts a node, lets it live for some seconds, kills or stops it, and starts it again. A thread of its own does it. */
 final class Churn implements AutoCloseable {
@@ -11,7 +13,7 @@ final class Churn implements AutoCloseable {
     private static final Duration TO_START = Duration.ofSeconds(60);
     private static final Duration TO_STOP = Duration.ofSeconds(20);
 
-    private final Child node;
+    private final JavaProcess node;
     private final BooleanSupplier answers;
     private final Random random;
     private final AtomicLong kills = new AtomicLong();
@@ -20,7 +22,7 @@ final class Churn implements AutoCloseable {
     private volatile boolean closed;
 
     /** @param answers whether the node works */
-    Churn(Child node, BooleanSupplier answers, long seed) {
+    Churn(JavaProcess node, BooleanSupplier answers, long seed) {
         this.node = node;
         this.answers = answers;
         this.random = new Random(seed);
@@ -38,12 +40,12 @@ final class Churn implements AutoCloseable {
                     && node.isAlive();
             Waiting.until(Duration.ofMillis(random.nextInt(1_000, 6_000)), () -> closed);
             if (random.nextInt(3) > 0) {
-                node.kill9();
+                node.kill();
                 kills.addAndGet(worked ? 1 : 0);
             } else {
                 node.terminate();
-                if (!node.awaitEnd(TO_STOP)) {
-                    node.kill9();
+                if (!node.waitFor(TO_STOP)) {
+                    node.kill();
                 }
                 stops.addAndGet(worked ? 1 : 0);
             }

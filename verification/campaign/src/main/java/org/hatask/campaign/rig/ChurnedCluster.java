@@ -13,7 +13,9 @@ import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.hatask.support.Waiting;
 import org.hatask.support.process.FreePorts;
+import org.hatask.support.process.JavaProcess;
 
 /**
  * Steady nodes, a node that is killed or stopped and restarted all the time, and a process that starts and stops nodes within
@@ -32,7 +34,7 @@ public final class ChurnedCluster implements AutoCloseable {
     private final Http http = new Http();
     private final int zooKeeperPort = FreePorts.one();
     private final Map<String, Integer> nodePorts = new HashMap<>();
-    private final Map<String, Child> children = new HashMap<>();
+    private final Map<String, JavaProcess> children = new HashMap<>();
     private final Churn churn;
 
     public ChurnedCluster(Path directory, int steady, long seed, Election election) {
@@ -43,7 +45,7 @@ public final class ChurnedCluster implements AutoCloseable {
             Files.createDirectories(this.directory);
             children.put(
                     "z1",
-                    ZooKeeperServer.of(
+                    Processes.zooKeeper(
                             "z1", this.directory, zooKeeperPort, List.of(), List.of("4lw.commands.whitelist=mntr")));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
@@ -58,7 +60,7 @@ public final class ChurnedCluster implements AutoCloseable {
         this.churn = new Churn(children.get("k1"), () -> answers("k1"), seed);
     }
 
-    private Child node(String name, String mainClass, int port, List<String> more) {
+    private JavaProcess node(String name, String mainClass, int port, List<String> more) {
         List<String> args = new ArrayList<>(List.of(
                 "--server.port=" + port,
                 "--ha.node.host=127.0.0.1",
@@ -67,13 +69,11 @@ public final class ChurnedCluster implements AutoCloseable {
                 "--soak.restarts=" + directory.resolve("restarts")));
         args.addAll(election.arguments());
         args.addAll(more);
-        return new Child(
-                name,
-                directory,
-                Map.of(), // Caches that go when memory is short count as nothing.
-                List.of("-Xmx192m", "-XX:SoftRefLRUPolicyMSPerMB=0"),
-                "org.hatask.campaign.soak.app." + mainClass,
-                args);
+        return Processes.jvm(name, directory, "org.hatask.campaign.soak.app." + mainClass)
+                // Clear soft references in every collection, so that caches do not count as leaks.
+                .options("-Xmx192m", "-XX:SoftRefLRUPolicyMSPerMB=0")
+                .arguments(args)
+                .build();
     }
 
     /** Starts everything and returns when it works and churns. */
@@ -131,7 +131,7 @@ public final class ChurnedCluster implements AutoCloseable {
     private Reading probe(String process) {
         return Probe.jvm(children.get(process))
                 .orElseThrow(() -> new IllegalStateException(
-                        process + " is no more; see " + children.get(process).log()));
+                        process + " is no more; see " + children.get(process).logFile()));
     }
 
     public Map<String, Long> readZooKeeper() {
@@ -166,6 +166,6 @@ public final class ChurnedCluster implements AutoCloseable {
     @Override
     public void close() {
         churn.close();
-        children.values().forEach(Child::close);
+        children.values().forEach(JavaProcess::close);
     }
 }

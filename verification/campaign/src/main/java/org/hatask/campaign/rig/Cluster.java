@@ -25,7 +25,9 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.hatask.campaign.check.History;
+import org.hatask.support.Waiting;
 import org.hatask.support.process.FreePorts;
+import org.hatask.support.process.JavaProcess;
 
 /**
  * A database, ZooKeeper servers and some nodes that reach each other over the lines of a {@link Network}; each a process of its
@@ -47,7 +49,7 @@ public final class Cluster implements AutoCloseable {
     private final long seed;
     private final Network network;
     private final Http http = new Http();
-    private final Map<String, Child> children = new HashMap<>();
+    private final Map<String, JavaProcess> children = new HashMap<>();
 
     /** What the nodes coordinate by, unless that is in them. */
     private final Map<String, Server> servers = new HashMap<>();
@@ -91,7 +93,7 @@ public final class Cluster implements AutoCloseable {
         return setup;
     }
 
-    Child child(String node) {
+    JavaProcess child(String node) {
         return children.get(node);
     }
 
@@ -128,20 +130,12 @@ public final class Cluster implements AutoCloseable {
         }
     }
 
-    private Child database() {
-        return new Child(
-                "db",
-                directory,
-                Map.of(),
-                List.of("-Xmx256m", "-Dh2.bindAddress=127.0.0.1"),
-                "org.h2.tools.Server",
-                List.of(
-                        "-tcp",
-                        "-tcpPort",
-                        Integer.toString(databasePort),
-                        "-ifNotExists",
-                        "-baseDir",
-                        directory.resolve("h2").toString()));
+    private JavaProcess database() {
+        return Processes.jvm("db", directory, "org.h2.tools.Server")
+                .options("-Dh2.bindAddress=127.0.0.1")
+                .arguments("-tcp", "-tcpPort", Integer.toString(databasePort), "-ifNotExists")
+                .arguments("-baseDir", directory.resolve("h2").toString())
+                .build();
     }
 
     private void addServers() throws IOException {
@@ -172,12 +166,12 @@ public final class Cluster implements AutoCloseable {
             Files.writeString(directory.resolve(name).resolve("myid"), Integer.toString(number(name)));
             servers.put(
                     name,
-                    ZooKeeperServer.of(
+                    Server.of(Processes.zooKeeper(
                             name,
                             directory,
                             serverPorts.get(name)[0],
                             List.of("-Djdk.net.hosts.file=" + hosts(name, zooKeepers(), 12)),
-                            settings));
+                            settings)));
             for (String peer : zooKeepersBeyond(name)) {
                 lines(name, peer, 12, serverPorts.get(peer)[1], serverPorts.get(peer)[2]);
             }
@@ -227,7 +221,7 @@ public final class Cluster implements AutoCloseable {
         }
     }
 
-    private Child nodeProcess(String node) throws IOException {
+    private JavaProcess nodeProcess(String node) throws IOException {
         List<String> args = new ArrayList<>(List.of(
                 "--server.port=" + nodePorts.get(node),
                 "--ha.node.id=" + node,
@@ -240,17 +234,15 @@ public final class Cluster implements AutoCloseable {
                 "--campaign.mutation=" + setup.mutation()));
         args.addAll(setup.election().arguments());
         args.addAll(zooKeeperArguments(node));
-        return new Child(
-                node,
-                directory,
-                clocks.get(node).environment(),
-                List.of(
+        return Processes.jvm(node, directory, "org.hatask.campaign.app.CampaignNode")
+                .environment(clocks.get(node).environment())
+                .options(
                         "-Xmx160m",
                         "-Djdk.net.hosts.file=" + hosts(node, nodes(), 11),
-                        // Of its own peer, where it has one.
-                        "-Dzookeeper.forceSync=no"),
-                "org.hatask.campaign.app.CampaignNode",
-                args);
+                        // For the embedded ZooKeeper server, if the node has one.
+                        "-Dzookeeper.forceSync=no")
+                .arguments(args)
+                .build();
     }
 
     private List<String> zooKeeperArguments(String node) {
@@ -292,8 +284,9 @@ public final class Cluster implements AutoCloseable {
     }
 
     private boolean isAlive(String name) {
-        Server server = servers.getOrDefault(name, children.get(name));
-        return server != null && server.isAlive();
+        Server server = servers.get(name);
+        JavaProcess child = children.get(name);
+        return server != null ? server.isAlive() : child != null && child.isAlive();
     }
 
     private String databaseUrl() {
@@ -379,11 +372,11 @@ public final class Cluster implements AutoCloseable {
         Waiting.until(Duration.ofSeconds(20), () -> nodes().stream()
                 .allMatch(node -> ask(node, "/campaign/open").orElse("0").equals("0")));
         nodes().forEach(node -> child(node).terminate());
-        nodes().forEach(node -> child(node).awaitEnd(Duration.ofSeconds(20)));
+        nodes().forEach(node -> child(node).waitFor(Duration.ofSeconds(20)));
     }
 
     private Optional<String> ask(String node, String path) {
-        if (!child(node).isWell()) {
+        if (!child(node).isRunning()) {
             return Optional.empty();
         }
         return http.get(nodePorts.get(node), path);
@@ -415,7 +408,7 @@ public final class Cluster implements AutoCloseable {
 
     @Override
     public void close() {
-        children.values().forEach(Child::close);
+        children.values().forEach(JavaProcess::close);
         servers.values().forEach(Server::close);
         network.close();
     }

@@ -14,6 +14,8 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.hatask.campaign.check.History;
 import org.hatask.campaign.rig.Fault.Kind;
+import org.hatask.support.Waiting;
+import org.hatask.support.process.JavaProcess;
 
 /**
  * Makes faults happen and takes each back when its time is over. One thread, on which everything happens, owns the state; so a
@@ -53,7 +55,7 @@ public final class Injector implements AutoCloseable {
         for (Fault fault : faults) {
             at(start, fault.at(), () -> inject(fault));
         }
-        Waiting.millis(length.toMillis());
+        Waiting.sleep(length);
         Waiting.until(Duration.ofSeconds(60), () -> thread.getQueue().isEmpty() && thread.getActiveCount() == 0);
     }
 
@@ -112,8 +114,8 @@ public final class Injector implements AutoCloseable {
         }
         String server = "z" + fault.target();
         return switch (fault.kind()) {
-            case KILL -> stop(node, Child::kill9);
-            case TERMINATE -> stop(node, Child::terminate);
+            case KILL -> stop(node, JavaProcess::kill);
+            case TERMINATE -> stop(node, JavaProcess::terminate);
             case PAUSE -> pause(node);
             case CLOCK -> clock(node, fault.amount());
             case CUT -> cut(node + " <> " + other, network.between(node, other).toList());
@@ -137,8 +139,8 @@ public final class Injector implements AutoCloseable {
         };
     }
 
-    private Result stop(String node, Consumer<Child> how) {
-        Child child = cluster.child(node);
+    private Result stop(String node, Consumer<JavaProcess> how) {
+        JavaProcess child = cluster.child(node);
         if (!child.isAlive() || down.contains(node)) {
             return new Skipped("it is down");
         }
@@ -150,9 +152,9 @@ public final class Injector implements AutoCloseable {
         return new Injected(node, () -> {
             // Who was paused when it was told to stop has not heard of it.
             child.resume();
-            if (!child.awaitEnd(Duration.ofSeconds(15))) {
+            if (!child.waitFor(Duration.ofSeconds(15))) {
                 timeline.add(node + " does not stop in order: killed");
-                child.kill9();
+                child.kill();
             }
             child.start();
             down.remove(node);
@@ -173,8 +175,8 @@ public final class Injector implements AutoCloseable {
     }
 
     private Result pause(String node) {
-        Child child = cluster.child(node);
-        if (!child.isWell()) {
+        JavaProcess child = cluster.child(node);
+        if (!child.isRunning()) {
             return new Skipped("it is paused or down");
         }
         child.pause();
@@ -226,7 +228,7 @@ public final class Injector implements AutoCloseable {
         if (servers.stream().anyMatch(down::contains)) {
             return new Skipped("one of them is down");
         }
-        servers.forEach(server -> cluster.server(server).kill9());
+        servers.forEach(server -> cluster.server(server).kill());
         down.addAll(servers);
         return new Injected(String.join(" ", servers), () -> {
             servers.forEach(server -> cluster.server(server).start());
@@ -235,12 +237,12 @@ public final class Injector implements AutoCloseable {
     }
 
     private Result reject(String node) {
-        List<TcpProxy> lines = network.linesTo(node, cluster.nodes()).toList();
+        List<ProxiedRoute> lines = network.linesTo(node, cluster.nodes()).toList();
         return new Injected("by " + node, refuse(lines));
     }
 
     private Result falseCrash(String node) {
-        List<TcpProxy> lines = network.linesTo(node, cluster.nodes()).toList();
+        List<ProxiedRoute> lines = network.linesTo(node, cluster.nodes()).toList();
         List<Flow> flows = toZooKeeper(node);
         flows.forEach(Flow::cut);
         Runnable admission = refuse(lines);
@@ -251,11 +253,11 @@ public final class Injector implements AutoCloseable {
     }
 
     /** Returns what ends it. */
-    private Runnable refuse(List<TcpProxy> lines) {
+    private Runnable refuse(List<ProxiedRoute> lines) {
         long from = System.nanoTime();
-        lines.forEach(TcpProxy::reject);
+        lines.forEach(ProxiedRoute::reject);
         return () -> {
-            lines.forEach(TcpProxy::admit);
+            lines.forEach(ProxiedRoute::admit);
             refusals.add(new History.Refusal(from, System.nanoTime()));
         };
     }
@@ -264,7 +266,7 @@ public final class Injector implements AutoCloseable {
     private Result promote(String preferred) {
         String master = cluster.master().orElse("nobody");
         List<String> well = cluster.nodes().stream()
-                .filter(node -> !node.equals(master) && cluster.child(node).isWell())
+                .filter(node -> !node.equals(master) && cluster.child(node).isRunning())
                 .toList();
         if (well.isEmpty()) {
             return new Skipped("no other node is well");

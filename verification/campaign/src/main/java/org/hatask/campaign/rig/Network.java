@@ -3,6 +3,7 @@ package org.hatask.campaign.rig;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -10,6 +11,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
+import org.hatask.support.Waiting;
 
 /** All lines between nodes, ZooKeeper servers and each other, and what their packets meet. */
 final class Network implements AutoCloseable {
@@ -20,14 +22,15 @@ final class Network implements AutoCloseable {
     private volatile boolean closed;
 
     /** @param lives whether the process at its end lives */
-    private record Line(String from, String to, TcpProxy proxy, BooleanSupplier lives) {}
+    private record Line(String from, String to, ProxiedRoute proxy, BooleanSupplier lives) {}
 
     Network(long seed) {
         this.seed = seed;
     }
 
-    TcpProxy line(String from, String to, InetSocketAddress address, InetSocketAddress target, BooleanSupplier lives) {
-        TcpProxy proxy = new TcpProxy(from + ">" + to, address, target, flow(from, to), flow(to, from));
+    ProxiedRoute line(
+            String from, String to, InetSocketAddress address, InetSocketAddress target, BooleanSupplier lives) {
+        ProxiedRoute proxy = new ProxiedRoute(address, target, flow(from, to), flow(to, from));
         lines.add(new Line(from, to, proxy, lives));
         return proxy;
     }
@@ -43,7 +46,7 @@ final class Network implements AutoCloseable {
         while (!closed) {
             Map<InetSocketAddress, Boolean> known = new HashMap<>();
             for (Line line : lines) {
-                TcpProxy proxy = line.proxy();
+                ProxiedRoute proxy = line.proxy();
                 if (!line.lives().getAsBoolean()) {
                     proxy.targetListens(false);
                 } else if (!proxy.targetListens()) {
@@ -51,7 +54,7 @@ final class Network implements AutoCloseable {
                     proxy.targetListens(known.computeIfAbsent(proxy.target(), Network::listens));
                 }
             }
-            Waiting.millis(100);
+            Waiting.sleep(Duration.ofMillis(100));
         }
     }
 
@@ -74,7 +77,7 @@ final class Network implements AutoCloseable {
         return Stream.of(flow(one, other), flow(other, one));
     }
 
-    Stream<TcpProxy> linesTo(String target, List<String> sources) {
+    Stream<ProxiedRoute> linesTo(String target, List<String> sources) {
         return lines.stream()
                 .filter(line -> line.to().equals(target) && sources.contains(line.from()))
                 .map(Line::proxy);

@@ -37,7 +37,7 @@ final class PostgreSql implements Server {
     }
 
     @Override
-    public synchronized void kill9() {
+    public synchronized void kill() {
         try {
             server.kill();
             alive = false;

@@ -13,6 +13,7 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.hatask.support.process.JavaProcess;
 
 /** Looks into processes from outside, so that what is measured does not measure itself. Needs the JDK's {@code jcmd}. */
 final class Probe {
@@ -23,7 +24,7 @@ final class Probe {
     private Probe() {}
 
     /** Empty when the process is no more. */
-    static Optional<Reading> jvm(Child child) {
+    static Optional<Reading> jvm(JavaProcess child) {
         long pid = child.pid();
         // What waits for its finalizer is no more, though the first collection leaves it.
         jcmd(pid, "GC.run");

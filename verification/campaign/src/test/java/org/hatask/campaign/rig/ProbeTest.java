@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import org.hatask.support.process.JavaProcess;
 import org.junit.jupiter.api.Test;
 
 class ProbeTest {
@@ -38,9 +39,10 @@ class ProbeTest {
 
     @Test
     void aProcessThatIsNoMoreHasNoReading() {
-        Child child = new Child("gone", Path.of("target"), Map.of(), List.of(), "none.Such", List.of());
+        JavaProcess child =
+                Processes.jvm("gone", Path.of("target"), "none.Such").build();
         child.start();
-        child.kill9();
+        child.kill();
 
         assertThat(Probe.jvm(child)).isEmpty();
     }

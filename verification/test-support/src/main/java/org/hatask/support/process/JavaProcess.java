@@ -27,15 +27,15 @@ import org.jspecify.annotations.Nullable;
  */
 public final class JavaProcess implements AutoCloseable {
 
-    private static final Duration KILL_TIMEOUT = Duration.ofSeconds(30);
     private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
     private static final int TAIL_LINES = 30;
 
-    /** The last signal that the current process was sent. */
+    /** Follows from the signals that the current process was sent. */
     private enum State {
         RUNNING,
         PAUSED,
-        TERMINATING
+        TERMINATING,
+        PAUSED_AND_TERMINATING
     }
 
     private final String name;
@@ -141,24 +141,24 @@ public final class JavaProcess implements AutoCloseable {
 
     /** Sends SIGCONT, if the process is paused. */
     public synchronized void resume() {
-        if (state == State.PAUSED) {
+        if (isPaused()) {
             signal("CONT");
-            state = State.RUNNING;
+            state = state == State.PAUSED ? State.RUNNING : State.TERMINATING;
         }
     }
 
-    /** Sends SIGTERM and returns at once. Resumes a paused process first, so that it can handle the signal. */
+    /** Sends SIGTERM and returns at once. A paused process handles the signal when it is resumed. */
     public synchronized void terminate() {
         if (isAlive()) {
-            resume();
-            state = State.TERMINATING;
+            state = isPaused() ? State.PAUSED_AND_TERMINATING : State.TERMINATING;
             // Process.destroy() would also close the streams.
             process().toHandle().destroy();
         }
     }
 
-    /** Sends SIGTERM, and SIGKILL after the timeout. Returns whether the process exited without SIGKILL. */
+    /** Resumes the process, sends SIGTERM, and sends SIGKILL after the timeout. Returns whether the process exited without SIGKILL. */
     public boolean stop(Duration timeout) {
+        resume();
         terminate();
         boolean exited = waitFor(timeout);
         if (!exited) {
@@ -170,8 +170,7 @@ public final class JavaProcess implements AutoCloseable {
     /** Sends SIGKILL and waits for the exit. Does nothing if the process is not alive. */
     public synchronized void kill() {
         if (isAlive()) {
-            process().destroyForcibly();
-            waitFor(KILL_TIMEOUT);
+            waitUninterruptibly(process().destroyForcibly());
         }
     }
 
@@ -252,6 +251,20 @@ public final class JavaProcess implements AutoCloseable {
         return "\nThe end of " + logFile + ":\n  " + String.join("\n  ", last);
     }
 
+    private boolean isPaused() {
+        return state == State.PAUSED || state == State.PAUSED_AND_TERMINATING;
+    }
+
+    private static int waitUninterruptibly(Process process) {
+        try {
+            return process.waitFor();
+        } catch (InterruptedException e) {
+            int status = waitUninterruptibly(process);
+            Thread.currentThread().interrupt();
+            return status;
+        }
+    }
+
     private void signal(String signal) {
         if (!isAlive()) {
             return;
@@ -260,7 +273,7 @@ public final class JavaProcess implements AutoCloseable {
             // The JDK sends only SIGTERM and SIGKILL, and minimal systems have kill only as a shell built-in.
             Process kill = new ProcessBuilder("sh", "-c", "kill -" + signal + " " + pid() + " 2>/dev/null").start();
             // kill can notice the exit of the process before the JDK does.
-            if (kill.onExit().join().exitValue() != 0 && !waitFor(Duration.ofSeconds(2))) {
+            if (waitUninterruptibly(kill) != 0 && !waitFor(Duration.ofSeconds(2))) {
                 throw new IllegalStateException("Cannot send SIG" + signal + " to " + name + " (pid " + pid() + ")");
             }
         } catch (IOException e) {

@@ -10,8 +10,8 @@ import javax.sql.DataSource;
 import org.hatask.internal.coordination.Answer;
 import org.hatask.internal.coordination.StoreSession;
 import org.hatask.internal.coordination.Write;
+import org.hatask.support.jdbc.DatabaseProxy;
 import org.hatask.support.jdbc.DatabaseServer;
-import org.hatask.support.jdbc.LossyRelay;
 import org.junit.jupiter.api.Test;
 
 /** What else holds where the database is a process of its own. */
@@ -47,7 +47,7 @@ abstract class DatabaseServerStoreTest extends JdbcStoreConformanceTest {
 
     @Test
     void aWriteWhoseAnswerIsLostIsUnknownAndDoneOnce() throws Exception {
-        try (LossyRelay relay = new LossyRelay(server)) {
+        try (DatabaseProxy relay = new DatabaseProxy(server)) {
             JdbcStore a = newStore("a", newPool(relay.dataSource()));
             await().until(() -> a.session() != null);
             session(a).createMissing(a.paths().persistent()).get(60, TimeUnit.SECONDS);

@@ -40,9 +40,9 @@ import org.hatask.internal.durable.TaskRecord;
 import org.hatask.internal.durable.TaskStore;
 import org.hatask.internal.zookeeper.ZooKeeperSettings;
 import org.hatask.internal.zookeeper.ZooKeeperStore;
-import org.hatask.support.zookeeper.LossyZooKeeper;
-import org.hatask.support.zookeeper.LossyZooKeeper.Lost;
-import org.hatask.support.zookeeper.LossyZooKeeper.LostSession;
+import org.hatask.support.zookeeper.ZooKeeperProxy;
+import org.hatask.support.zookeeper.ZooKeeperProxy.Lost;
+import org.hatask.support.zookeeper.ZooKeeperProxy.LostSession;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -66,7 +66,7 @@ class ZooKeeperTaskStoreTest {
 
     private StoreScene scene;
 
-    private @Nullable LossyZooKeeper way;
+    private @Nullable ZooKeeperProxy way;
 
     @BeforeEach
     void startServer() throws Exception {
@@ -76,7 +76,7 @@ class ZooKeeperTaskStoreTest {
     /** The nodes before their way: without it each would take a second to close. */
     @AfterEach
     void stop() throws Exception {
-        try (LossyZooKeeper closedLast = way) {
+        try (ZooKeeperProxy closedLast = way) {
             scene.close();
         }
     }
@@ -730,12 +730,12 @@ class ZooKeeperTaskStoreTest {
 
     /** A client whose way can be cut. */
     private CuratorFramework lossyClient() {
-        way = new LossyZooKeeper(scene.server().getPort(), "");
+        way = new ZooKeeperProxy(scene.server().getPort(), "");
         String address = "127.0.0.1:" + way.port();
         return scene.client(address + "," + address, StoreScene.BOUND);
     }
 
-    private LossyZooKeeper way() {
+    private ZooKeeperProxy way() {
         return java.util.Objects.requireNonNull(way);
     }
 

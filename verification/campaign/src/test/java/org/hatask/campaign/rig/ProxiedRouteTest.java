@@ -17,7 +17,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-class TcpProxyTest {
+class ProxiedRouteTest {
 
     private static final int SOON_MILLIS = 30_000;
     private static final int A_WHILE_MILLIS = 300;
@@ -25,18 +25,14 @@ class TcpProxyTest {
     private final Flow there = new Flow(1);
     private final Flow back = new Flow(2);
     private ServerSocket server;
-    private TcpProxy proxy;
+    private ProxiedRoute proxy;
 
     @BeforeEach
     void open() throws IOException {
         server = new ServerSocket(FreePorts.one(), 10, InetAddress.getLoopbackAddress());
         server.setSoTimeout(SOON_MILLIS);
-        proxy = new TcpProxy(
-                "a>b",
-                Ports.loopback(FreePorts.one()),
-                (InetSocketAddress) server.getLocalSocketAddress(),
-                there,
-                back);
+        proxy = new ProxiedRoute(
+                Ports.loopback(FreePorts.one()), (InetSocketAddress) server.getLocalSocketAddress(), there, back);
     }
 
     @AfterEach
