@@ -45,9 +45,9 @@ public class BookingService {
             role = Role.MASTER,
             group = "accounts",
             timeout = "15s",
-            retry = @Retry(maxAttempts = 5, noRetryFor = ReferenceTakenException.class))
-    public Trade book(@MasterKey String account, TradeOrder order) throws ReferenceTakenException {
-        beginAsMaster("book", order.reference());
+            retry = @Retry(maxAttempts = 5, noRetryFor = DuplicateReferenceException.class))
+    public Trade book(@MasterKey String account, TradeOrder order) throws DuplicateReferenceException {
+        startAsMaster("book", order.reference());
         return ledger.book(account, order, node.id());
     }
 
@@ -55,7 +55,7 @@ public class BookingService {
     @Scheduled(fixedDelayString = "${desk.settle-every:2s}")
     @HaTask(name = "settle", role = Role.MASTER, timeout = "15s")
     public Settlement settle() {
-        beginAsMaster("settle", "-");
+        startAsMaster("settle", "-");
         Settlement settlement = ledger.settle(properties.settleAfter(), node.id());
         if (settlement.settled() > 0) {
             log.info("Settled {} trades in epoch {}", settlement.settled(), settlement.epoch());
@@ -69,7 +69,7 @@ public class BookingService {
     }
 
     /** Writes down that the attempt began, before anything else: the process tests read it. */
-    private void beginAsMaster(String task, String reference) {
+    private void startAsMaster(String task, String reference) {
         Optional<TaskContext> context = TaskContext.find();
         long epoch =
                 context.map(TaskContext::epoch).orElse(OptionalLong.empty()).orElse(JdbcFence.NO_CLUSTER);

@@ -40,7 +40,7 @@ public class Ledger {
      * before.
      *
      * @throws StaleEpochException when a newer epoch has written; nothing is booked
-     * @throws ReferenceTakenException when the reference stands for another order of the account
+     * @throws DuplicateReferenceException when the reference stands for another order of the account
      */
     @Transactional(isolation = Isolation.READ_COMMITTED)
     public Trade book(String account, TradeOrder order, String node) {
@@ -80,7 +80,7 @@ public class Ledger {
 
     /** Reads what a booking reads. */
     @Transactional(isolation = Isolation.READ_COMMITTED)
-    public void rehearse() {
+    public void warmUp() {
         find("rehearsal", "rehearsal");
         nextNumber("rehearsal");
     }
@@ -145,7 +145,7 @@ public class Ledger {
 
     private static Trade sameOrder(Trade booked, TradeOrder order) {
         if (!booked.isFor(order)) {
-            throw new ReferenceTakenException(
+            throw new DuplicateReferenceException(
                     "Reference " + order.reference() + " stands for another order, booked as trade " + booked.number());
         }
         return booked;

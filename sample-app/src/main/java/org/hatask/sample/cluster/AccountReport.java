@@ -38,13 +38,13 @@ final class AccountReport {
                 });
     }
 
-    private boolean isOfTheDead(String account) {
+    private boolean belongedToVictim(String account) {
         return before.get(account).ranOn().equals(victim);
     }
 
     private List<String> accounts(boolean ofTheDead) {
         return before.keySet().stream()
-                .filter(account -> isOfTheDead(account) == ofTheDead)
+                .filter(account -> belongedToVictim(account) == ofTheDead)
                 .toList();
     }
 
@@ -77,7 +77,7 @@ final class AccountReport {
         out.printf("  %-22s %8d %16s%n", whose, accounts(ofTheDead).size(), Timeline.seconds(longest(ofTheDead)));
     }
 
-    void judge(Verdict verdict) {
+    void verify(Verdict verdict) {
         Predicate<String> kept = account -> bookings(account).stream()
                 .allMatch(call -> call.ranOn().equals(before.get(account).ranOn())
                         && call.epoch() == before.get(account).epoch());

@@ -94,17 +94,17 @@ class ChildProcess implements AutoCloseable {
     /**
      * Waits for the condition while the process lives.
      *
-     * @throws ClusterFailure with the end of the log, when it dies or takes longer
+     * @throws ClusterException with the end of the log, when it dies or takes longer
      */
     void await(String what, Duration patience, BooleanSupplier condition) {
         long end = System.nanoTime() + patience.toNanos();
         while (!condition.getAsBoolean()) {
             if (!isAlive()) {
-                throw new ClusterFailure(
+                throw new ClusterException(
                         name + " ended with status " + process.exitValue() + " before it " + what + tail());
             }
             if (System.nanoTime() - end > 0) {
-                throw new ClusterFailure(name + " did not within " + patience.toSeconds() + " s: " + what + tail());
+                throw new ClusterException(name + " did not within " + patience.toSeconds() + " s: " + what + tail());
             }
             Waiting.pause(Duration.ofMillis(100));
         }
@@ -191,7 +191,7 @@ class ChildProcess implements AutoCloseable {
             String complaint = new String(kill.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
             // A process that has just ended is unknown to kill an instant before the JDK knows of its end.
             if (kill.waitFor() != 0 && !awaitEnd(SOON)) {
-                throw new ClusterFailure("kill -" + signal + " " + pid() + " (" + name + ") failed: " + complaint);
+                throw new ClusterException("kill -" + signal + " " + pid() + " (" + name + ") failed: " + complaint);
             }
         } catch (IOException e) {
             throw new UncheckedIOException(e);

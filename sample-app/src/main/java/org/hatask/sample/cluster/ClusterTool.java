@@ -50,7 +50,7 @@ public final class ClusterTool {
                 return 0;
             }
             return drill(cluster);
-        } catch (ClusterFailure e) {
+        } catch (ClusterException e) {
             // Ctrl-C reaches the nodes as well as this process: that they end is no news then.
             if (!AtExit.isEnding()) {
                 System.err.println(e.getMessage());
@@ -103,12 +103,12 @@ public final class ClusterTool {
         for (NodeProcess node : cluster.nodes()) {
             logs.add(new LogFollower(node.id(), node.log(), System.out).fromNow());
         }
-        Orders orders = new Orders(cluster, System.out);
+        ProcessCommands orders = new ProcessCommands(cluster, System.out);
         while (true) {
             for (LogFollower log : logs) {
                 log.print();
             }
-            orders.look();
+            orders.poll();
             Waiting.pause(Duration.ofMillis(200));
         }
     }
@@ -117,11 +117,11 @@ public final class ClusterTool {
         int callers = Integer.parseInt(option("callers", "16"));
         int bookers = Integer.parseInt(option("bookers", "12"));
         Verdict verdict = new Drill(cluster, System.out, callers, bookers).run();
-        if (!verdict.allKept()) {
+        if (!verdict.passed()) {
             cluster.keepDirectory();
             System.out.println("The logs are kept in " + cluster.directory());
         }
-        return verdict.allKept() ? 0 : 1;
+        return verdict.passed() ? 0 : 1;
     }
 
     private boolean hasUnknownOption() {

@@ -27,7 +27,7 @@ record ConfirmationAudit(Map<String, String> trades, Map<String, String> confirm
             return new ConfirmationAudit(
                     references(connection, "trade"), references(connection, "confirmation"), tasks);
         } catch (SQLException e) {
-            throw new ClusterFailure("The confirmations cannot be read: " + e.getMessage());
+            throw new ClusterException("The confirmations cannot be read: " + e.getMessage());
         }
     }
 
@@ -79,17 +79,17 @@ record ConfirmationAudit(Map<String, String> trades, Map<String, String> confirm
     }
 
     /** Adds what must hold once nothing is left to be done to the verdict. */
-    void judge(Verdict verdict) {
+    void verify(Verdict verdict) {
         Set<String> lost = new TreeSet<>(trades.keySet());
         lost.removeAll(confirmed.keySet());
         verdict.check(
                 lost.isEmpty(),
                 "every booked trade is confirmed",
-                lost.isEmpty() ? confirmed.size() + " confirmed" : some(lost));
+                lost.isEmpty() ? confirmed.size() + " confirmed" : summary(lost));
         Set<String> wrong = confirmed.keySet().stream()
                 .filter(trade -> !confirmed.get(trade).equals(trades.get(trade)))
                 .collect(Collectors.toCollection(TreeSet::new));
-        verdict.check(wrong.isEmpty(), "nothing is confirmed that is not booked", some(wrong));
+        verdict.check(wrong.isEmpty(), "nothing is confirmed that is not booked", summary(wrong));
         long submitted = tasks.values().stream().mapToLong(Long::longValue).sum();
         verdict.check(
                 submitted == trades.size() && tasks.getOrDefault("SUCCEEDED", 0L) == submitted,
@@ -97,7 +97,7 @@ record ConfirmationAudit(Map<String, String> trades, Map<String, String> confirm
                 "tasks " + tasks);
     }
 
-    private static String some(Set<String> names) {
+    private static String summary(Set<String> names) {
         return names.size()
                 + (names.isEmpty() ? "" : " " + names.stream().limit(5).toList());
     }

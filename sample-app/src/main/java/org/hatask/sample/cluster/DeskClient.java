@@ -32,7 +32,7 @@ final class DeskClient {
     }
 
     /** What came back: a status and JSON, of a problem where the status is not 200. */
-    record Answer(int status, JsonNode body) {
+    record Response(int status, JsonNode body) {
 
         boolean isOk() {
             return status == 200;
@@ -40,12 +40,12 @@ final class DeskClient {
     }
 
     /** @throws IOException when no answer came */
-    Answer price(URI node, String contract) throws IOException {
+    Response price(URI node, String contract) throws IOException {
         return send(request(node, "/price/" + contract, patience).GET().build());
     }
 
     /** @throws IOException when no answer came; whether it was booked is unknown then */
-    Answer book(URI node, String account, TradeOrder order) throws IOException {
+    Response book(URI node, String account, TradeOrder order) throws IOException {
         String json = JSON.writeValueAsString(order);
         return send(request(node, "/accounts/" + account + "/trades", patience)
                 .header("Content-Type", "application/json")
@@ -54,7 +54,7 @@ final class DeskClient {
     }
 
     /** @throws IOException when no answer came */
-    Answer report(URI node) throws IOException {
+    Response report(URI node) throws IOException {
         return send(request(node, "/report", patience).GET().build());
     }
 
@@ -63,7 +63,7 @@ final class DeskClient {
      *
      * @throws IOException when no answer came
      */
-    Answer order(URI node, String action, String subject) throws IOException {
+    Response command(URI node, String action, String subject) throws IOException {
         String json = JSON.writeValueAsString(Map.of("action", action, "node", subject));
         return send(request(node, "/actuator/ha", patience)
                 .header("Content-Type", "application/json")
@@ -73,7 +73,7 @@ final class DeskClient {
 
     /** What the node says of the cluster; empty when it says nothing. */
     Optional<JsonNode> ha(URI node) {
-        return look(node, "/actuator/ha").filter(Answer::isOk).map(Answer::body);
+        return tryGet(node, "/actuator/ha").filter(Response::isOk).map(Response::body);
     }
 
     /**
@@ -81,27 +81,27 @@ final class DeskClient {
      *
      * @param fault {@code delay?time=2s}, {@code failure} or {@code hang}
      */
-    void makeSick(URI node, String fault) throws IOException {
-        require(send(request(node, "/faults/price/" + fault, patience)
+    void injectFault(URI node, String fault) throws IOException {
+        requireNoContent(send(request(node, "/faults/price/" + fault, patience)
                 .POST(HttpRequest.BodyPublishers.noBody())
                 .build()));
     }
 
-    void heal(URI node) throws IOException {
-        require(send(request(node, "/faults/price", patience).DELETE().build()));
+    void clearFault(URI node) throws IOException {
+        requireNoContent(send(request(node, "/faults/price", patience).DELETE().build()));
     }
 
-    private static void require(Answer answer) throws IOException {
+    private static void requireNoContent(Response answer) throws IOException {
         if (answer.status() != 204) {
             throw new IOException("answered " + answer.status() + " " + answer.body());
         }
     }
 
     boolean isHealthy(URI node) {
-        return look(node, "/actuator/health").filter(Answer::isOk).isPresent();
+        return tryGet(node, "/actuator/health").filter(Response::isOk).isPresent();
     }
 
-    private Optional<Answer> look(URI node, String path) {
+    private Optional<Response> tryGet(URI node, String path) {
         try {
             return Optional.of(
                     send(request(node, path, Duration.ofSeconds(3)).GET().build()));
@@ -114,10 +114,10 @@ final class DeskClient {
         return HttpRequest.newBuilder(node.resolve(path)).timeout(timeout);
     }
 
-    private Answer send(HttpRequest request) throws IOException {
+    private Response send(HttpRequest request) throws IOException {
         try {
             HttpResponse<String> response = http.send(request, HttpResponse.BodyHandlers.ofString());
-            return new Answer(response.statusCode(), json(response.body()));
+            return new Response(response.statusCode(), json(response.body()));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new InterruptedIOException(request.uri().toString());

@@ -137,7 +137,7 @@ final class DeskCluster implements AutoCloseable {
         return nodes.stream()
                 .filter(node -> node.id().equals(id))
                 .findFirst()
-                .orElseThrow(() -> new ClusterFailure("There is no node " + id + " here"));
+                .orElseThrow(() -> new ClusterException("There is no node " + id + " here"));
     }
 
     /** Whether the node hosts the leader of the quorum; for nodes that host it themselves. */

@@ -13,18 +13,18 @@ import java.util.IntSummaryStatistics;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
-import org.hatask.sample.cluster.MasterWatch.Sighting;
+import org.hatask.sample.cluster.MasterMonitor.Observation;
 import org.hatask.sample.pricing.Contracts;
 import org.hatask.sample.pricing.OptionContract;
 
 /** Kills the master under load, starts it again later, and says whether anybody was hurt. */
 final class Drill {
 
-    private static final Duration CALM = Duration.ofSeconds(10);
+    private static final Duration BEFORE_KILL = Duration.ofSeconds(10);
     private static final Duration AFTER_TAKEOVER = Duration.ofSeconds(5);
     private static final Duration AFTER_RETURN = Duration.ofSeconds(10);
     private static final Duration PATIENCE = Duration.ofSeconds(60);
-    private static final Duration WHOLE_FILE = Duration.ofSeconds(180);
+    private static final Duration ALL_CONTRACTS_TIMEOUT = Duration.ofSeconds(180);
     private static final Duration START = Duration.ofSeconds(240);
     private static final Duration BETWEEN_BOOKINGS = Duration.ofMillis(400);
 
@@ -47,7 +47,7 @@ final class Drill {
      * Starts the cluster and drills. The cluster is left running.
      *
      * @return what was promised, and whether it was kept
-     * @throws ClusterFailure when the drill cannot be held at all
+     * @throws ClusterException when the drill cannot be held at all
      */
     Verdict run() {
         requireEmptyFence();
@@ -55,7 +55,7 @@ final class Drill {
         cluster.start();
         Contracts contracts = new Contracts();
         Timeline timeline = new Timeline(out);
-        try (MasterWatch watch = new MasterWatch(
+        try (MasterMonitor watch = new MasterMonitor(
                         cluster.targets(),
                         Duration.ofMillis(100),
                         seen -> timeline.add(
@@ -71,8 +71,8 @@ final class Drill {
         }
     }
 
-    private Verdict drill(MasterWatch watch, Rotation rotation, Load load, int contracts, Timeline timeline) {
-        Sighting old = awaitAgreement(watch);
+    private Verdict drill(MasterMonitor watch, Rotation rotation, Load load, int contracts, Timeline timeline) {
+        Observation old = awaitAgreement(watch);
         timeline.add("all nodes are ready and agree on " + old.master() + " as master of epoch " + old.epoch());
 
         Instant start = Instant.now();
@@ -85,10 +85,10 @@ final class Drill {
                         .filter(Drill::isSpread)
                         .isPresent());
         if (!spread) {
-            throw new ClusterFailure(
+            throw new ClusterException(
                     "The accounts are not spread over the nodes after " + PATIENCE.toSeconds() + " s.");
         }
-        Waiting.pause(CALM);
+        Waiting.pause(BEFORE_KILL);
 
         NodeProcess victim = cluster.node(awaitAgreement(watch).master());
         long oldEpoch = watch.first().lastKey();
@@ -105,11 +105,11 @@ final class Drill {
         timeline.add(returned, victim.id() + " is started again");
         victim.start();
         victim.awaitReady(START);
-        Waiting.until(PATIENCE, () -> rotation.isIn(victim.id()));
+        Waiting.until(PATIENCE, () -> rotation.contains(victim.id()));
         Instant back = Instant.now();
         timeline.add(back, victim.id() + " is ready again and takes calls");
         Waiting.pause(AFTER_RETURN);
-        Waiting.until(WHOLE_FILE, () -> load.valued() == contracts);
+        Waiting.until(ALL_CONTRACTS_TIMEOUT, () -> load.valued() == contracts);
         load.close();
         Instant end = Instant.now();
         timeline.add("all callers have finished");
@@ -122,9 +122,9 @@ final class Drill {
         report.print(out, ids());
         accounts.print(out);
         printMasters(watch, oldEpoch, killed);
-        Verdict verdict = judge(watch, load, audit, report, contracts, oldEpoch);
-        accounts.judge(verdict);
-        confirmations.judge(verdict);
+        Verdict verdict = verify(watch, load, audit, report, contracts, oldEpoch);
+        accounts.verify(verdict);
+        confirmations.verify(verdict);
         out.println();
         out.println("Verdict");
         verdict.print(out);
@@ -139,14 +139,14 @@ final class Drill {
         return shares.getCount() == Ports.NODES && shares.getMax() - shares.getMin() <= 1;
     }
 
-    private Sighting awaitAgreement(MasterWatch watch) {
+    private Observation awaitAgreement(MasterMonitor watch) {
         return watch.awaitAgreement(ids(), 0, PATIENCE)
                 .orElseThrow(
-                        () -> new ClusterFailure("The nodes do not agree on a master within " + PATIENCE.toSeconds()
+                        () -> new ClusterException("The nodes do not agree on a master within " + PATIENCE.toSeconds()
                                 + " s: see their /actuator/ha and their logs in " + cluster.directory()));
     }
 
-    private void printMasters(MasterWatch watch, long oldEpoch, Instant killed) {
+    private void printMasters(MasterMonitor watch, long oldEpoch, Instant killed) {
         out.println();
         out.println("Masters");
         watch.first()
@@ -160,8 +160,8 @@ final class Drill {
                                 + " (from the kill to the first sight)"));
     }
 
-    private Verdict judge(
-            MasterWatch watch, Load load, TradeAudit audit, DrillReport report, int contracts, long oldEpoch) {
+    private Verdict verify(
+            MasterMonitor watch, Load load, TradeAudit audit, DrillReport report, int contracts, long oldEpoch) {
         Verdict verdict = new Verdict();
         verdict.check(
                 report.failures(Load.Kind.PRICE).isEmpty(), "no price call failed", failures(report, Load.Kind.PRICE));
@@ -174,7 +174,7 @@ final class Drill {
                 "all nodes value a contract alike",
                 load.differing().size() + " differ");
         verdict.check(report.failures(Load.Kind.BOOK).isEmpty(), "no booking failed", failures(report, Load.Kind.BOOK));
-        audit.judge(load.acknowledged(), load.sent().keySet(), verdict);
+        audit.verify(load.acknowledged(), load.sent().keySet(), verdict);
         Set<Long> split = watch.masters().entrySet().stream()
                 .filter(epoch -> epoch.getValue().size() != 1)
                 .map(epoch -> epoch.getKey())
@@ -183,7 +183,7 @@ final class Drill {
                 split.isEmpty(),
                 "exactly one master of the cluster per epoch",
                 split.isEmpty() ? watch.masters().toString() : "not in epochs " + split + ": seen " + watch.masters());
-        judgeReport(watch, audit, verdict);
+        verifyReport(watch, audit, verdict);
         verdict.check(
                 watch.after(oldEpoch).isPresent(),
                 "another master took over",
@@ -192,12 +192,12 @@ final class Drill {
     }
 
     /** A WORKER task, for once: it must not run on the master. */
-    private void judgeReport(MasterWatch watch, TradeAudit audit, Verdict verdict) {
+    private void verifyReport(MasterMonitor watch, TradeAudit audit, Verdict verdict) {
         String master =
-                watch.awaitAgreement(ids(), 0, PATIENCE).map(Sighting::master).orElse("");
+                watch.awaitAgreement(ids(), 0, PATIENCE).map(Observation::master).orElse("");
         for (NodeProcess node : cluster.nodes()) {
             try {
-                DeskClient.Answer answer = new DeskClient(Duration.ofSeconds(20)).report(node.uri());
+                DeskClient.Response answer = new DeskClient(Duration.ofSeconds(20)).report(node.uri());
                 String by = answer.body().path("node").asText();
                 boolean whole =
                         answer.body().path("trades").asLong() == audit.rows().size();
@@ -227,7 +227,7 @@ final class Drill {
                 Statement statement = connection.createStatement();
                 ResultSet fence = statement.executeQuery("SELECT MAX(epoch) FROM ha_fence")) {
             if (fence.next() && fence.getLong(1) > 0) {
-                throw new ClusterFailure("The database " + cluster.database().url()
+                throw new ClusterException("The database " + cluster.database().url()
                         + " holds the trades of another cluster. Name an empty one by DESK_DB_URL, or drop its tables"
                         + " trade, confirmation, ha_fence and those that begin with ha_task.");
             }

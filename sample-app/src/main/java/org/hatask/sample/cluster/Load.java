@@ -18,7 +18,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.hatask.sample.booking.TradeOrder;
-import org.hatask.sample.cluster.DeskClient.Answer;
+import org.hatask.sample.cluster.DeskClient.Response;
 import org.hatask.sample.cluster.Rotation.Target;
 
 /**
@@ -33,7 +33,7 @@ final class Load implements AutoCloseable {
 
     private static final Duration PRICE_PATIENCE = Duration.ofSeconds(30);
     private static final Duration BOOK_PATIENCE = Duration.ofSeconds(90);
-    private static final Duration BEFORE_SENDING_AGAIN = Duration.ofMillis(100);
+    private static final Duration RESEND_DELAY = Duration.ofMillis(100);
 
     /** What was called. */
     enum Kind {
@@ -70,8 +70,8 @@ final class Load implements AutoCloseable {
     }
 
     @FunctionalInterface
-    private interface Sending {
-        Answer to(Target target) throws IOException;
+    private interface Request {
+        Response to(Target target) throws IOException;
     }
 
     private final Rotation rotation;
@@ -88,7 +88,7 @@ final class Load implements AutoCloseable {
     private final Map<String, Long> acknowledged = new ConcurrentHashMap<>();
     private final Map<String, Integer> refusals = new ConcurrentHashMap<>();
     private volatile boolean stopped;
-    private volatile Duration rest = Duration.ZERO;
+    private volatile Duration extraDelay = Duration.ZERO;
 
     Load(Rotation rotation, DeskClient client, List<String> contracts) {
         this.rotation = rotation;
@@ -110,7 +110,7 @@ final class Load implements AutoCloseable {
                     .iterator();
             start("price-" + i, () -> {
                 price(home, next.next());
-                Waiting.pause(pause.plus(rest));
+                Waiting.pause(pause.plus(extraDelay));
             });
         }
         return this;
@@ -126,15 +126,15 @@ final class Load implements AutoCloseable {
             int home = i;
             start("book-" + i, () -> {
                 book(home);
-                Waiting.pause(pause.plus(rest));
+                Waiting.pause(pause.plus(extraDelay));
             });
         }
         return this;
     }
 
     /** From now on every caller pauses so much longer between two calls. */
-    void rest(Duration longer) {
-        rest = longer;
+    void extraDelay(Duration longer) {
+        extraDelay = longer;
     }
 
     /** Lets every caller finish its call. */
@@ -221,19 +221,19 @@ final class Load implements AutoCloseable {
                         acknowledged.put(reference, answer.body().path("number").asLong()));
     }
 
-    private Optional<Answer> call(Kind kind, String account, int home, Duration patience, Sending sending) {
+    private Optional<Response> call(Kind kind, String account, int home, Duration patience, Request sending) {
         Instant start = Instant.now();
         String last = "no node is in rotation";
         int sendings = 0;
         while (Duration.between(start, Instant.now()).compareTo(patience) < 0) {
             Optional<Target> target = rotation.pick(home);
             if (target.isEmpty()) {
-                Waiting.pause(BEFORE_SENDING_AGAIN);
+                Waiting.pause(RESEND_DELAY);
                 continue;
             }
             try {
                 sendings++;
-                Answer answer = sending.to(target.get());
+                Response answer = sending.to(target.get());
                 if (answer.isOk()) {
                     calls.add(new Call(
                             kind,
@@ -247,8 +247,8 @@ final class Load implements AutoCloseable {
                     return Optional.of(answer);
                 }
                 last = target.get().id() + " answered " + answer.status() + " " + answer.body();
-                if (isOfAPausingServer(answer)) {
-                    rotation.takeOut(target.get());
+                if (isFromStoppingServer(answer)) {
+                    rotation.remove(target.get());
                     continue;
                 }
                 boolean mayBeSentAgain = kind == Kind.BOOK && (answer.status() == 503 || answer.status() == 504);
@@ -257,10 +257,10 @@ final class Load implements AutoCloseable {
                 }
                 refusals.merge(
                         answer.status() + " " + answer.body().path("title").asText(), 1, Integer::sum);
-                Waiting.pause(BEFORE_SENDING_AGAIN);
+                Waiting.pause(RESEND_DELAY);
             } catch (IOException e) {
                 last = target.get().id() + ": " + e;
-                rotation.takeOut(target.get());
+                rotation.remove(target.get());
             }
         }
         calls.add(new Call(kind, account, start, Instant.now(), "", 0, Math.max(0, sendings - 1), last));
@@ -271,7 +271,7 @@ final class Load implements AutoCloseable {
      * Tomcat that is paused between a request's first line and its headers does not read these, finds that there is no Host, and
      * says 400 by itself: nobody has seen the request, as with a connection that is refused.
      */
-    private static boolean isOfAPausingServer(Answer answer) {
+    private static boolean isFromStoppingServer(Response answer) {
         return answer.status() == 400 && answer.body().isTextual();
     }
 }

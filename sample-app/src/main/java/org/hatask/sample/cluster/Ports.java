@@ -15,7 +15,7 @@ record Ports(int base) {
 
     /**
      * @param base what the user wrote
-     * @throws ClusterFailure when it is no port, or leaves no room for the others above it
+     * @throws ClusterException when it is no port, or leaves no room for the others above it
      */
     static Ports of(String base) {
         if (base.matches("\\d{1,5}")) {
@@ -24,7 +24,7 @@ record Ports(int base) {
                 return ports;
             }
         }
-        throw new ClusterFailure("BASE_PORT is '" + base + "' but must be a number between 1 and "
+        throw new ClusterException("BASE_PORT is '" + base + "' but must be a number between 1 and "
                 + (HIGHEST - new Ports(0).zooKeeper()) + ", such as 8081.");
     }
 
@@ -52,7 +52,7 @@ record Ports(int base) {
         return base + 40;
     }
 
-    /** @throws ClusterFailure naming the first port that is taken */
+    /** @throws ClusterException naming the first port that is taken */
     void requireFree() {
         IntStream all = IntStream.concat(
                 IntStream.of(database()),
@@ -64,7 +64,7 @@ record Ports(int base) {
 
     private void requireFree(int port) {
         if (isTaken(port)) {
-            throw new ClusterFailure("Port " + port + " is taken. All ports are counted from BASE_PORT=" + base
+            throw new ClusterException("Port " + port + " is taken. All ports are counted from BASE_PORT=" + base
                     + "; choose another, for example: BASE_PORT=" + (base + 1000) + " sample-app/cluster up");
         }
     }

@@ -17,9 +17,9 @@ final class Rotation implements AutoCloseable {
     record Target(String id, URI uri) {}
 
     private final List<Target> targets;
-    private final Set<String> out = ConcurrentHashMap.newKeySet();
+    private final Set<String> removed = ConcurrentHashMap.newKeySet();
     private final DeskClient client = new DeskClient(Duration.ofSeconds(2));
-    private final Thread health = new Thread(this::lookAfter, "rotation");
+    private final Thread health = new Thread(this::checkHealth, "rotation");
 
     Rotation(List<Target> targets) {
         this.targets = List.copyOf(targets);
@@ -31,19 +31,19 @@ final class Rotation implements AutoCloseable {
     Optional<Target> pick(int home) {
         for (int i = 0; i < targets.size(); i++) {
             Target target = targets.get((home + i) % targets.size());
-            if (!out.contains(target.id())) {
+            if (!removed.contains(target.id())) {
                 return Optional.of(target);
             }
         }
         return Optional.empty();
     }
 
-    void takeOut(Target target) {
-        out.add(target.id());
+    void remove(Target target) {
+        removed.add(target.id());
     }
 
-    boolean isIn(String id) {
-        return !out.contains(id);
+    boolean contains(String id) {
+        return !removed.contains(id);
     }
 
     @Override
@@ -51,11 +51,11 @@ final class Rotation implements AutoCloseable {
         health.interrupt();
     }
 
-    private void lookAfter() {
+    private void checkHealth() {
         while (!Thread.currentThread().isInterrupted()) {
             for (Target target : targets) {
-                if (out.contains(target.id()) && client.isHealthy(target.uri())) {
-                    out.remove(target.id());
+                if (removed.contains(target.id()) && client.isHealthy(target.uri())) {
+                    removed.remove(target.id());
                 }
             }
             Waiting.pause(Duration.ofMillis(100));

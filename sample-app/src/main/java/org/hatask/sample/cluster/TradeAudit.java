@@ -51,7 +51,7 @@ final class TradeAudit {
                         result.getObject(6, OffsetDateTime.class).toInstant()));
             }
         } catch (SQLException e) {
-            throw new ClusterFailure("The trades cannot be read: " + e.getMessage());
+            throw new ClusterException("The trades cannot be read: " + e.getMessage());
         }
         return new TradeAudit(rows);
     }
@@ -61,7 +61,7 @@ final class TradeAudit {
     }
 
     /** Trades whose number does not follow that of the one before. */
-    List<String> numbersOutOfLine() {
+    List<String> numbersOutOfSequence() {
         List<String> wrong = new ArrayList<>();
         Map<String, Long> last = new HashMap<>();
         for (Row row : rows) {
@@ -74,7 +74,7 @@ final class TradeAudit {
     }
 
     /** References that were booked more than once. */
-    Set<String> doubled() {
+    Set<String> duplicates() {
         Set<String> seen = new HashSet<>();
         Set<String> doubled = new TreeSet<>();
         for (Row row : rows) {
@@ -129,33 +129,33 @@ final class TradeAudit {
     }
 
     /** Adds what must hold of every book to the verdict. */
-    void judge(Map<String, Long> acknowledged, Set<String> sent, Verdict verdict) {
-        List<String> outOfLine = numbersOutOfLine();
+    void verify(Map<String, Long> acknowledged, Set<String> sent, Verdict verdict) {
+        List<String> outOfLine = numbersOutOfSequence();
         verdict.check(
                 outOfLine.isEmpty(),
                 "each account's trades have no gap or double",
-                outOfLine.isEmpty() ? rows.size() + " trades" : "after a gap or double: " + some(outOfLine));
-        Set<String> doubled = doubled();
-        verdict.check(doubled.isEmpty(), "no trade is booked twice", doubled.isEmpty() ? "0 doubled" : some(doubled));
+                outOfLine.isEmpty() ? rows.size() + " trades" : "after a gap or double: " + summary(outOfLine));
+        Set<String> doubled = duplicates();
+        verdict.check(doubled.isEmpty(), "no trade is booked twice", doubled.isEmpty() ? "0 doubled" : summary(doubled));
         Set<String> lost = lost(acknowledged);
         verdict.check(
                 lost.isEmpty(),
                 "no acknowledged trade is lost",
-                lost.isEmpty() ? acknowledged.size() + " acknowledged, all there" : "lost: " + some(lost));
+                lost.isEmpty() ? acknowledged.size() + " acknowledged, all there" : "lost: " + summary(lost));
         Set<String> strange = new TreeSet<>();
         rows.forEach(row -> strange.add(row.reference));
         strange.removeAll(sent);
-        verdict.check(strange.isEmpty(), "no trade is there that nobody sent", some(strange));
+        verdict.check(strange.isEmpty(), "no trade is there that nobody sent", summary(strange));
         List<String> second = secondWriters();
-        verdict.check(second.isEmpty(), "one node wrote for an account in each epoch", some(second));
+        verdict.check(second.isEmpty(), "one node wrote for an account in each epoch", summary(second));
         List<String> outOfOrder = epochsOutOfOrder();
         verdict.check(
                 outOfOrder.isEmpty(),
                 "no older epoch wrote after a newer one",
-                outOfOrder.isEmpty() ? "epochs " + writers().keySet() : "trades " + some(outOfOrder));
+                outOfOrder.isEmpty() ? "epochs " + writers().keySet() : "trades " + summary(outOfOrder));
     }
 
-    private static String some(java.util.Collection<?> wrong) {
+    private static String summary(java.util.Collection<?> wrong) {
         List<?> all = List.copyOf(wrong);
         return all.size() + (all.isEmpty() ? "" : " " + all.subList(0, Math.min(5, all.size())));
     }

@@ -15,11 +15,11 @@ final class Verdict {
         checks.add(new Check(kept, promise, detail));
     }
 
-    boolean allKept() {
+    boolean passed() {
         return !checks.isEmpty() && checks.stream().allMatch(Check::kept);
     }
 
-    List<String> broken() {
+    List<String> failures() {
         return checks.stream()
                 .filter(check -> !check.kept)
                 .map(check -> check.promise + ": " + check.detail)
@@ -31,6 +31,6 @@ final class Verdict {
             out.printf("  %-6s  %-58s %s%n", check.kept ? "kept" : "BROKEN", check.promise, check.detail);
         }
         out.println();
-        out.println(allKept() ? "PASSED" : "FAILED");
+        out.println(passed() ? "PASSED" : "FAILED");
     }
 }

@@ -16,7 +16,7 @@ public class Faults {
 
     private record Fault(Duration delay, boolean failure, CountDownLatch healed) {}
 
-    private static final Duration FOR_EVER = Duration.ofDays(1);
+    private static final Duration FOREVER = Duration.ofDays(1);
 
     private volatile Fault fault;
 
@@ -32,11 +32,11 @@ public class Faults {
 
     /** From now on no valuation ends, until the node is healed. */
     public void hang() {
-        delay(FOR_EVER);
+        delay(FOREVER);
     }
 
     /** All is well again, and what hangs goes on. */
-    public void heal() {
+    public void clear() {
         set(null);
     }
 
@@ -49,7 +49,7 @@ public class Faults {
     }
 
     /** Suffers the present fault, if there is one. */
-    void strike() {
+    void apply() {
         Fault now = fault;
         if (now == null) {
             return;

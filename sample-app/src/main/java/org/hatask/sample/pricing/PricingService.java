@@ -28,7 +28,7 @@ public class PricingService {
             timeout = "10s",
             retry = @Retry(maxAttempts = 3, delay = "50ms", noRetryFor = IllegalArgumentException.class))
     public Valuation price(OptionContract contract) {
-        faults.ifAvailable(Faults::strike);
+        faults.ifAvailable(Faults::apply);
         return Lattice.value(contract, properties.latticeSteps(), node.id());
     }
 }

@@ -41,7 +41,7 @@ class FaultController {
     }
 
     @DeleteMapping
-    void heal() {
-        faults.heal();
+    void clear() {
+        faults.clear();
     }
 }

@@ -101,7 +101,7 @@ class BookingServiceTest {
     @Test
     void referenceOfAnotherOrderIsRefused() throws Exception {
         bookInEpoch(1, order("a"));
-        assertThatExceptionOfType(ReferenceTakenException.class)
+        assertThatExceptionOfType(DuplicateReferenceException.class)
                 .isThrownBy(() -> bookInEpoch(1, new TradeOrder("a", "OPT-0002", 7, BigDecimal.ONE)))
                 .withMessageContaining("a");
     }

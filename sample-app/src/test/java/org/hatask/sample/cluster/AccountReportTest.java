@@ -22,8 +22,8 @@ class AccountReportTest {
 
     private static List<String> broken(AccountReport report) {
         Verdict verdict = new Verdict();
-        report.judge(verdict);
-        return verdict.broken();
+        report.verify(verdict);
+        return verdict.failures();
     }
 
     @Test

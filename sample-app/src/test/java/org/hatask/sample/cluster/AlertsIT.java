@@ -103,7 +103,7 @@ class AlertsIT extends ProcessTest {
 
     private void nodesStumble() throws Throwable {
         until(
-                () -> client.order(
+                () -> client.command(
                         n1.uri(), "promote", awaitAgreement().master().equals("n1") ? "n2" : "n1"),
                 "HaMasterChangesOften");
         page.awaitText("#changes", "anonymous");
@@ -175,7 +175,7 @@ class AlertsIT extends ProcessTest {
             Waiting.pause(Duration.ofMillis(500));
             missing.removeAll(prometheus.firing());
         }
-        say("%s after %s", List.of(alerts), millis(begin, Instant.now()));
+        report("%s after %s", List.of(alerts), millis(begin, Instant.now()));
         fired.addAll(List.of(alerts));
     }
 

@@ -80,7 +80,7 @@ class BusyDayIT extends ProcessTest {
                 .isTrue();
         await().atMost(PATIENCE).until(() -> count("ha_task WHERE task IN ('export', 'confirm')") == 0);
 
-        say("%d orders; at most %d connections to the database", orders.get(), mostConnections.get());
+        report("%d orders; at most %d connections to the database", orders.get(), mostConnections.get());
         assertThat(failures).isEmpty();
         assertThat(epochs).as("epochs of the master").hasSize(1);
         assertThat(startedTasks(nodes)).doesNotHaveDuplicates().hasSize(EXPORTS + orders.get());

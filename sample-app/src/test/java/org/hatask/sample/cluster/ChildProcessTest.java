@@ -70,7 +70,7 @@ class ChildProcessTest {
         try (ChildProcess child =
                 new ChildProcess("x", directory.resolve("x.log"), List.of(), Ticker.class.getName(), List.of("test"))) {
             child.start();
-            assertThatExceptionOfType(ClusterFailure.class)
+            assertThatExceptionOfType(ClusterException.class)
                     .isThrownBy(() -> child.await("was ready", PATIENCE, () -> false))
                     .withMessageContaining("x ended with status 1")
                     .withMessageContaining("told to fail by test");

@@ -61,8 +61,8 @@ public class ConfirmationAuditTest {
             statement.execute("CREATE TABLE ha_task_history (id VARCHAR, state VARCHAR)");
 
             Verdict verdict = new Verdict();
-            ConfirmationAudit.whenDone(database, Duration.ofSeconds(10)).judge(verdict);
-            assertThat(verdict.broken()).isEmpty();
+            ConfirmationAudit.whenDone(database, Duration.ofSeconds(10)).verify(verdict);
+            assertThat(verdict.failures()).isEmpty();
         }
     }
 
@@ -78,7 +78,7 @@ public class ConfirmationAuditTest {
     private static List<String> broken(
             Map<String, String> trades, Map<String, String> confirmed, Map<String, Long> tasks) {
         Verdict verdict = new Verdict();
-        new ConfirmationAudit(trades, confirmed, tasks).judge(verdict);
-        return verdict.broken();
+        new ConfirmationAudit(trades, confirmed, tasks).verify(verdict);
+        return verdict.failures();
     }
 }

@@ -15,7 +15,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.FutureTask;
 import org.hatask.sample.booking.TradeOrder;
-import org.hatask.sample.cluster.MasterWatch.Sighting;
+import org.hatask.sample.cluster.MasterMonitor.Observation;
 import org.hatask.sample.pricing.Contracts;
 import org.hatask.support.Proof;
 import org.hatask.support.console.Browser;
@@ -49,7 +49,7 @@ class ConsoleIT extends ProcessTest {
     void theEndOfTheMasterAndTheNextOneAreSeenWithinSeconds() throws Exception {
         assumeTrue(Browser.isThere(), "there is no Chromium on this machine");
         startCluster(Duration.ofSeconds(6), "--ha.console.enabled=true");
-        Sighting old = awaitAgreement();
+        Observation old = awaitAgreement();
         load.pricing(4, Duration.ofMillis(200)).booking(2, Duration.ofMillis(200));
         awaitBooking(old.epoch(), Instant.now());
         NodeProcess witness = cluster.nodes().stream()
@@ -70,7 +70,7 @@ class ConsoleIT extends ProcessTest {
             Instant change = Instant.ofEpochMilli(seen.path("change").asLong());
             Instant master = Instant.ofEpochMilli(seen.path("master").asLong());
 
-            say(
+            report(
                     "FIGURE kill -9 of the master, session 6 s: the page shows a change after %s, the next master after %s",
                     millis(killed, change), millis(killed, master));
             assertThat(Duration.between(killed, change)).isLessThan(BOUND);
@@ -82,7 +82,7 @@ class ConsoleIT extends ProcessTest {
             browser.screenshot(Path.of("target/console/after-kill.png"));
             assertThat(browser.complaints()).isEmpty();
         }
-        stopLoadAndJudge();
+        stopLoadAndVerify();
         assertThat(log(witness))
                 .containsOnlyOnce("did not sign off")
                 .containsPattern("WARN .* " + old.master() + " .*did not sign off");
@@ -147,10 +147,10 @@ class ConsoleIT extends ProcessTest {
         others.forEach(NodeProcess::pause);
 
         page.awaitText("#state", "OUTAGE", "MASTER", "cannot run");
-        say("FIGURE two of three nodes paused: the page is red after %s", millis(paused, Instant.now()));
+        report("FIGURE two of three nodes paused: the page is red after %s", millis(paused, Instant.now()));
         assertThat(get(asked, "/actuator/ha/status")).isEqualTo(503);
         await().until(() -> log(asked).contains("tasks cannot run"));
-        FutureTask<DeskClient.Answer> waiting = new FutureTask<>(() -> book(asked, "waits"));
+        FutureTask<DeskClient.Response> waiting = new FutureTask<>(() -> book(asked, "waits"));
         new Thread(waiting).start();
         page.awaitText("#blocked-body", "book", asked.id());
         page.awaitText("#tasks-note", "no answer");
@@ -169,7 +169,7 @@ class ConsoleIT extends ProcessTest {
         database.kill9();
 
         page.awaitText("#state", "OUTAGE", "DURABLE");
-        say("FIGURE the database killed: the page is red after %s", millis(killed, Instant.now()));
+        report("FIGURE the database killed: the page is red after %s", millis(killed, Instant.now()));
         page.awaitText("#concerns", "The store of durable tasks does not answer");
         int before = log(asked).length();
         String allClear = "answers this node again";
@@ -195,7 +195,7 @@ class ConsoleIT extends ProcessTest {
                 .containsPattern("WARN .* " + worker.id() + " is gone and did not sign off"));
     }
 
-    private static DeskClient.Answer book(NodeProcess node, String reference) throws IOException {
+    private static DeskClient.Response book(NodeProcess node, String reference) throws IOException {
         return CLIENT.book(node.uri(), "ACC-1", new TradeOrder(reference, CONTRACT, 1, BigDecimal.TEN));
     }
 

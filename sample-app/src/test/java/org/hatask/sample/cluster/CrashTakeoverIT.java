@@ -9,7 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import org.hatask.sample.cluster.MasterAttempts.Begun;
-import org.hatask.sample.cluster.MasterWatch.Sighting;
+import org.hatask.sample.cluster.MasterMonitor.Observation;
 import org.hatask.support.Proof;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -43,8 +43,8 @@ class CrashTakeoverIT extends ProcessTest {
             killTheMaster(awaitAgreement());
         }
         pauseTheMaster(awaitAgreement());
-        stopLoadAndJudge();
-        judge("external ZooKeeper");
+        stopLoadAndVerify();
+        verify("external ZooKeeper");
     }
 
     @Proof
@@ -55,21 +55,21 @@ class CrashTakeoverIT extends ProcessTest {
         for (int round = 0; round < ROUNDS; round++) {
             killTheMaster(awaitAMasterThatDoesNotLeadTheQuorum());
         }
-        stopLoadAndJudge();
-        judge("embedded quorum, its leader lives");
+        stopLoadAndVerify();
+        verify("embedded quorum, its leader lives");
     }
 
-    private Sighting awaitAMasterThatDoesNotLeadTheQuorum() throws IOException {
-        Sighting master = awaitAgreement();
+    private Observation awaitAMasterThatDoesNotLeadTheQuorum() throws IOException {
+        Observation master = awaitAgreement();
         while (cluster.leadsQuorum(cluster.node(master.master()))) {
             NodeProcess both = cluster.node(master.master());
-            assertThat(operator.order(both.uri(), "demote", both.id()).status()).isEqualTo(200);
+            assertThat(operator.command(both.uri(), "demote", both.id()).status()).isEqualTo(200);
             master = awaitAgreementAfter(master.epoch());
         }
         return master;
     }
 
-    private void killTheMaster(Sighting old) {
+    private void killTheMaster(Observation old) {
         awaitBooking(old.epoch(), Instant.now());
         // Warm: candidates have proved that they could lead at once.
         Waiting.pause(Duration.ofSeconds(2));
@@ -85,25 +85,25 @@ class CrashTakeoverIT extends ProcessTest {
         restart(victim);
     }
 
-    private void pauseTheMaster(Sighting old) {
+    private void pauseTheMaster(Observation old) {
         awaitBooking(old.epoch(), Instant.now());
         NodeProcess master = cluster.node(old.master());
         Instant paused = Instant.now();
         master.pause();
-        Sighting next = awaitMasterAfter(old.epoch());
+        Observation next = awaitMasterAfter(old.epoch());
         // Only now a booking: the paused one may have stopped within a transaction, whose lock the database keeps for
         // it.
         master.resume();
         awaitBooking(next.epoch(), paused);
         awaitAgreementAfter(old.epoch());
         Duration gap = Duration.between(paused, next.began());
-        say(
+        report(
                 "FIGURE kill -STOP of the master, session %d s: new master after %d ms",
                 SESSION.toSeconds(), gap.toMillis());
         assertThat(gap).as("a paused process refuses no connection").isGreaterThan(SESSION.dividedBy(2));
     }
 
-    private void judge(String where) {
+    private void verify(String where) {
         List<Begun> attempts = MasterAttempts.of(cluster);
         List<Long> begun = kills.stream()
                 .map(kill ->
@@ -112,7 +112,7 @@ class CrashTakeoverIT extends ProcessTest {
         List<Long> booked = kills.stream()
                 .map(kill -> Duration.between(kill.at(), kill.booked()).toMillis())
                 .toList();
-        say(
+        report(
                 "FIGURE kill -9 of the master, session %d s, %s: the first task on the new one begun after %s, done after %s",
                 SESSION.toSeconds(), where, summary(begun), summary(booked));
         assertThat(median(booked)).as("instead of the session").isLessThan(BOUND.toMillis());

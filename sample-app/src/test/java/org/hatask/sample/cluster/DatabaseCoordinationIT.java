@@ -6,7 +6,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import org.hatask.sample.cluster.MasterWatch.Sighting;
+import org.hatask.sample.cluster.MasterMonitor.Observation;
 import org.hatask.support.Proof;
 import org.hatask.support.jdbc.DatabaseKind;
 import org.hatask.support.jdbc.DatabaseServer;
@@ -47,14 +47,14 @@ class DatabaseCoordinationIT extends ProcessTest {
         }
         awaitAgreement();
         awaitBooking(0, Instant.now());
-        stopLoadAndJudge();
+        stopLoadAndVerify();
 
-        Sighting master = awaitAgreement();
+        Observation master = awaitAgreement();
         TcpProxy cable = cables.get(cluster.nodes().indexOf(cluster.node(master.master())));
         Instant cut = Instant.now();
         cable.freeze();
-        Sighting next = awaitMasterAfter(master.epoch());
-        say(
+        Observation next = awaitMasterAfter(master.epoch());
+        report(
                 "FIGURE %d nodes, master cut off from the database, session %d s: new master seen after %s",
                 size, SESSION.toSeconds(), millis(cut, next.began()));
         assertThat(next.master()).isNotEqualTo(master.master());
@@ -64,14 +64,14 @@ class DatabaseCoordinationIT extends ProcessTest {
         assertThat(watch.masters().values()).allMatch(masters -> masters.size() == 1);
     }
 
-    private void kill(Sighting old) {
+    private void kill(Observation old) {
         awaitBooking(old.epoch(), Instant.now());
         NodeProcess victim = cluster.node(old.master());
         Instant killed = Instant.now();
         victim.kill9();
-        Sighting next = awaitMasterAfter(old.epoch());
+        Observation next = awaitMasterAfter(old.epoch());
         Load.Call booked = awaitBooking(next.epoch(), killed);
-        say(
+        report(
                 "FIGURE %d nodes, kill -9 of the master, session %d s: new master seen after %s, first booking after %s",
                 cluster.nodes().size(),
                 SESSION.toSeconds(),
@@ -81,17 +81,17 @@ class DatabaseCoordinationIT extends ProcessTest {
         restart(victim);
     }
 
-    private void pause(Sighting old) {
+    private void pause(Observation old) {
         awaitBooking(old.epoch(), Instant.now());
         NodeProcess master = cluster.node(old.master());
         Instant paused = Instant.now();
         master.pause();
-        Sighting next = awaitMasterAfter(old.epoch());
+        Observation next = awaitMasterAfter(old.epoch());
         Waiting.pause(SESSION);
         Instant resumed = Instant.now();
         master.resume();
         awaitBooking(next.epoch(), resumed);
-        say(
+        report(
                 "FIGURE %d nodes, kill -STOP of the master, session %d s: new master seen after %s",
                 cluster.nodes().size(), SESSION.toSeconds(), millis(paused, next.began()));
     }

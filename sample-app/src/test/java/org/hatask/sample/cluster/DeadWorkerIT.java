@@ -111,7 +111,7 @@ class DeadWorkerIT extends ProcessTest {
         fault.run();
         awaitStart(worker);
         Duration took = Duration.between(start, Instant.now());
-        say("FIGURE %s of a worker: its task restarted after %d ms", what, took.toMillis());
+        report("FIGURE %s of a worker: its task restarted after %d ms", what, took.toMillis());
         return took;
     }
 

@@ -90,7 +90,7 @@ class DeploymentDayIT extends ProcessTest {
         assertThat(traffic.awaitTermination(PATIENCE.toSeconds(), TimeUnit.SECONDS))
                 .isTrue();
         requests.forEach(CompletableFuture::join);
-        say("%d orders; the slowest took %d ms", orders.get(), slowestOrderMillis.get());
+        report("%d orders; the slowest took %d ms", orders.get(), slowestOrderMillis.get());
         assertThat(failures).isEmpty();
         assertThatJobsFinish("export", closings * EXPORTS_PER_DEPLOYMENT);
         assertThatJobsFinish("close", closings);
@@ -176,7 +176,7 @@ class DeploymentDayIT extends ProcessTest {
             assertThat(node.awaitEnd(Duration.between(Instant.now(), signalled.plus(GRACE_PERIOD))))
                     .as("%s exits within the grace period", node.id())
                     .isTrue();
-            say("%s exited after %s", node.id(), millis(signalled, Instant.now()));
+            report("%s exited after %s", node.id(), millis(signalled, Instant.now()));
             stopped++;
         }
     }
@@ -232,7 +232,7 @@ class DeploymentDayIT extends ProcessTest {
                 .isEqualTo(LongStream.iterate(times.get(0), time -> time <= last, time -> time + periodSeconds)
                         .boxed()
                         .toList());
-        say("%s ran for %d planned times", schedule, times.size());
+        report("%s ran for %d planned times", schedule, times.size());
     }
 
     private List<Long> times(String schedule) {

@@ -23,7 +23,7 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.hatask.proof.ProofNode;
 import org.hatask.proof.ProofTasks;
-import org.hatask.sample.cluster.MasterWatch.Sighting;
+import org.hatask.sample.cluster.MasterMonitor.Observation;
 import org.hatask.sample.cluster.ProofClient.RefusedException;
 import org.hatask.sample.cluster.ProofClient.Task;
 import org.hatask.sample.cluster.ProofRuns.ScheduledRun;
@@ -112,7 +112,7 @@ class DurableTasksIT extends ProcessTest {
         frozen.resume();
         awaitNote("end endless", node -> node == frozen);
 
-        say("FIGURE a run that was frozen went on for %s beside the next one", millis(woken, Instant.now()));
+        report("FIGURE a run that was frozen went on for %s beside the next one", millis(woken, Instant.now()));
         assertThat(Duration.between(woken, Instant.now())).isLessThan(Duration.ofSeconds(5));
         assertThat(notes(next)).doesNotContain("end endless");
     }
@@ -137,7 +137,7 @@ class DurableTasksIT extends ProcessTest {
     }
 
     private void startNodes(Database database, String... properties) throws Exception {
-        say("seed %d", seed);
+        report("seed %d", seed);
         Path runs = Files.createTempDirectory("ha-runs-");
         open(() -> DeskCluster.delete(runs));
         this.runs = runs;
@@ -173,7 +173,7 @@ class DurableTasksIT extends ProcessTest {
         Map<String, Long> byState = found.values().stream()
                 .collect(Collectors.groupingBy(Task::state, TreeMap::new, Collectors.counting()));
         long attempts = found.values().stream().mapToLong(Task::attempts).sum();
-        say(
+        report(
                 "FIGURE durable tasks, %s: %d submitted in %s, all over %s later: %s in %d attempts; %d kills, %d submissions sent"
                         + " again, refused: %s",
                 store,
@@ -185,12 +185,12 @@ class DurableTasksIT extends ProcessTest {
                 kills,
                 sentAgain.get(),
                 refusals);
-        judge(acknowledged.size(), kills, found);
-        judgeSchedules();
+        verify(acknowledged.size(), kills, found);
+        verifySchedules();
     }
 
     /** Each planned time has one run, or was over when one began that made up for it. */
-    private void judgeSchedules() {
+    private void verifySchedules() {
         // The rarest may not have been due yet; and a run that begins while the files are read would look like a gap.
         Waiting.until(PATIENCE, () -> ProofRuns.in(runs).schedules().size() == 30);
         cluster.nodes().forEach(NodeProcess::kill9);
@@ -215,7 +215,7 @@ class DurableTasksIT extends ProcessTest {
                 next = Instant.ofEpochSecond((seenTo / period + 1) * period);
             }
         }
-        say("FIGURE %d schedules under kills: %d runs for %d planned times", schedules.size(), made, planned);
+        report("FIGURE %d schedules under kills: %d runs for %d planned times", schedules.size(), made, planned);
         assertThat(schedules).hasSize(30);
         assertThat(made).isGreaterThan(planned / 3);
     }
@@ -296,7 +296,7 @@ class DurableTasksIT extends ProcessTest {
             if (i == 0) { // On a slow machine all later ones may meet nodes that start, or have nothing left to do.
                 freezeInATask(node, submitters);
             }
-            say(
+            report(
                     "kill -9 of %s (%s) after %d acknowledged, %s",
                     node.id(),
                     victim,
@@ -347,7 +347,7 @@ class DurableTasksIT extends ProcessTest {
         };
     }
 
-    private Sighting lastMaster() {
+    private Observation lastMaster() {
         return watch.first().get(watch.first().lastKey());
     }
 
@@ -360,7 +360,7 @@ class DurableTasksIT extends ProcessTest {
                     .filter(id -> !over.containsKey(id))
                     .toList();
             for (int from = 0; from < open.size(); from += FIND_AT_ONCE) {
-                look(open.subList(from, Math.min(open.size(), from + FIND_AT_ONCE)), over, laidAside);
+                collectFinished(open.subList(from, Math.min(open.size(), from + FIND_AT_ONCE)), over, laidAside);
             }
             if (over.size() < acknowledged.size()) {
                 Waiting.pause(Duration.ofMillis(500));
@@ -368,7 +368,7 @@ class DurableTasksIT extends ProcessTest {
             return over.size() == acknowledged.size();
         });
         if (!laidAside.isEmpty()) {
-            say("laid aside after two deaths, and retried: %s", laidAside);
+            report("laid aside after two deaths, and retried: %s", laidAside);
         }
         assertThat(acknowledged.values().stream().filter(id -> !over.containsKey(id)))
                 .as("tasks that are not over " + TASKS_END + " later")
@@ -376,7 +376,7 @@ class DurableTasksIT extends ProcessTest {
         return over;
     }
 
-    private void look(List<String> ids, Map<String, Task> over, List<String> laidAside) {
+    private void collectFinished(List<String> ids, Map<String, Task> over, List<String> laidAside) {
         NodeProcess node = cluster.nodes().get(0);
         try {
             for (Task task : client.find(node, ids).values()) {
@@ -388,7 +388,7 @@ class DurableTasksIT extends ProcessTest {
                 }
             }
         } catch (IOException | RefusedException e) {
-            say("%s cannot say what became of tasks: %s", node.id(), e);
+            report("%s cannot say what became of tasks: %s", node.id(), e);
         }
     }
 
@@ -397,7 +397,7 @@ class DurableTasksIT extends ProcessTest {
         return task.state().equals("FAILED") && String.valueOf(task.error()).contains("died or was cut off");
     }
 
-    private void judge(int tasks, int kills, Map<String, Task> found) {
+    private void verify(int tasks, int kills, Map<String, Task> found) {
         ProofRuns all = ProofRuns.in(runs);
         List<String> wrong = new ArrayList<>();
         int interrupted = 0;
@@ -419,7 +419,7 @@ class DurableTasksIT extends ProcessTest {
             unwritten += once && !succeeded && ended == 1 ? 1 : 0;
             repeated += !once && task.attempts() > ProofTasks.attemptsOf(number) ? 1 : 0;
         }
-        say(
+        report(
                 "%d tasks were lost in the middle with their nodes and %d after their end, %d were begun anew",
                 interrupted, unwritten, repeated);
         assertThat(wrong).isEmpty();

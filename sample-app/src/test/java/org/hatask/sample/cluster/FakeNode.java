@@ -41,7 +41,7 @@ final class FakeNode implements AutoCloseable {
         return this;
     }
 
-    FakeNode sayingOfTheCluster(String json) {
+    FakeNode reportingStatus(String json) {
         ha = json;
         return this;
     }

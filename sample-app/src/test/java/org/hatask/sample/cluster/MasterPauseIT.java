@@ -7,7 +7,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import org.hatask.sample.cluster.MasterAttempts.Begun;
-import org.hatask.sample.cluster.MasterWatch.Sighting;
+import org.hatask.sample.cluster.MasterMonitor.Observation;
 import org.hatask.support.Proof;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -31,13 +31,13 @@ class MasterPauseIT extends ProcessTest {
         List<Pause> pauses = new ArrayList<>();
 
         for (int round = 1; round <= ROUNDS; round++) {
-            Sighting master = awaitAgreement();
+            Observation master = awaitAgreement();
             awaitBooking(master.epoch(), Instant.now());
             pauses.add(pause(master, round));
         }
         awaitAgreement();
         awaitBooking(0, Instant.now());
-        stopLoadAndJudge();
+        stopLoadAndVerify();
 
         List<Begun> begun = MasterAttempts.of(cluster);
         assertThat(begun).as("attempts in the logs").hasSizeGreaterThan(ROUNDS * 5);
@@ -47,20 +47,20 @@ class MasterPauseIT extends ProcessTest {
                             + pause.resumed() + " or after a newer epoch began")
                     .isEmpty();
         }
-        say(
+        report(
                 "FIGURE %d pauses of %s: no attempt of an old epoch among %d",
                 ROUNDS, SESSION.multipliedBy(2), begun.size());
     }
 
-    private Pause pause(Sighting master, int round) {
+    private Pause pause(Observation master, int round) {
         NodeProcess process = cluster.node(master.master());
         process.pause();
         Instant paused = Instant.now();
         Waiting.pause(SESSION.multipliedBy(2));
-        Sighting next = awaitMasterAfter(master.epoch());
+        Observation next = awaitMasterAfter(master.epoch());
         Instant resumed = Instant.now();
         process.resume();
-        say(
+        report(
                 "round %d: %s paused in epoch %d, %s seen as master after %s",
                 round, master.master(), master.epoch(), next.master(), millis(paused, next.at()));
         awaitBooking(next.epoch(), resumed);
@@ -89,7 +89,7 @@ class MasterPauseIT extends ProcessTest {
         Instant sent = load.sent().get(attempt.reference());
         boolean before = sent != null && sent.isBefore(pause.paused());
         if (before) {
-            say("admitted before the pause and held up by it: %s", attempt);
+            report("admitted before the pause and held up by it: %s", attempt);
         }
         return before;
     }

@@ -8,8 +8,8 @@ import java.math.BigDecimal;
 import java.time.Duration;
 import java.time.Instant;
 import org.hatask.sample.booking.TradeOrder;
-import org.hatask.sample.cluster.DeskClient.Answer;
-import org.hatask.sample.cluster.MasterWatch.Sighting;
+import org.hatask.sample.cluster.DeskClient.Response;
+import org.hatask.sample.cluster.MasterMonitor.Observation;
 import org.hatask.support.Proof;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -25,7 +25,7 @@ class OperatedTopologiesIT extends ProcessTest {
     private final DeskClient client = new DeskClient(Duration.ofSeconds(40));
     private int orders;
 
-    private Answer book(String node) throws IOException {
+    private Response book(String node) throws IOException {
         String reference = "by-hand-" + ++orders;
         return client.book(
                 cluster.node(node).uri(),
@@ -38,26 +38,26 @@ class OperatedTopologiesIT extends ProcessTest {
     }
 
     /** The trades were booked by hand, so that only calls, confirmations and masters are to be judged. */
-    private void judge() {
+    private void verify() {
         load.close();
         assertThat(load.calls()).filteredOn(Load.Call::failed).isEmpty();
         Verdict verdict = new Verdict();
-        ConfirmationAudit.whenDone(cluster.database(), PATIENCE).judge(verdict);
-        assertThat(verdict.broken()).isEmpty();
+        ConfirmationAudit.whenDone(cluster.database(), PATIENCE).verify(verdict);
+        assertThat(verdict.failures()).isEmpty();
         assertThat(watch.masters().values())
                 .as("one master per epoch: %s", watch.masters())
                 .allSatisfy(masters -> assertThat(masters).hasSize(1));
     }
 
-    private void assertNobodyTakesOver(Sighting dead) {
+    private void assertNobodyTakesOver(Observation dead) {
         Waiting.pause(SESSION.multipliedBy(2));
         assertThat(watch.after(dead.epoch())).as("no automatic failover, ever").isEmpty();
     }
 
     /** Asks until the killed one is missed, and returns the last answer. */
-    private Answer awaitRefusal(String node) throws IOException {
+    private Response awaitRefusal(String node) throws IOException {
         long end = System.nanoTime() + PATIENCE.toNanos();
-        Answer answer = book(node);
+        Response answer = book(node);
         while (answer.status() != 503 && System.nanoTime() - end < 0) {
             answer = book(node);
         }
@@ -67,15 +67,15 @@ class OperatedTopologiesIT extends ProcessTest {
     @Test
     void withADeadPrimaryCallsFailAtOnceUntilItIsBackOrABackupIsPromoted() throws IOException {
         startCluster(SESSION, "--ha.topology=primary-backup", OPERATOR);
-        Sighting primary = awaitAgreement();
+        Observation primary = awaitAgreement();
         String backup = other(primary.master());
-        Answer priced = client.price(cluster.node(backup).uri(), "OPT-0001");
+        Response priced = client.price(cluster.node(backup).uri(), "OPT-0001");
         assertThat(priced.body().path("node").asText()).isEqualTo(primary.master());
         assertThat(book(backup).status()).isEqualTo(200);
 
         Instant killed = Instant.now();
         cluster.node(primary.master()).kill9();
-        Answer refused = awaitRefusal(backup);
+        Response refused = awaitRefusal(backup);
         Instant failed = Instant.now();
         assertThat(refused.body().toString())
                 .contains("The appointed master " + primary.master())
@@ -87,18 +87,18 @@ class OperatedTopologiesIT extends ProcessTest {
 
         cluster.node(primary.master()).start();
         cluster.node(primary.master()).awaitReady(PATIENCE);
-        Sighting again = awaitAgreementAfter(primary.epoch());
+        Observation again = awaitAgreementAfter(primary.epoch());
         assertThat(again.master()).isEqualTo(primary.master());
         assertThat(book(backup).status()).isEqualTo(200);
 
         cluster.node(primary.master()).kill9();
         Instant promoted = Instant.now();
-        Answer answer = client.order(cluster.node(backup).uri(), "promote", backup);
+        Response answer = client.command(cluster.node(backup).uri(), "promote", backup);
         assertThat(answer.status()).as(answer.body().toString()).isEqualTo(200);
         Instant done = Instant.now();
-        Answer booked = book(backup);
+        Response booked = book(backup);
         assertThat(booked.body().path("node").asText()).isEqualTo(backup);
-        say(
+        report(
                 "FIGURE primary-backup, session %d s: clear error %s after kill -9 and within %d ms later on; promotion right"
                         + " after kill -9 done after %s, first booking after %s",
                 SESSION.toSeconds(),
@@ -106,13 +106,13 @@ class OperatedTopologiesIT extends ProcessTest {
                 clear.toMillis(),
                 millis(promoted, done),
                 millis(promoted, Instant.now()));
-        judge();
+        verify();
     }
 
     @Test
     void aColdStandbyStartsItsBusinessWhenItIsPromoted() throws IOException {
         startCluster(SESSION, "--ha.topology=primary-backup", "--ha.standby=cold", OPERATOR);
-        Sighting primary = awaitAgreement();
+        Observation primary = awaitAgreement();
         String backup = other(primary.master());
         assertThat(Waiting.until(PATIENCE, () -> standby(primary.master()).equals("ACTIVE 2 of 2")))
                 .as(standby(primary.master()))
@@ -121,20 +121,20 @@ class OperatedTopologiesIT extends ProcessTest {
         assertThat(book(backup).body().path("node").asText()).isEqualTo(primary.master());
 
         cluster.node(primary.master()).kill9();
-        Answer refused = awaitRefusal(backup);
+        Response refused = awaitRefusal(backup);
         assertThat(refused.body().toString()).contains("The appointed master " + primary.master());
         Instant promoted = Instant.now();
-        Answer answer = client.order(cluster.node(backup).uri(), "promote", backup);
+        Response answer = client.command(cluster.node(backup).uri(), "promote", backup);
         assertThat(answer.status()).as(answer.body().toString()).isEqualTo(200);
         Instant done = Instant.now();
-        Answer booked = book(backup);
+        Response booked = book(backup);
 
         assertThat(booked.body().path("node").asText()).isEqualTo(backup);
         await().untilAsserted(() -> assertThat(standby(backup)).isEqualTo("ACTIVE 2 of 2"));
-        say(
+        report(
                 "FIGURE cold standby: promotion done after %s, first booking after %s",
                 millis(promoted, done), millis(promoted, Instant.now()));
-        judge();
+        verify();
     }
 
     private String standby(String node) {
@@ -149,27 +149,27 @@ class OperatedTopologiesIT extends ProcessTest {
     @Test
     void withADeadMasterTheSlavesGoOnUntouched() throws IOException {
         startCluster(SESSION, "--ha.topology=master-slave", OPERATOR);
-        Sighting master = awaitAgreement();
+        Observation master = awaitAgreement();
         String slave = other(master.master());
         load.pricing(6, Duration.ofMillis(100));
         awaitValuations(50);
         assertThat(book(slave).status()).isEqualTo(200);
 
         cluster.node(master.master()).kill9();
-        Answer refused = awaitRefusal(slave);
+        Response refused = awaitRefusal(slave);
         assertThat(refused.body().toString()).contains("The appointed master " + master.master());
         assertNobodyTakesOver(master);
         awaitValuations(100);
-        Answer report = client.report(cluster.node(slave).uri());
+        Response report = client.report(cluster.node(slave).uri());
         assertThat(report.status()).isEqualTo(200);
         assertThat(report.body().path("node").asText()).isNotEqualTo(master.master());
 
         Instant promoted = Instant.now();
-        Answer answer = client.order(cluster.node(slave).uri(), "promote", slave);
+        Response answer = client.command(cluster.node(slave).uri(), "promote", slave);
         assertThat(answer.status()).as(answer.body().toString()).isEqualTo(200);
-        Answer booked = book(slave);
+        Response booked = book(slave);
         assertThat(booked.body().path("node").asText()).isEqualTo(slave);
-        say("FIGURE master-slave: promotion of a slave and first booking after %s", millis(promoted, Instant.now()));
-        judge();
+        report("FIGURE master-slave: promotion of a slave and first booking after %s", millis(promoted, Instant.now()));
+        verify();
     }
 }

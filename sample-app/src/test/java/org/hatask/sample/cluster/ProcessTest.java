@@ -21,7 +21,7 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.hatask.sample.PricingDeskApplication;
-import org.hatask.sample.cluster.MasterWatch.Sighting;
+import org.hatask.sample.cluster.MasterMonitor.Observation;
 import org.hatask.sample.pricing.Contracts;
 import org.hatask.sample.pricing.OptionContract;
 import org.hatask.support.console.Browser;
@@ -50,7 +50,7 @@ abstract class ProcessTest {
 
     ZooKeeperProcess zooKeeper;
     DeskCluster cluster;
-    MasterWatch watch;
+    MasterMonitor watch;
     Rotation rotation;
     Load load;
 
@@ -182,11 +182,11 @@ abstract class ProcessTest {
         // Nobody looks at how they end, and in order that takes up to 20 s.
         open(() -> cluster.nodes().forEach(NodeProcess::close));
         cluster.start();
-        watch = open(new MasterWatch(
+        watch = open(new MasterMonitor(
                 cluster.targets(),
                 // A report is dear, and its history has the masters between two of them.
                 Duration.ofMillis(500),
-                seen -> say("%s is master of epoch %d, seen by %s", seen.master(), seen.epoch(), seen.seenBy())));
+                seen -> report("%s is master of epoch %d, seen by %s", seen.master(), seen.epoch(), seen.seenBy())));
         rotation = open(new Rotation(cluster.targets()));
         load = open(new Load(
                 rotation,
@@ -196,12 +196,12 @@ abstract class ProcessTest {
 
     /** The callers leave it the processors until it listens, which is just before it joins. */
     void restart(NodeProcess node) {
-        load.rest(Duration.ofMillis(400));
+        load.extraDelay(Duration.ofMillis(400));
         node.start();
         node.await("listened", PATIENCE, () -> listens(node));
-        load.rest(Duration.ZERO);
+        load.extraDelay(Duration.ZERO);
         node.awaitReady(PATIENCE);
-        node.await("was in rotation", PATIENCE, () -> rotation.isIn(node.id()));
+        node.await("was in rotation", PATIENCE, () -> rotation.contains(node.id()));
     }
 
     private static boolean listens(NodeProcess node) {
@@ -221,17 +221,17 @@ abstract class ProcessTest {
         opened.clear();
     }
 
-    Sighting awaitAgreement() {
+    Observation awaitAgreement() {
         return awaitAgreementAfter(0);
     }
 
-    Sighting awaitAgreementAfter(long epoch) {
+    Observation awaitAgreementAfter(long epoch) {
         return watch.awaitAgreement(ids(), epoch, PATIENCE)
                 .orElseThrow(() -> new AssertionError(
                         "the nodes agree on no master after epoch " + epoch + "; seen so far: " + watch.first()));
     }
 
-    Sighting awaitMasterAfter(long epoch) {
+    Observation awaitMasterAfter(long epoch) {
         assertThat(Waiting.until(PATIENCE, () -> watch.after(epoch).isPresent()))
                 .as("there is a master after epoch " + epoch)
                 .isTrue();
@@ -264,15 +264,15 @@ abstract class ProcessTest {
      * Stops the callers and checks what must hold of every run: no failed call, a clean book, all of it
      * confirmed, one master per epoch.
      */
-    TradeAudit stopLoadAndJudge() {
+    TradeAudit stopLoadAndVerify() {
         load.close();
         TradeAudit audit = TradeAudit.of(cluster.database());
         audit.writers().keySet().forEach(epoch -> awaitMasterAfter(epoch - 1));
         Verdict verdict = new Verdict();
-        audit.judge(load.acknowledged(), load.sent().keySet(), verdict);
-        ConfirmationAudit.whenDone(cluster.database(), PATIENCE).judge(verdict);
+        audit.verify(load.acknowledged(), load.sent().keySet(), verdict);
+        ConfirmationAudit.whenDone(cluster.database(), PATIENCE).verify(verdict);
         List<Load.Call> failed = load.calls().stream().filter(Load.Call::failed).toList();
-        say(
+        report(
                 "%d calls, %d failed, %d sent again; bookings refused at first: %s",
                 load.calls().size(),
                 failed.size(),
@@ -287,7 +287,7 @@ abstract class ProcessTest {
                         writers.equals(watch.masters().get(epoch)),
                         "only the master wrote in epoch " + epoch,
                         writers.toString()));
-        assertThat(verdict.broken()).isEmpty();
+        assertThat(verdict.failures()).isEmpty();
         return audit;
     }
 
@@ -295,7 +295,7 @@ abstract class ProcessTest {
         return cluster.nodes().stream().map(NodeProcess::id).collect(Collectors.toCollection(TreeSet::new));
     }
 
-    void say(String format, Object... values) {
+    void report(String format, Object... values) {
         System.out.println("    " + getClass().getSimpleName() + ": " + String.format(Locale.ROOT, format, values));
     }
 

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
 import java.time.Instant;
-import org.hatask.sample.cluster.MasterWatch.Sighting;
+import org.hatask.sample.cluster.MasterMonitor.Observation;
 import org.hatask.support.Proof;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -16,7 +16,7 @@ class RollingRestartIT extends ProcessTest {
     @Test
     void noCallFailsAndEveryStoppedMasterIsOneChangeOfMaster() {
         startCluster(Duration.ofSeconds(6));
-        Sighting begin = awaitAgreement();
+        Observation begin = awaitAgreement();
         load.pricing(5, Duration.ofMillis(30)).booking(3, Duration.ofMillis(30));
         awaitBooking(begin.epoch(), Instant.now());
         long expected = begin.epoch();
@@ -35,15 +35,15 @@ class RollingRestartIT extends ProcessTest {
             }
             restart(node);
             awaitBooking(expected, Instant.now());
-            say(
+            report(
                     "%s %sended within %s and was back %s later",
                     id, wasMaster ? "was master, " : "", millis(asked, ended), millis(ended, Instant.now()));
         }
-        Sighting end = awaitAgreement();
+        Observation end = awaitAgreement();
         awaitValuations(100);
-        stopLoadAndJudge();
+        stopLoadAndVerify();
 
-        say("FIGURE rolling restart: epochs %d to %d, no call failed", begin.epoch(), end.epoch());
+        report("FIGURE rolling restart: epochs %d to %d, no call failed", begin.epoch(), end.epoch());
         assertThat(end.epoch()).as("changes of master").isEqualTo(expected);
     }
 }

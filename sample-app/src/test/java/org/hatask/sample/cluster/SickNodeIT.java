@@ -69,13 +69,13 @@ class SickNodeIT extends ProcessTest {
             }
         }
         List<Call> failed = callers.calls().stream().filter(Call::failed).toList();
-        say("%d calls, %d failed", callers.calls().size(), failed.size());
+        report("%d calls, %d failed", callers.calls().size(), failed.size());
         assertThat(failed).isEmpty();
     }
 
     private void slowed() throws IOException {
         Instant start = Instant.now();
-        client.makeSick(sick.uri(), "delay?time=2s");
+        client.injectFault(sick.uri(), "delay?time=2s");
         await("both judges know", judges, status -> status.equals("SICK"));
         Instant known = Instant.now();
         Waiting.pause(Duration.ofMillis(1500));
@@ -88,9 +88,9 @@ class SickNodeIT extends ProcessTest {
                 .max(Comparator.naturalOrder())
                 .orElse(start);
         Instant healed = Instant.now();
-        client.heal(sick.uri());
+        client.clearFault(sick.uri());
         Instant share = awaitShare("after the slowness");
-        say(
+        report(
                 "FIGURE slowed to 2 s, window 4 s: left out after %s, last task went there after %s, %d calls took longer"
                         + " than 1 s, share again %s after healing",
                 millis(start, known), millis(start, last), suffered, millis(healed, share));
@@ -99,7 +99,7 @@ class SickNodeIT extends ProcessTest {
     /** An exception tells of the task and not of the node, so the node stays, and every call that meets it goes elsewhere. */
     private void failing() throws IOException {
         Instant start = Instant.now();
-        client.makeSick(sick.uri(), "failure");
+        client.injectFault(sick.uri(), "failure");
         Waiting.pause(Duration.ofSeconds(3));
         Instant healed = Instant.now();
         List<Call> calls = between(start, healed);
@@ -107,9 +107,9 @@ class SickNodeIT extends ProcessTest {
         for (Target judge : judges) {
             assertThat(status(judge)).isEqualTo("UP");
         }
-        client.heal(sick.uri());
+        client.clearFault(sick.uri());
         Instant share = awaitShare("after the failures");
-        say(
+        report(
                 "FIGURE made to throw for 3 s: %d calls, none failed, longest %d ms, share again %s after healing",
                 calls.size(), longest(calls), millis(healed, share));
     }
@@ -137,7 +137,7 @@ class SickNodeIT extends ProcessTest {
                 .filter(call -> call.end().isAfter(start) && call.start().isBefore(resumed))
                 .filter(call -> call.duration().compareTo(SLOW) > 0)
                 .toList();
-        say(
+        report(
                 "FIGURE kill -STOP, %d callers: throughput of the others above 80 %% for good %s after the stop, %d calls took"
                         + " longer than 1 s, longest %d ms, none failed, share again %s after kill -CONT",
                 CALLERS, millis(start, caught), met.size(), longest(met), millis(resumed, share));

@@ -15,25 +15,25 @@ class TradeAuditTest {
     void cleanBookIsKept() {
         TradeAudit audit = new TradeAudit(List.of(row(1, "a", 1, "n1"), row(2, "b", 1, "n1"), row(3, "c", 2, "n2")));
         Verdict verdict = new Verdict();
-        audit.judge(Map.of("a", 1L, "c", 3L), Set.of("a", "b", "c", "d"), verdict);
-        assertThat(verdict.broken()).isEmpty();
-        assertThat(verdict.allKept()).isTrue();
+        audit.verify(Map.of("a", 1L, "c", 3L), Set.of("a", "b", "c", "d"), verdict);
+        assertThat(verdict.failures()).isEmpty();
+        assertThat(verdict.passed()).isTrue();
         assertThat(audit.writers()).containsEntry(1L, Set.of("n1")).containsEntry(2L, Set.of("n2"));
     }
 
     @Test
     void missingAndRepeatedNumbersAreFound() {
-        assertThat(new TradeAudit(List.of(row(2, "a", 1, "n1"))).numbersOutOfLine())
+        assertThat(new TradeAudit(List.of(row(2, "a", 1, "n1"))).numbersOutOfSequence())
                 .containsExactly("A/2");
-        assertThat(new TradeAudit(List.of(row(1, "a", 1, "n1"), row(3, "b", 1, "n1"))).numbersOutOfLine())
+        assertThat(new TradeAudit(List.of(row(1, "a", 1, "n1"), row(3, "b", 1, "n1"))).numbersOutOfSequence())
                 .containsExactly("A/3");
-        assertThat(new TradeAudit(List.of(row(1, "a", 1, "n1"), row(1, "b", 1, "n1"))).numbersOutOfLine())
+        assertThat(new TradeAudit(List.of(row(1, "a", 1, "n1"), row(1, "b", 1, "n1"))).numbersOutOfSequence())
                 .containsExactly("A/1");
     }
 
     @Test
     void doubledTradeIsFound() {
-        assertThat(new TradeAudit(List.of(row(1, "a", 1, "n1"), row(2, "a", 1, "n1"))).doubled())
+        assertThat(new TradeAudit(List.of(row(1, "a", 1, "n1"), row(2, "a", 1, "n1"))).duplicates())
                 .containsExactly("a");
     }
 
@@ -54,7 +54,7 @@ class TradeAuditTest {
     void eachAccountCountsForItself() {
         TradeAudit audit = new TradeAudit(
                 List.of(row(1, "a", 2, "n2"), new Row("B", 1, "b", 1, "n1", Instant.EPOCH), row(2, "c", 2, "n2")));
-        assertThat(audit.numbersOutOfLine()).isEmpty();
+        assertThat(audit.numbersOutOfSequence()).isEmpty();
         assertThat(audit.epochsOutOfOrder()).isEmpty();
     }
 
@@ -67,8 +67,8 @@ class TradeAuditTest {
     @Test
     void tradeThatNobodySentBreaksThePromise() {
         Verdict verdict = new Verdict();
-        new TradeAudit(List.of(row(1, "x", 1, "n1"))).judge(Map.of(), Set.of(), verdict);
-        assertThat(verdict.broken()).singleElement().asString().contains("nobody sent");
+        new TradeAudit(List.of(row(1, "x", 1, "n1"))).verify(Map.of(), Set.of(), verdict);
+        assertThat(verdict.failures()).singleElement().asString().contains("nobody sent");
     }
 
     private static Row row(long number, String reference, long epoch, String node) {

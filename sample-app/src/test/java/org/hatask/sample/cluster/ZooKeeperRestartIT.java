@@ -9,8 +9,8 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import org.hatask.sample.booking.TradeOrder;
-import org.hatask.sample.cluster.DeskClient.Answer;
-import org.hatask.sample.cluster.MasterWatch.Sighting;
+import org.hatask.sample.cluster.DeskClient.Response;
+import org.hatask.sample.cluster.MasterMonitor.Observation;
 import org.hatask.sample.cluster.Rotation.Target;
 import org.hatask.sample.pricing.Contracts;
 import org.hatask.support.Proof;
@@ -38,7 +38,7 @@ class ZooKeeperRestartIT extends ProcessTest {
     @Test
     void onlyTasksForTheMasterMissZooKeeperAndAllHealsWhenItIsBackEvenEmpty() throws Exception {
         startCluster(SESSION, "--ha.election.wait=" + ELECTION_WAIT.toMillis() + "ms");
-        Sighting old = awaitAgreement();
+        Observation old = awaitAgreement();
         load.pricing(8, Duration.ofMillis(150)).booking(3, Duration.ofMillis(100));
         awaitBooking(old.epoch(), Instant.now());
         awaitValuations(100);
@@ -65,7 +65,7 @@ class ZooKeeperRestartIT extends ProcessTest {
         List<Load.Call> valued = valuations(gone, Instant.now());
         Instant returned = Instant.now();
         zooKeeper.startAndAwait();
-        Sighting after = healed(old, returned, "with its data");
+        Observation after = healed(old, returned, "with its data");
 
         assertThat(valued).as("valuations while ZooKeeper was away").hasSizeGreaterThan(50);
         assertThat(valued).noneMatch(Load.Call::failed);
@@ -73,7 +73,7 @@ class ZooKeeperRestartIT extends ProcessTest {
                 .as("valuations on the dead node, sent after its death was known")
                 .noneMatch(
                         call -> call.ranOn().equals(victim.id()) && call.start().isAfter(avoided));
-        say(
+        report(
                 "FIGURE ZooKeeper away for %s: %d valuations and %d reports meanwhile, none failed; the slowest after a node"
                         + " had been killed took %d ms",
                 millis(gone, returned), valued.size(), reports, slowest(valued, killed));
@@ -84,10 +84,10 @@ class ZooKeeperRestartIT extends ProcessTest {
         Waiting.pause(SHORT_OUTAGE);
         Instant empty = Instant.now();
         zooKeeper.startAndAwait();
-        Sighting last = healed(after, empty, "empty");
+        Observation last = healed(after, empty, "empty");
         assertThat(last.epoch()).as("epochs go on").isGreaterThan(after.epoch());
 
-        TradeAudit audit = stopLoadAndJudge();
+        TradeAudit audit = stopLoadAndVerify();
         assertThat(audit.rows())
                 .as("trades after the master's lease had run out and before ZooKeeper was back")
                 .noneMatch(row -> isBetween(row.bookedAt(), gone.plus(SESSION), restarted)
@@ -106,10 +106,10 @@ class ZooKeeperRestartIT extends ProcessTest {
         TradeOrder order =
                 new TradeOrder("without-zookeeper", contracts.all().get(0).id(), 1, BigDecimal.TEN);
         Instant sent = Instant.now();
-        Answer answer = client.book(node.uri(), "ACC-1", order);
+        Response answer = client.book(node.uri(), "ACC-1", order);
         Duration waited = Duration.between(sent, Instant.now());
         String detail = answer.body().path("detail").asText();
-        say("a booking without ZooKeeper was answered after %d ms: %s", waited.toMillis(), detail);
+        report("a booking without ZooKeeper was answered after %d ms: %s", waited.toMillis(), detail);
         assertThat(answer.status()).as(detail).isEqualTo(503);
         assertThat(detail).contains("was not executed").containsIgnoringCase("master");
         assertThat(waited).isGreaterThanOrEqualTo(ELECTION_WAIT);
@@ -117,12 +117,12 @@ class ZooKeeperRestartIT extends ProcessTest {
 
     /** Tasks for the workers; says how many, and that none failed. */
     private int reportsUntil(Instant end, Target node) throws IOException {
-        List<Answer> answers = new ArrayList<>();
+        List<Response> answers = new ArrayList<>();
         do {
             answers.add(client.report(node.uri()));
             Waiting.pause(Duration.ofMillis(200));
         } while (Instant.now().isBefore(end));
-        assertThat(answers).allMatch(Answer::isOk);
+        assertThat(answers).allMatch(Response::isOk);
         return answers.size();
     }
 
@@ -142,15 +142,15 @@ class ZooKeeperRestartIT extends ProcessTest {
     }
 
     /** Nothing but ZooKeeper was started. */
-    private Sighting healed(Sighting before, Instant returned, String how) {
+    private Observation healed(Observation before, Instant returned, String how) {
         Load.Call booked = awaitBooking(before.epoch(), Instant.now());
-        Sighting after = awaitAgreement();
+        Observation after = awaitAgreement();
         assertThat(Waiting.until(PATIENCE, () -> cluster.nodes().stream().allMatch(NodeProcess::isReady)))
                 .as("every node is ready again")
                 .isTrue();
         Instant ready = Instant.now();
         awaitValuations(100);
-        say(
+        report(
                 "FIGURE ZooKeeper back %s: first booking %s after its start, all ready %s after it, master %s of epoch %d",
                 how, millis(returned, booked.end()), millis(returned, ready), after.master(), after.epoch());
         return after;

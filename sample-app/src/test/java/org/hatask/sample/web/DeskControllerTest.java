@@ -19,7 +19,7 @@ import org.hatask.NoNodeAvailableException;
 import org.hatask.RemoteTaskException;
 import org.hatask.TaskOutcomeUnknownException;
 import org.hatask.sample.booking.BookingService;
-import org.hatask.sample.booking.ReferenceTakenException;
+import org.hatask.sample.booking.DuplicateReferenceException;
 import org.hatask.sample.booking.Settlement;
 import org.hatask.sample.booking.Trade;
 import org.hatask.sample.pricing.Contracts;
@@ -129,7 +129,7 @@ class DeskControllerTest {
 
     @Test
     void takenReferenceIsAConflict() throws Exception {
-        given(booking.book(eq("ACC-1"), any())).willThrow(new ReferenceTakenException("taken"));
+        given(booking.book(eq("ACC-1"), any())).willThrow(new DuplicateReferenceException("taken"));
         mvc.perform(post("/accounts/ACC-1/trades")
                         .contentType(MediaType.APPLICATION_JSON)
                         .content(ORDER))

@@ -31,7 +31,7 @@ class FaultControllerTest {
             mvc.perform(post("/faults/price/delay?time=2s")).andExpect(status().isNoContent());
             verify(faults).delay(Duration.ofSeconds(2));
             mvc.perform(delete("/faults/price")).andExpect(status().isNoContent());
-            verify(faults).heal();
+            verify(faults).clear();
         }
     }
 

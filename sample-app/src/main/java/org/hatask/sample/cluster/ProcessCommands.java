@@ -11,42 +11,42 @@ import java.util.Set;
  * Does to a process of a cluster what {@code sample-app/cluster kill n2} asks for in another terminal, and says when one has ended. The
  * order comes as a file that is gone once it is carried out. Used by one thread.
  */
-final class Orders {
+final class ProcessCommands {
 
     private final DeskCluster cluster;
     private final PrintStream out;
-    private final Path order;
+    private final Path commandFile;
     private final Set<ChildProcess> alive;
 
-    Orders(DeskCluster cluster, PrintStream out) {
+    ProcessCommands(DeskCluster cluster, PrintStream out) {
         this.cluster = cluster;
         this.out = out;
-        this.order = cluster.directory().resolve("order");
+        this.commandFile = cluster.directory().resolve("order");
         this.alive = new HashSet<>(cluster.processes());
     }
 
-    void look() throws IOException {
-        if (Files.exists(order)) {
-            String[] words = Files.readString(order).strip().split(" ");
+    void poll() throws IOException {
+        if (Files.exists(commandFile)) {
+            String[] words = Files.readString(commandFile).strip().split(" ");
             for (ChildProcess process : cluster.processes()) {
                 if (process.name().equals(words[1])) {
-                    say(String.join(" ", words));
-                    carryOut(words[0], process);
+                    print(String.join(" ", words));
+                    execute(words[0], process);
                 }
             }
-            Files.delete(order);
+            Files.delete(commandFile);
         }
         for (ChildProcess process : cluster.processes()) {
             if (process.isAlive()) {
                 alive.add(process);
             } else if (alive.remove(process) && !AtExit.isEnding()) {
-                say(process.name() + " has ended with status " + process.exitStatus()
+                print(process.name() + " has ended with status " + process.exitStatus()
                         + ". To start it again: sample-app/cluster start " + process.name());
             }
         }
     }
 
-    private static void carryOut(String action, ChildProcess process) {
+    private static void execute(String action, ChildProcess process) {
         switch (action) {
             case "kill" -> process.kill9();
             case "pause" -> process.pause();
@@ -64,7 +64,7 @@ final class Orders {
         }
     }
 
-    private void say(String what) {
+    private void print(String what) {
         out.println("==== " + what);
     }
 }

@@ -7,7 +7,7 @@ import org.hatask.StaleEpochException;
 import org.hatask.TaskOutcomeUnknownException;
 import org.hatask.TaskRejectedException;
 import org.hatask.internal.jdbc.fence.FenceBlockedException;
-import org.hatask.sample.booking.ReferenceTakenException;
+import org.hatask.sample.booking.DuplicateReferenceException;
 import org.springframework.http.HttpHeaders;
 import org.springframework.http.HttpStatus;
 import org.springframework.http.ProblemDetail;
@@ -17,7 +17,7 @@ import org.springframework.web.bind.annotation.RestControllerAdvice;
 
 /** What went wrong, in the words of HTTP: 503 when nothing was done, 504 when nobody knows. */
 @RestControllerAdvice
-class DeskErrors {
+class DeskExceptionHandler {
 
     @ExceptionHandler({
         NoMasterException.class,
@@ -26,7 +26,7 @@ class DeskErrors {
         StaleEpochException.class,
         FenceBlockedException.class
     })
-    ResponseEntity<ProblemDetail> nothingWasDone(RuntimeException e) {
+    ResponseEntity<ProblemDetail> notExecuted(RuntimeException e) {
         return ResponseEntity.status(HttpStatus.SERVICE_UNAVAILABLE)
                 .header(HttpHeaders.RETRY_AFTER, "1")
                 .body(problem(HttpStatus.SERVICE_UNAVAILABLE, "Nobody can do this now", e));
@@ -41,7 +41,7 @@ class DeskErrors {
     }
 
     @ExceptionHandler
-    ProblemDetail failedElsewhere(RemoteTaskException e) {
+    ProblemDetail remoteFailure(RemoteTaskException e) {
         ProblemDetail problem = problem(HttpStatus.INTERNAL_SERVER_ERROR, "The task failed", e);
         problem.setProperty("node", e.nodeId());
         problem.setProperty("exception", e.typeName());
@@ -49,7 +49,7 @@ class DeskErrors {
     }
 
     @ExceptionHandler
-    ProblemDetail referenceTaken(ReferenceTakenException e) {
+    ProblemDetail duplicateReference(DuplicateReferenceException e) {
         return problem(HttpStatus.CONFLICT, "Reference taken", e);
     }
 

@@ -17,14 +17,14 @@ import java.util.function.Consumer;
 import org.hatask.sample.cluster.Rotation.Target;
 
 /** Asks every node again and again who is master, and remembers who was ever named for which epoch. Thread-safe. */
-final class MasterWatch implements AutoCloseable {
+final class MasterMonitor implements AutoCloseable {
 
     /**
      * Who was named master of an epoch, and when and by whom first.
      *
      * @param since when the master says that it began
      */
-    record Sighting(long epoch, String master, Optional<Instant> since, Instant at, String seenBy) {
+    record Observation(long epoch, String master, Optional<Instant> since, Instant at, String seenBy) {
 
         /** Without the time until somebody looked, where the master says it. */
         Instant began() {
@@ -32,24 +32,24 @@ final class MasterWatch implements AutoCloseable {
         }
     }
 
-    private record View(Instant asked, Instant at, Optional<Sighting> master, JsonNode body) {}
+    private record View(Instant asked, Instant at, Optional<Observation> master, JsonNode body) {}
 
-    private static final Duration SECOND_LOOK = Duration.ofMillis(100);
+    private static final Duration RECHECK_DELAY = Duration.ofMillis(100);
 
     private final List<Thread> watchers = new ArrayList<>();
     private final List<Target> targets;
     private final DeskClient client = new DeskClient(Duration.ofSeconds(2));
     private final Map<String, View> views = new ConcurrentHashMap<>();
     private final Set<String> contradicting = ConcurrentHashMap.newKeySet();
-    private final SortedMap<Long, Sighting> first = new TreeMap<>();
+    private final SortedMap<Long, Observation> first = new TreeMap<>();
     private final SortedMap<Long, Set<String>> masters = new TreeMap<>();
-    private final Consumer<Sighting> onNewEpoch;
+    private final Consumer<Observation> onNewEpoch;
 
-    MasterWatch(List<Target> targets, Duration period, Consumer<Sighting> onNewEpoch) {
+    MasterMonitor(List<Target> targets, Duration period, Consumer<Observation> onNewEpoch) {
         this.targets = List.copyOf(targets);
         this.onNewEpoch = onNewEpoch;
         for (Target target : targets) {
-            Thread watcher = new Thread(() -> watch(target, period), "watch-" + target.id());
+            Thread watcher = new Thread(() -> poll(target, period), "watch-" + target.id());
             watcher.setDaemon(true);
             watchers.add(watcher);
             watcher.start();
@@ -57,20 +57,20 @@ final class MasterWatch implements AutoCloseable {
     }
 
     /** Waits until all these nodes, asked from now on, agree on the master of a newer epoch than that. */
-    Optional<Sighting> awaitAgreement(Set<String> nodes, long epoch, Duration patience) {
+    Optional<Observation> awaitAgreement(Set<String> nodes, long epoch, Duration patience) {
         Instant now = Instant.now();
         return Waiting.untilPresent(patience, () -> agreed(nodes, now).filter(seen -> seen.epoch > epoch));
     }
 
     /** The master on which all these nodes agree, if each was asked since then. */
-    Optional<Sighting> agreed(Set<String> nodes, Instant since) {
-        Sighting agreed = null;
+    Optional<Observation> agreed(Set<String> nodes, Instant since) {
+        Observation agreed = null;
         for (String node : nodes) {
             View view = views.get(node);
             if (view == null || view.asked.isBefore(since) || view.master.isEmpty()) {
                 return Optional.empty();
             }
-            Sighting master = view.master.get();
+            Observation master = view.master.get();
             if (agreed != null && (agreed.epoch != master.epoch || !agreed.master.equals(master.master))) {
                 return Optional.empty();
             }
@@ -80,7 +80,7 @@ final class MasterWatch implements AutoCloseable {
     }
 
     /** The first sighting of every epoch, by epoch. */
-    synchronized SortedMap<Long, Sighting> first() {
+    synchronized SortedMap<Long, Observation> first() {
         return new TreeMap<>(first);
     }
 
@@ -90,8 +90,8 @@ final class MasterWatch implements AutoCloseable {
     }
 
     /** The first sighting of a newer epoch than that. */
-    synchronized Optional<Sighting> after(long epoch) {
-        SortedMap<Long, Sighting> newer = first.tailMap(epoch + 1);
+    synchronized Optional<Observation> after(long epoch) {
+        SortedMap<Long, Observation> newer = first.tailMap(epoch + 1);
         return newer.isEmpty() ? Optional.empty() : Optional.of(newer.get(newer.firstKey()));
     }
 
@@ -112,21 +112,21 @@ final class MasterWatch implements AutoCloseable {
         watchers.forEach(Thread::interrupt);
     }
 
-    private void watch(Target target, Duration period) {
+    private void poll(Target target, Duration period) {
         while (!Thread.currentThread().isInterrupted()) {
             Instant asked = Instant.now();
-            client.ha(target.uri()).ifPresent(body -> see(target.id(), asked, body));
-            Waiting.pause(contradicting.contains(target.id()) ? SECOND_LOOK : period);
+            client.ha(target.uri()).ifPresent(body -> recordStatus(target.id(), asked, body));
+            Waiting.pause(contradicting.contains(target.id()) ? RECHECK_DELAY : period);
         }
     }
 
-    private void see(String by, Instant asked, JsonNode body) {
+    private void recordStatus(String by, Instant asked, JsonNode body) {
         Instant now = Instant.now();
-        Optional<Sighting> master = sighting(body.path("master"), "id", now, by);
-        master.ifPresent(this::remember);
+        Optional<Observation> master = observation(body.path("master"), "id", now, by);
+        master.ifPresent(this::record);
         for (JsonNode entry : body.path("history")) {
             // The history adds who was master, not when it was first seen.
-            sighting(entry, "node", now, by).ifPresent(this::remember);
+            observation(entry, "node", now, by).ifPresent(this::record);
         }
         // Role and master may be read a moment apart; a claim that stays is a second master.
         String self = body.path("node").path("id").asText();
@@ -134,18 +134,18 @@ final class MasterWatch implements AutoCloseable {
         boolean contradicts =
                 claims && master.isPresent() && !master.get().master.equals(self);
         if (contradicts && !contradicting.add(by)) {
-            remember(new Sighting(master.get().epoch, self, master.get().since, now, by));
+            record(new Observation(master.get().epoch, self, master.get().since, now, by));
         } else if (!contradicts) {
             contradicting.remove(by);
         }
         views.put(by, new View(asked, now, master, body));
     }
 
-    private static Optional<Sighting> sighting(JsonNode named, String idField, Instant at, String by) {
+    private static Optional<Observation> observation(JsonNode named, String idField, Instant at, String by) {
         JsonNode id = named.path(idField);
         JsonNode epoch = named.path("epoch");
         return id.isTextual() && epoch.isNumber()
-                ? Optional.of(new Sighting(epoch.asLong(), id.asText(), instant(named.path("since")), at, by))
+                ? Optional.of(new Observation(epoch.asLong(), id.asText(), instant(named.path("since")), at, by))
                 : Optional.empty();
     }
 
@@ -157,7 +157,7 @@ final class MasterWatch implements AutoCloseable {
         }
     }
 
-    private void remember(Sighting sighting) {
+    private void record(Observation sighting) {
         boolean isNew;
         synchronized (this) {
             isNew = first.putIfAbsent(sighting.epoch, sighting) == null;

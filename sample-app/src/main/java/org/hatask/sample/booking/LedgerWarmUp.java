@@ -13,20 +13,20 @@ import org.springframework.transaction.TransactionException;
  * the classes for it would take longer than the whole change of master.
  */
 @Component
-class Rehearsal {
+class LedgerWarmUp {
 
-    private static final Logger log = LoggerFactory.getLogger(Rehearsal.class);
+    private static final Logger log = LoggerFactory.getLogger(LedgerWarmUp.class);
 
     private final Ledger ledger;
 
-    Rehearsal(Ledger ledger) {
+    LedgerWarmUp(Ledger ledger) {
         this.ledger = ledger;
     }
 
     @EventListener(ApplicationReadyEvent.class)
-    void rehearse() {
+    void warmUp() {
         try {
-            ledger.rehearse();
+            ledger.warmUp();
         } catch (DataAccessException | TransactionException e) {
             log.info(
                     "The ledger cannot be read yet, so the first booking of this node may be slow: {}", e.getMessage());

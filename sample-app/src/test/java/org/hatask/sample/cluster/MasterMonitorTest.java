@@ -9,23 +9,23 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BooleanSupplier;
-import org.hatask.sample.cluster.MasterWatch.Sighting;
+import org.hatask.sample.cluster.MasterMonitor.Observation;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-class MasterWatchTest {
+class MasterMonitorTest {
 
-    private final List<Sighting> told = new CopyOnWriteArrayList<>();
+    private final List<Observation> told = new CopyOnWriteArrayList<>();
     private FakeNode first;
     private FakeNode second;
-    private MasterWatch watch;
+    private MasterMonitor watch;
 
     @BeforeEach
     void start() throws IOException {
         first = new FakeNode("n1");
         second = new FakeNode("n2");
-        watch = new MasterWatch(List.of(first.target(), second.target()), Duration.ofMillis(20), told::add);
+        watch = new MasterMonitor(List.of(first.target(), second.target()), Duration.ofMillis(20), told::add);
     }
 
     @AfterEach
@@ -37,11 +37,11 @@ class MasterWatchTest {
 
     @Test
     void nodesAgreeWhenAllNameTheSameMaster() {
-        first.sayingOfTheCluster(view("n1", "MASTER", "n1", 3));
+        first.reportingStatus(view("n1", "MASTER", "n1", 3));
         await(() -> watch.agreed(Set.of("n1"), Instant.MIN).isPresent());
         assertThat(watch.agreed(Set.of("n1", "n2"), Instant.MIN)).isEmpty();
 
-        second.sayingOfTheCluster(view("n2", "WORKER", "n1", 3));
+        second.reportingStatus(view("n2", "WORKER", "n1", 3));
         await(() -> watch.agreed(Set.of("n1", "n2"), Instant.MIN).isPresent());
         assertThat(watch.agreed(Set.of("n1", "n2"), Instant.MIN).orElseThrow().since())
                 .contains(Instant.parse("2026-01-01T00:00:00Z"));
@@ -49,25 +49,25 @@ class MasterWatchTest {
 
     @Test
     void newEpochIsToldOnce() {
-        first.sayingOfTheCluster(view("n1", "MASTER", "n1", 3));
-        second.sayingOfTheCluster(view("n2", "WORKER", "n1", 3));
+        first.reportingStatus(view("n1", "MASTER", "n1", 3));
+        second.reportingStatus(view("n2", "WORKER", "n1", 3));
         await(() -> watch.agreed(Set.of("n1", "n2"), Instant.MIN).isPresent() && told.size() == 1);
-        second.sayingOfTheCluster(view("n2", "MASTER", "n2", 4));
+        second.reportingStatus(view("n2", "MASTER", "n2", 4));
         await(() -> watch.after(3).isPresent() && told.size() == 2);
-        assertThat(told).extracting(Sighting::epoch).containsExactly(3L, 4L);
+        assertThat(told).extracting(Observation::epoch).containsExactly(3L, 4L);
         assertThat(watch.after(4)).isEmpty();
     }
 
     @Test
     void nodeThatGoesOnClaimingTheMastershipOfAnotherIsRemembered() {
-        first.sayingOfTheCluster(view("n1", "MASTER", "n1", 3));
-        second.sayingOfTheCluster(view("n2", "MASTER", "n1", 3));
+        first.reportingStatus(view("n1", "MASTER", "n1", 3));
+        second.reportingStatus(view("n2", "MASTER", "n1", 3));
         await(() -> watch.masters().getOrDefault(3L, Set.of()).size() == 2);
     }
 
     @Test
     void historyTellsOfMastersThatWereNotSeen() {
-        first.sayingOfTheCluster(
+        first.reportingStatus(
                 "{\"node\": {\"id\": \"n1\"}, \"master\": null, \"history\": [{\"epoch\": 2, \"node\": \"n9\"}]}");
         await(() -> watch.masters().equals(new java.util.TreeMap<>(java.util.Map.of(2L, Set.of("n9")))));
         assertThat(watch.agreed(Set.of("n1"), Instant.MIN)).isEmpty();
