@@ -369,6 +369,15 @@
         <spotless.check.skip>true</spotless.check.skip>
       </properties>
     </profile>
+    <!-- Adds the sample and its cluster tool to the library. sample-app/cluster builds with: -Dlibrary -Psample -->
+    <profile>
+      <id>sample</id>
+      <modules>
+        <module>sample-app</module>
+        <module>verification/test-support</module>
+        <module>verification/sample-cluster</module>
+      </modules>
+    </profile>
     <!-- Runs what is marked with @Proof and nothing else: mvn verify -Pproof -->
     <profile>
       <id>proof</id>

@@ -33,7 +33,7 @@
       <artifactId>micrometer-registry-prometheus</artifactId>
       <scope>runtime</scope>
     </dependency>
-    <!-- The server too: the script starts it as a process of its own. -->
+    <!-- Also contains the database server, which sample-app/cluster starts as a separate process. -->
     <dependency>
       <groupId>com.h2database</groupId>
       <artifactId>h2</artifactId>
@@ -80,30 +80,23 @@
         <configuration>
           <archive>
             <manifest>
-              <!-- Where nodes have the version from that the console shows. -->
+              <!-- The console shows this version for each node. -->
               <addDefaultImplementationEntries>true</addDefaultImplementationEntries>
             </manifest>
           </archive>
         </configuration>
-      </plugin>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-failsafe-plugin</artifactId>
-        <configuration>
-          <!-- Else Failsafe looks for the classes in the repackaged jar, where they are not at the root. -->
-          <classesDirectory>${project.build.outputDirectory}</classesDirectory>
-          <!-- These tests print figures that are worth reading. -->
-          <redirectTestOutputToFile>false</redirectTestOutputToFile>
-          <!-- So that the same classes meet on every machine. -->
-          <runOrder>alphabetical</runOrder>
-          <systemPropertyVariables>
-            <sample.jar>${project.build.directory}/${project.build.finalName}.jar</sample.jar>
-            <!-- A cluster waits half of its time, so two classes run at once. -->
-            <junit.jupiter.execution.parallel.mode.classes.default>concurrent</junit.jupiter.execution.parallel.mode.classes.default>
-            <junit.jupiter.execution.parallel.config.fixed.parallelism>2</junit.jupiter.execution.parallel.config.fixed.parallelism>
-            <junit.jupiter.execution.parallel.config.fixed.max-pool-size>2</junit.jupiter.execution.parallel.config.fixed.max-pool-size>
-          </systemPropertyVariables>
-        </configuration>
+        <executions>
+          <!-- verification/sample-cluster compiles against these classes. It cannot use those inside the executable jar. -->
+          <execution>
+            <id>classes</id>
+            <goals>
+              <goal>jar</goal>
+            </goals>
+            <configuration>
+              <classifier>classes</classifier>
+            </configuration>
+          </execution>
+        </executions>
       </plugin>
     </plugins>
   </build>

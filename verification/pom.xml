@@ -18,6 +18,7 @@
     <module>simulator</module>
     <module>project-checks</module>
     <module>integration</module>
+    <module>sample-cluster</module>
     <module>campaign</module>
     <module>benchmarks</module>
     <module>user-app/3.5</module>

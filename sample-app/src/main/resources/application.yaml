@@ -2,7 +2,7 @@ spring:
   application:
     name: pricing-desk
   datasource:
-    # One database for all nodes, in a process of its own. sample-app/cluster starts one; PostgreSQL does as well.
+    # All nodes share one database. sample-app/cluster starts an H2 server; PostgreSQL also works.
     url: ${DESK_DB_URL:jdbc:h2:tcp://127.0.0.1:8091/./desk;LOCK_TIMEOUT=10000}
     username: ${DESK_DB_USER:sa}
     password: ${DESK_DB_PASSWORD:}
@@ -11,7 +11,7 @@ spring:
   sql:
     init:
       mode: always
-      # Nodes that start together may both create a table; the second one's error means that it is there.
+      # Nodes that start together can both try to create a table. The second attempt fails, which is harmless.
       continue-on-error: true
   mvc:
     problemdetails:
@@ -29,11 +29,11 @@ management:
 ha:
   groups:
     accounts:
-      partitions: 64 # each has a master of its own, on one of the nodes
+      partitions: 64 # each partition has its own master
   jdbc:
-    initialize-schema: always # the desk has no migrations
+    initialize-schema: always # the sample uses no migration tool
   task-store:
-    type: jdbc # in the desk's own database, so that a trade and the order to confirm it are one transaction
+    type: jdbc # the application's database, so that a trade and its confirmation task commit together
 
 desk:
   lattice-steps: 400

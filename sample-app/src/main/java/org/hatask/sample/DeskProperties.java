@@ -5,9 +5,11 @@ import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 
 /**
- * @param latticeSteps time steps of a valuation; the work grows with its square
- * @param settleEvery how often the master settles
- * @param settleAfter age from which a trade is settled
+ * The settings of the pricing desk.
+ *
+ * @param latticeSteps the time steps of a valuation; the cost is quadratic in this number
+ * @param settleEvery the delay between two settlement runs
+ * @param settleAfter the minimum age of a trade before it is settled
  */
 @ConfigurationProperties("desk")
 public record DeskProperties(

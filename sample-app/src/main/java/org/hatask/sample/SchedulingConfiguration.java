@@ -3,7 +3,7 @@ package org.hatask.sample;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.scheduling.annotation.EnableScheduling;
 
-/** Switches the schedules on; apart from the application, so that tests of a slice do not settle by themselves. */
+/** Enables scheduling. Separate from the application class, so that slice tests do not run the settlement. */
 @Configuration(proxyBeanMethods = false)
 @EnableScheduling
 class SchedulingConfiguration {}

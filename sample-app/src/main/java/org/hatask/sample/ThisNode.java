@@ -5,7 +5,7 @@ import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.annotation.Value;
 import org.springframework.stereotype.Component;
 
-/** Name of the node that runs this code. Tests of a slice of the application have no cluster. */
+/** Provides the id of the local node. Falls back to a property in slice tests, which have no cluster. */
 @Component
 public class ThisNode {
 

@@ -1,4 +1,4 @@
-/** A pricing desk whose work goes on when a machine fails. */
+/** A pricing desk that keeps working when a machine fails. */
 @NullMarked
 package org.hatask.sample;
 

@@ -17,8 +17,8 @@ import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.stereotype.Service;
 
 /**
- * Books on the master of the account, settles on the master of the cluster, reports on the workers. With a cold standby it lives, and
- * settles, on the primary alone.
+ * Books trades on the master of the account, settles them on the master of the cluster, and creates reports on the workers. With
+ * a cold standby, this bean exists only on the primary.
  */
 @Service
 @PrimaryOnly
@@ -37,8 +37,9 @@ public class BookingService {
     }
 
     /**
-     * Books the order. Retried when its node fails, which is safe: the reference makes it idempotent. The check of the
-     * mastership turns a deposed master away early; what keeps it out of the database for certain is the fence in the ledger.
+     * Books an order. A retry after a node failure is safe, because the order's reference makes booking idempotent. The
+     * mastership check rejects a deposed master early, but only the fence in {@link Ledger} guarantees that a deposed master
+     * cannot write.
      */
     @HaTask(
             name = "book",
@@ -51,7 +52,7 @@ public class BookingService {
         return ledger.book(account, order, node.id());
     }
 
-    /** Settles what is old enough: by itself every now and then, once in the cluster, and when called. */
+    /** Settles the trades that are old enough. Runs on a schedule, once per cluster, and can also be called. */
     @Scheduled(fixedDelayString = "${desk.settle-every:2s}")
     @HaTask(name = "settle", role = Role.MASTER, timeout = "15s")
     public Settlement settle() {
@@ -68,12 +69,12 @@ public class BookingService {
         return ledger.report(node.id());
     }
 
-    /** Writes down that the attempt began, before anything else: the process tests read it. */
+    /** Logs the attempt, then checks the mastership. The process tests parse this log line. */
     private void startAsMaster(String task, String reference) {
         Optional<TaskContext> context = TaskContext.find();
         long epoch =
                 context.map(TaskContext::epoch).orElse(OptionalLong.empty()).orElse(JdbcFence.NO_CLUSTER);
-        log.debug("Attempt of {} {} begins in epoch {}", task, reference, epoch);
+        log.debug("Attempt of {} {} starts in epoch {}", task, reference, epoch);
         context.ifPresent(TaskContext::checkMaster);
     }
 }

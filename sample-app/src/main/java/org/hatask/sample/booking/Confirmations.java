@@ -13,8 +13,8 @@ import org.springframework.jdbc.core.simple.JdbcClient;
 import org.springframework.stereotype.Service;
 
 /**
- * Confirms trades to whom they were made with; here, a row in a table stands for the message. A real one would hold the
- * connection to whatever sends it, which is the primary's alone, as booking is.
+ * Sends trade confirmations to the counterparty. In this sample a table row stands for the message. A real service would hold a
+ * connection to a messaging system, which only the primary should open.
  */
 @Service
 @PrimaryOnly
@@ -29,10 +29,10 @@ public class Confirmations {
     }
 
     /**
-     * Confirms the trade, on any node, sooner or later. May run more than once, since it is retried when its node fails: account
-     * and number make one confirmation of the trade.
+     * Confirms a trade asynchronously, on any node. The task runs again if its node fails, so it has to be idempotent: the
+     * account and the number are the primary key of the confirmation.
      *
-     * @throws IllegalStateException when another trade was confirmed under this number
+     * @throws IllegalStateException if another trade was confirmed with this number
      */
     @HaTask(
             name = "confirm",

@@ -1,6 +1,6 @@
 package org.hatask.sample.booking;
 
-/** The reference stands for another order already. Trying again is of no use. */
+/** Thrown if a different order was already booked with the same reference. A retry cannot succeed. */
 public class DuplicateReferenceException extends RuntimeException {
 
     private static final long serialVersionUID = 1L;

@@ -18,9 +18,9 @@ import org.springframework.transaction.annotation.Isolation;
 import org.springframework.transaction.annotation.Transactional;
 
 /**
- * The trades in the database. Every write first passes the fence, in its own transaction: writers for the same accounts queue there,
- * and one with an older epoch than has written before is refused, however late it wakes up. Read committed, so that whoever got
- * through sees what the one before has written.
+ * Stores the trades. Every writing transaction first passes the fence, which serializes the writers of a partition and rejects a
+ * writer whose epoch is older than that of an earlier write. The isolation level is READ COMMITTED, so that each writer sees the
+ * rows of the previous one.
  */
 @Repository
 public class Ledger {
@@ -36,11 +36,11 @@ public class Ledger {
     }
 
     /**
-     * Books the order under the next number of the account and has it confirmed, or returns the trade that was booked under its reference
-     * before.
+     * Books an order with the account's next trade number and submits its confirmation. Returns the existing trade if the
+     * reference was already booked.
      *
-     * @throws StaleEpochException when a newer epoch has written; nothing is booked
-     * @throws DuplicateReferenceException when the reference stands for another order of the account
+     * @throws StaleEpochException if a newer epoch has written; nothing is booked
+     * @throws DuplicateReferenceException if the account has a different order with this reference
      */
     @Transactional(isolation = Isolation.READ_COMMITTED)
     public Trade book(String account, TradeOrder order, String node) {
@@ -73,16 +73,16 @@ public class Ledger {
                 .param("node", trade.node())
                 .param("bookedAt", OffsetDateTime.ofInstant(trade.bookedAt(), ZoneOffset.UTC))
                 .update();
-        // Submitted in this transaction: with the trade, or not at all.
+        // The durable task is stored in this transaction, so it exists only if the trade is committed.
         confirmations.confirm(account, trade.number(), trade.reference());
         return trade;
     }
 
-    /** Reads what a booking reads. */
+    /** Runs the queries of a booking without writing anything. */
     @Transactional(isolation = Isolation.READ_COMMITTED)
     public void warmUp() {
-        find("rehearsal", "rehearsal");
-        nextNumber("rehearsal");
+        find("warm-up", "warm-up");
+        nextNumber("warm-up");
     }
 
     private long nextNumber(String account) {
@@ -92,7 +92,7 @@ public class Ledger {
                 .single();
     }
 
-    /** Marks every open trade of that age as settled. */
+    /** Marks all open trades of at least this age as settled. */
     @Transactional(isolation = Isolation.READ_COMMITTED)
     public Settlement settle(Duration age, String node) {
         long epoch = fence.pass();
@@ -145,8 +145,8 @@ public class Ledger {
 
     private static Trade sameOrder(Trade booked, TradeOrder order) {
         if (!booked.isFor(order)) {
-            throw new DuplicateReferenceException(
-                    "Reference " + order.reference() + " stands for another order, booked as trade " + booked.number());
+            throw new DuplicateReferenceException("Reference " + order.reference()
+                    + " was already used for a different order, booked as trade " + booked.number());
         }
         return booked;
     }
@@ -165,7 +165,7 @@ public class Ledger {
                 row.getObject("booked_at", OffsetDateTime.class).toInstant());
     }
 
-    /** To the microsecond, as the databases keep it. */
+    /** Returns the time in microseconds, the precision of the databases. */
     private static Instant now() {
         return Instant.now().truncatedTo(ChronoUnit.MICROS);
     }

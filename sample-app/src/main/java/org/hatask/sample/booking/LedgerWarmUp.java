@@ -9,8 +9,8 @@ import org.springframework.stereotype.Component;
 import org.springframework.transaction.TransactionException;
 
 /**
- * Goes the way of a booking once when the node has started. A node that becomes master has never booked anything, and loading
- * the classes for it would take longer than the whole change of master.
+ * Runs the queries of a booking once at startup. Otherwise a new master would load these classes during its first booking, which
+ * takes longer than the failover itself.
  */
 @Component
 class LedgerWarmUp {
@@ -28,8 +28,7 @@ class LedgerWarmUp {
         try {
             ledger.warmUp();
         } catch (DataAccessException | TransactionException e) {
-            log.info(
-                    "The ledger cannot be read yet, so the first booking of this node may be slow: {}", e.getMessage());
+            log.info("Could not warm up the ledger, so the first booking on this node may be slow: {}", e.getMessage());
         }
     }
 }

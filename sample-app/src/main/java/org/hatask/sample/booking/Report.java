@@ -4,12 +4,12 @@ import java.math.BigDecimal;
 import java.util.List;
 
 /**
- * The book in figures.
+ * The totals of all trades.
  *
- * @param node the node that made the report
+ * @param node the node that created the report
  */
 public record Report(long trades, long settled, BigDecimal turnover, List<Position> largest, String node) {
 
-    /** What the desk holds of one contract. */
+    /** The desk's position in one contract. */
     public record Position(String contract, long trades, long quantity, BigDecimal turnover) {}
 }

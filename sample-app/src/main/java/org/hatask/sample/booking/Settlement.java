@@ -1,10 +1,10 @@
 package org.hatask.sample.booking;
 
 /**
- * What one run of the settlement did.
+ * The result of one settlement run.
  *
- * @param settled number of trades
- * @param epoch epoch of the master that ran it; 0 without a cluster
- * @param node the node that ran it
+ * @param settled the number of trades that were settled
+ * @param epoch the epoch of the master; 0 without a cluster
+ * @param node the node that ran the settlement
  */
 public record Settlement(int settled, long epoch, String node) {}

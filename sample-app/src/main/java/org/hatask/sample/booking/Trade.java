@@ -6,9 +6,9 @@ import java.time.Instant;
 /**
  * A booked trade.
  *
- * @param number 1, 2, 3 … without a gap, in each account
- * @param epoch epoch of the account's master that wrote it; 0 when written without a cluster
- * @param node the node that wrote it
+ * @param number counts from 1 in each account, without gaps
+ * @param epoch the epoch of the account's master at the time of booking; 0 without a cluster
+ * @param node the node that booked the trade
  */
 public record Trade(
         String account,

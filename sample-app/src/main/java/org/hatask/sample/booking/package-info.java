@@ -1,4 +1,4 @@
-/** Trades: numbered and written by the master, reported by the workers. */
+/** Books and settles trades with MASTER tasks, confirms them with a durable task, and reports them with a WORKER task. */
 @NullMarked
 package org.hatask.sample.booking;
 

@@ -13,7 +13,7 @@ import java.util.Map;
 import java.util.Optional;
 import org.springframework.stereotype.Component;
 
-/** The contracts the desk trades, from {@code contracts.csv}. Immutable. */
+/** The tradable contracts, loaded from {@code contracts.csv}. Immutable. */
 @Component
 public class Contracts {
 
@@ -25,7 +25,7 @@ public class Contracts {
         Map<String, OptionContract> read = new LinkedHashMap<>();
         for (OptionContract contract : readResource()) {
             if (read.put(contract.id(), contract) != null) {
-                throw new IllegalStateException("contracts.csv names contract " + contract.id() + " twice");
+                throw new IllegalStateException("contracts.csv contains contract " + contract.id() + " twice");
             }
         }
         this.byId = read;
@@ -35,7 +35,7 @@ public class Contracts {
         return Optional.ofNullable(byId.get(id));
     }
 
-    /** All contracts in the order of the file. */
+    /** Returns all contracts in the order of the file. */
     public List<OptionContract> all() {
         return List.copyOf(byId.values());
     }

@@ -7,35 +7,35 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.stereotype.Component;
 
 /**
- * A fault of this node's valuations, for drills: they take longer, throw, or do not end. Exists only with
- * {@code desk.faults=true}. Thread-safe; the newest fault counts.
+ * Injects a fault into this node's valuations, for drills. The bean exists only with {@code desk.faults=true}. Thread-safe; a new
+ * fault replaces the previous one.
  */
 @Component
 @ConditionalOnProperty(name = "desk.faults", havingValue = "true")
 public class Faults {
 
-    private record Fault(Duration delay, boolean failure, CountDownLatch healed) {}
+    private record Fault(Duration delay, boolean failure, CountDownLatch cleared) {}
 
     private static final Duration FOREVER = Duration.ofDays(1);
 
     private volatile Fault fault;
 
-    /** From now on every valuation takes this much longer. */
+    /** Delays every valuation. */
     public void delay(Duration delay) {
         set(new Fault(delay, false, new CountDownLatch(1)));
     }
 
-    /** From now on every valuation throws. */
+    /** Makes every valuation throw an exception. */
     public void fail() {
         set(new Fault(Duration.ZERO, true, new CountDownLatch(1)));
     }
 
-    /** From now on no valuation ends, until the node is healed. */
+    /** Blocks every valuation until the fault is cleared. */
     public void hang() {
         delay(FOREVER);
     }
 
-    /** All is well again, and what hangs goes on. */
+    /** Removes the fault and releases the blocked valuations. */
     public void clear() {
         set(null);
     }
@@ -44,24 +44,24 @@ public class Faults {
         Fault before = fault;
         fault = next;
         if (before != null) {
-            before.healed.countDown();
+            before.cleared.countDown();
         }
     }
 
-    /** Suffers the present fault, if there is one. */
+    /** Applies the current fault, if any, to the calling thread. */
     void apply() {
         Fault now = fault;
         if (now == null) {
             return;
         }
         if (now.failure) {
-            throw new IllegalStateException("This node was told to fail");
+            throw new IllegalStateException("Injected fault: valuations fail on this node");
         }
         try {
-            now.healed.await(now.delay.toMillis(), TimeUnit.MILLISECONDS);
+            now.cleared.await(now.delay.toMillis(), TimeUnit.MILLISECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new IllegalStateException("This valuation was interrupted", e);
+            throw new IllegalStateException("The valuation was interrupted", e);
         }
     }
 }

@@ -1,8 +1,8 @@
 package org.hatask.sample.pricing;
 
 /**
- * The binomial lattice of Cox, Ross and Rubinstein (1979), with the dividend yield in the drift. The same contract and steps
- * give the same bits on every machine, as Java's floating point is strict and {@link StrictMath} is used.
+ * The binomial lattice of Cox, Ross and Rubinstein (1979), with the dividend yield in the drift. Results are identical on every
+ * machine, because Java's floating point is strict and the code uses {@link StrictMath}.
  */
 final class Lattice {
 
@@ -10,13 +10,13 @@ final class Lattice {
 
     private Lattice() {}
 
-    /** Value at the root, and what the first two steps tell of its slopes (Hull, "Greeks from the tree"). */
+    /** The value at the root, and the sensitivities from the first two steps (Hull, "Greeks from the tree"). */
     record Root(double price, double delta, double gamma, double theta) {}
 
     /** Values the contract: price, delta, gamma and theta from one lattice, vega and rho by bumping. */
     static Valuation value(OptionContract contract, int steps, String node) {
         Root root = root(contract, steps);
-        // Divided by two, not by the bump: a change per percentage point.
+        // Dividing by two instead of by the bump size gives the change per percentage point.
         double vega = (root(contract.withVolatility(contract.volatility() + BUMP), steps).price
                         - root(contract.withVolatility(contract.volatility() - BUMP), steps).price)
                 / 2;
@@ -33,10 +33,10 @@ final class Lattice {
         double step = contract.maturity() / steps;
         double up = StrictMath.exp(contract.volatility() * StrictMath.sqrt(step));
         double down = 1 / up;
-        double chance = (StrictMath.exp((contract.rate() - contract.dividend()) * step) - down) / (up - down);
-        if (!(chance > 0 && chance < 1)) {
+        double probability = (StrictMath.exp((contract.rate() - contract.dividend()) * step) - down) / (up - down);
+        if (!(probability > 0 && probability < 1)) {
             throw new IllegalArgumentException("contract " + contract.id() + " cannot be valued in " + steps
-                    + " steps: its volatility is too small beside its drift");
+                    + " steps: its volatility is too small relative to its drift");
         }
         double discount = StrictMath.exp(-contract.rate() * step);
         double[] spots = spots(contract.spot(), up, steps);
@@ -50,7 +50,7 @@ final class Lattice {
         double[] first = new double[2];
         boolean early = contract.style() == OptionContract.Style.AMERICAN;
         for (int i = steps - 1; i >= 0; i--) {
-            stepBack(values, i, discount * chance, discount * (1 - chance));
+            stepBack(values, i, discount * probability, discount * (1 - probability));
             if (early) {
                 exercise(values, i, spots, steps - i, sign, strike);
             }
@@ -72,7 +72,7 @@ final class Lattice {
         return new Root(values[0], delta, gamma, theta);
     }
 
-    /** Every price the share can take: {@code spot * up^(k - steps)} at index k. */
+    /** Returns all possible share prices: {@code spot * up^(k - steps)} at index k. */
     private static double[] spots(double spot, double up, int steps) {
         double[] spots = new double[2 * steps + 1];
         spots[steps] = spot;

@@ -8,7 +8,7 @@ import org.hatask.sample.ThisNode;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.stereotype.Service;
 
-/** Values contracts. Pure computation, so it may run anywhere and more than once. */
+/** Prices contracts. The computation has no side effects, so it can run on any node and be retried. */
 @Service
 public class PricingService {
 

@@ -1,12 +1,12 @@
 package org.hatask.sample.pricing;
 
 /**
- * What a contract is worth and how that changes.
+ * The price of a contract and its sensitivities.
  *
- * @param theta change per year that passes
- * @param vega change per percentage point of volatility
- * @param rho change per percentage point of interest
- * @param node the node that computed it
+ * @param theta the change per year
+ * @param vega the change per percentage point of volatility
+ * @param rho the change per percentage point of interest
+ * @param node the node that computed the valuation
  */
 public record Valuation(
         String contract,

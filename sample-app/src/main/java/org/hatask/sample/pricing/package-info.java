@@ -1,4 +1,4 @@
-/** What the desk trades and what it is worth: a task for any node. */
+/** Option contracts and their valuation, a task that can run on any node. */
 @NullMarked
 package org.hatask.sample.pricing;
 

@@ -17,7 +17,7 @@ import org.springframework.web.bind.annotation.RequestBody;
 import org.springframework.web.bind.annotation.RestController;
 import org.springframework.web.server.ResponseStatusException;
 
-/** Any node takes any call; {@code node} in the answer says which one did the work. */
+/** Every node accepts every request. The field {@code node} in the response names the node that executed the task. */
 @RestController
 class DeskController {
 

@@ -15,7 +15,7 @@ import org.springframework.http.ResponseEntity;
 import org.springframework.web.bind.annotation.ExceptionHandler;
 import org.springframework.web.bind.annotation.RestControllerAdvice;
 
-/** What went wrong, in the words of HTTP: 503 when nothing was done, 504 when nobody knows. */
+/** Maps task failures to HTTP: 503 if the task was not executed, 504 if its outcome is unknown. */
 @RestControllerAdvice
 class DeskExceptionHandler {
 
@@ -29,12 +29,12 @@ class DeskExceptionHandler {
     ResponseEntity<ProblemDetail> notExecuted(RuntimeException e) {
         return ResponseEntity.status(HttpStatus.SERVICE_UNAVAILABLE)
                 .header(HttpHeaders.RETRY_AFTER, "1")
-                .body(problem(HttpStatus.SERVICE_UNAVAILABLE, "Nobody can do this now", e));
+                .body(problem(HttpStatus.SERVICE_UNAVAILABLE, "Task not executed", e));
     }
 
     @ExceptionHandler
     ProblemDetail outcomeUnknown(TaskOutcomeUnknownException e) {
-        ProblemDetail problem = problem(HttpStatus.GATEWAY_TIMEOUT, "It may have been done or not", e);
+        ProblemDetail problem = problem(HttpStatus.GATEWAY_TIMEOUT, "Task outcome unknown", e);
         problem.setProperty("node", e.nodeId());
         problem.setProperty("taskId", e.taskId());
         return problem;
@@ -42,7 +42,7 @@ class DeskExceptionHandler {
 
     @ExceptionHandler
     ProblemDetail remoteFailure(RemoteTaskException e) {
-        ProblemDetail problem = problem(HttpStatus.INTERNAL_SERVER_ERROR, "The task failed", e);
+        ProblemDetail problem = problem(HttpStatus.INTERNAL_SERVER_ERROR, "Task failed", e);
         problem.setProperty("node", e.nodeId());
         problem.setProperty("exception", e.typeName());
         return problem;
@@ -50,7 +50,7 @@ class DeskExceptionHandler {
 
     @ExceptionHandler
     ProblemDetail duplicateReference(DuplicateReferenceException e) {
-        return problem(HttpStatus.CONFLICT, "Reference taken", e);
+        return problem(HttpStatus.CONFLICT, "Duplicate reference", e);
     }
 
     private static ProblemDetail problem(HttpStatus status, String title, Exception e) {

@@ -12,7 +12,7 @@ import org.springframework.web.bind.annotation.RequestParam;
 import org.springframework.web.bind.annotation.ResponseStatus;
 import org.springframework.web.bind.annotation.RestController;
 
-/** Makes this node slow, failing or stuck, and well again. There is no such resource unless {@code desk.faults=true}. */
+/** Injects and clears {@link Faults} on this node. The endpoints exist only with {@code desk.faults=true}. */
 @RestController
 @RequestMapping("/faults/price")
 @ResponseStatus(HttpStatus.NO_CONTENT)

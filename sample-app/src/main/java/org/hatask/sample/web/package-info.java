@@ -1,4 +1,4 @@
-/** The desk over HTTP. */
+/** The HTTP API of the desk. */
 @NullMarked
 package org.hatask.sample.web;
 

@@ -5,7 +5,7 @@ import java.util.OptionalLong;
 import org.hatask.StaleEpochException;
 import org.hatask.TaskContext;
 
-/** The context of a MASTER attempt, as the engine would bind it. */
+/** The context of an attempt of a MASTER task, without an engine. */
 record FakeTaskContext(long epochNumber, boolean master) implements TaskContext {
 
     static FakeTaskContext ofEpoch(long epoch) {

@@ -1,6 +1,6 @@
 package org.hatask.sample.pricing;
 
-/** The closed form for European options, to hold the lattice against. */
+/** The closed-form solution for European options, as a reference for the lattice. */
 final class BlackScholes {
 
     private BlackScholes() {}
@@ -59,7 +59,7 @@ final class BlackScholes {
         return Math.exp(-x * x / 2) / Math.sqrt(2 * Math.PI);
     }
 
-    /** By Simpson's rule from the middle: slow and exact enough. */
+    /** Integrates from zero with Simpson's rule, which is slow but accurate enough. */
     static double normal(double x) {
         int parts = 2000;
         double width = x / parts;

@@ -6,7 +6,7 @@ import java.nio.file.Path;
 import java.util.Locale;
 import java.util.Random;
 
-/** Makes {@code contracts.csv}, the same on every machine: {@link Random} is specified to the bit. */
+/** Generates {@code contracts.csv}. The result is the same on every machine, because the algorithm of {@link Random} is specified. */
 final class ContractGenerator {
 
     private static final int CONTRACTS = 3000;
@@ -38,7 +38,7 @@ final class ContractGenerator {
             double moneyness = Math.max(0.6, Math.min(1.5, 1 + 0.18 * random.nextGaussian()));
             double strike = Math.max(1, Math.round(spots[share] * moneyness));
             double rate = 0.02 + 0.005 * maturity;
-            // A smile: what is far from the money is bought for its insurance.
+            // Volatility smile: options far from the money have a higher implied volatility.
             double smile = volatilities[share] + 0.25 * (moneyness - 1) * (moneyness - 1);
             csv.append(String.format(
                     Locale.ROOT,

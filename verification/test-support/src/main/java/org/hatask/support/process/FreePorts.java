@@ -32,6 +32,17 @@ public final class FreePorts {
                 .orElseThrow(() -> new IllegalStateException("there are no " + count + " free ports in a row"));
     }
 
+    /** Returns whether a server is listening on this TCP port of the loopback interface. */
+    public static boolean isTaken(int port) {
+        try (ServerSocket socket = new ServerSocket()) {
+            socket.setReuseAddress(true);
+            socket.bind(new InetSocketAddress("127.0.0.1", port));
+            return false;
+        } catch (IOException e) {
+            return true;
+        }
+    }
+
     private static boolean reserve(int port) {
         try {
             RESERVED.add(new DatagramSocket(new InetSocketAddress("127.0.0.1", port)));

@@ -295,6 +295,7 @@ public final class JavaProcess implements AutoCloseable {
         private @Nullable String application;
         private @Nullable Path logFile;
         private Redirect errors = Redirect.PIPE;
+        private boolean ignoresCtrlC;
 
         private Builder(String name, @Nullable String mainClass) {
             this.name = name;
@@ -376,6 +377,15 @@ public final class JavaProcess implements AutoCloseable {
             return this;
         }
 
+        /**
+         * Makes the child ignore SIGINT. A terminal sends that signal to all processes of a command at once, which would prevent this JVM
+         * from stopping its children in order.
+         */
+        public Builder ignoreCtrlC() {
+            this.ignoresCtrlC = true;
+            return this;
+        }
+
         /** Returns a process that is not started yet. */
         public JavaProcess build() {
             return new JavaProcess(this);
@@ -389,6 +399,10 @@ public final class JavaProcess implements AutoCloseable {
 
         private List<String> command() {
             List<String> command = new ArrayList<>();
+            if (ignoresCtrlC) {
+                // exec keeps the pid and the ignored signal, and a JVM installs no handler for an ignored signal.
+                command.addAll(List.of("sh", "-c", "trap '' INT; exec \"$@\"", "sh"));
+            }
             command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
             // A killed process leaves its temporary files behind, so keep them where the caller cleans up.
             command.add("-Djava.io.tmpdir="

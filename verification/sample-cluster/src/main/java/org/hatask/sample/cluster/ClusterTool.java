@@ -1,0 +1,189 @@
+package org.hatask.sample.cluster;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.hatask.support.Polling;
+import org.hatask.support.process.JavaProcess;
+
+/** The main class behind {@code sample-app/cluster}: {@code up} runs a cluster, and {@code drill} tests its failover. */
+public final class ClusterTool {
+
+    private static final String USAGE = """
+            Usage: sample-app/cluster up | drill [--coordination=zookeeper|jdbc] [--session-timeout=6s] [--callers=16] [--bookers=12]
+                   sample-app/cluster kill | pause | resume | stop | start  n1 | n2 | n3 | database
+
+              up      starts three nodes with an embedded ZooKeeper quorum and a database, and follows their logs
+              drill   starts the same cluster, kills the master under load, and checks the calls and the trades
+              kill …  sends SIGKILL, SIGSTOP, SIGCONT or SIGTERM to a process of the running cluster, or restarts it
+              --coordination=jdbc
+                      coordinates through the database instead of ZooKeeper
+
+            Environment:
+              BASE_PORT     port of the first node (8081); all other ports are offsets from it
+              DESK_DB_URL, DESK_DB_USER, DESK_DB_PASSWORD
+                            a PostgreSQL database to use instead of the built-in H2, e.g. jdbc:postgresql://localhost/desk
+            """;
+
+    private final Map<String, String> environment;
+    private final List<String> arguments;
+
+    /** Set by the shutdown hook. Guarded by this. */
+    private boolean stopping;
+
+    private ClusterTool(Map<String, String> environment, List<String> arguments) {
+        this.environment = environment;
+        this.arguments = arguments;
+    }
+
+    public static void main(String[] args) throws Exception {
+        System.exit(new ClusterTool(System.getenv(), List.of(args)).run());
+    }
+
+    private int run() throws IOException {
+        String command = arguments.isEmpty() ? "" : arguments.get(0);
+        if (!command.equals("up") && !command.equals("drill") || hasUnknownOption()) {
+            System.err.print(USAGE);
+            return 2;
+        }
+        try (DeskCluster cluster = cluster()) {
+            addShutdownHook(cluster);
+            if (command.equals("up")) {
+                up(cluster);
+                return 0;
+            }
+            return drill(cluster);
+        } catch (ClusterException e) {
+            // After Ctrl-C it is expected that the nodes exit.
+            if (!isStopping()) {
+                System.err.println(e.getMessage());
+            }
+            return 2;
+        }
+    }
+
+    private void addShutdownHook(DeskCluster cluster) {
+        try {
+            Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(cluster), "stop-cluster"));
+        } catch (IllegalStateException e) {
+            throw new ClusterException("The cluster was stopped before it had started");
+        }
+    }
+
+    /**
+     * Stops following the logs before it stops the cluster. The nodes that stop last lose their ZooKeeper quorum and report an outage,
+     * which is of no interest when the whole cluster is removed.
+     */
+    private void stop(DeskCluster cluster) {
+        synchronized (this) {
+            stopping = true;
+            if (cluster.processes().stream().anyMatch(JavaProcess::isAlive)) {
+                System.out.println("==== Stopping the cluster");
+            }
+        }
+        cluster.close();
+    }
+
+    private synchronized boolean isStopping() {
+        return stopping;
+    }
+
+    private DeskCluster cluster() {
+        Ports ports = Ports.of(environment.getOrDefault("BASE_PORT", "8081"));
+        Path directory = Path.of(System.getProperty("sample.run-directory", "target/cluster"))
+                .toAbsolutePath()
+                .resolve("port-" + ports.base());
+        String url = environment.get("DESK_DB_URL");
+        Database configured = url == null
+                ? null
+                : new Database(
+                        url,
+                        environment.getOrDefault("DESK_DB_USER", "sa"),
+                        environment.getOrDefault("DESK_DB_PASSWORD", ""));
+        // The nodes listen only on the loopback address, so the console and operator commands can be open.
+        List<String> properties =
+                new ArrayList<>(List.of("--ha.console.enabled=true", "--management.endpoint.ha.access=unrestricted"));
+        if (arguments.get(0).equals("up")) {
+            // When a peer is killed, ZooKeeper and Curator can log the broken connection with a stack trace, depending
+            // on
+            // timing. The nodes report the same event in one line.
+            properties.add("--logging.level.org.apache.zookeeper=OFF");
+            properties.add("--logging.level.org.apache.curator=OFF");
+        }
+        String session = option("session-timeout", "");
+        if (!session.isEmpty()) {
+            properties.add("--ha.zookeeper.session-timeout=" + session);
+            properties.add("--ha.coordination.session-timeout=" + session);
+        }
+        if (option("coordination", "zookeeper").equals("jdbc")) {
+            return DeskCluster.withDatabase(directory, ports, Ports.NODES, configured, i -> properties);
+        }
+        return DeskCluster.withEmbeddedQuorum(directory, ports, configured, properties);
+    }
+
+    private void up(DeskCluster cluster) throws IOException {
+        System.out.println("Starting " + Ports.NODES + " nodes; their logs are in " + cluster.directory());
+        cluster.start();
+        System.out.println("""
+
+                Open  %1$s/ha
+                Try   sample-app/cluster kill n2      in another terminal; also pause, resume, stop and start
+                      curl -s %1$s/actuator/ha/status
+                      curl -s %1$s/price/OPT-0001
+                      curl -s %1$s/accounts/ACC-1/trades -H 'Content-Type: application/json' \\
+                        -d '{"reference": "mine-1", "contract": "OPT-0001", "quantity": 10, "price": 2.5}'
+                      curl -s %1$s/report
+                Ctrl-C stops the cluster.
+                """.formatted(cluster.nodes().get(0).uri()));
+        ProcessCommands commands = new ProcessCommands(cluster, System.out);
+        List<LogFollower> logs = new ArrayList<>();
+        for (NodeProcess node : cluster.nodes()) {
+            logs.add(new LogFollower(node.id(), node.process().logFile(), System.out));
+        }
+        while (poll(logs, commands)) {
+            Polling.pause(Duration.ofMillis(200));
+        }
+    }
+
+    /** Holds the monitor, so that no log is read and no process is started once the cluster is stopping. Returns false then. */
+    private synchronized boolean poll(List<LogFollower> logs, ProcessCommands commands) throws IOException {
+        if (stopping) {
+            return false;
+        }
+        for (LogFollower log : logs) {
+            log.print();
+        }
+        commands.poll();
+        return true;
+    }
+
+    private int drill(DeskCluster cluster) {
+        int callers = Integer.parseInt(option("callers", "16"));
+        int bookers = Integer.parseInt(option("bookers", "12"));
+        Verdict verdict = new Drill(cluster, System.out, callers, bookers).run();
+        if (!verdict.passed()) {
+            cluster.keepDirectory();
+            System.out.println("The logs are kept in " + cluster.directory());
+        }
+        return verdict.passed() ? 0 : 1;
+    }
+
+    private boolean hasUnknownOption() {
+        return arguments.stream()
+                .skip(1)
+                .anyMatch(argument -> !argument.matches(
+                        "--(coordination=(zookeeper|jdbc)|session-timeout=\\w+|callers=\\d+|bookers=\\d+)"));
+    }
+
+    private String option(String name, String defaultValue) {
+        String prefix = "--" + name + "=";
+        return arguments.stream()
+                .filter(argument -> argument.startsWith(prefix))
+                .map(argument -> argument.substring(prefix.length()))
+                .findFirst()
+                .orElse(defaultValue);
+    }
+}

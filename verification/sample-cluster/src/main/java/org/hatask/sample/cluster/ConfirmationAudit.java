@@ -1,0 +1,106 @@
+package org.hatask.sample.cluster;
+
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import org.hatask.support.Polling;
+
+/**
+ * Compares the booked trades with their confirmations, and with the durable tasks that write those.
+ *
+ * @param trades the reference of each booked trade, by account and number
+ * @param confirmed the reference of each confirmed trade, by account and number
+ * @param tasks the number of tasks in each state
+ */
+record ConfirmationAudit(Map<String, String> trades, Map<String, String> confirmed, Map<String, Long> tasks) {
+
+    /** Reads the tasks first. If all of them have finished, the tables that are read next contain all their confirmations. */
+    static ConfirmationAudit of(Database database) {
+        try (Connection connection = database.connect()) {
+            Map<String, Long> tasks = tasks(connection);
+            return new ConfirmationAudit(
+                    references(connection, "trade"), references(connection, "confirmation"), tasks);
+        } catch (SQLException e) {
+            throw new ClusterException("Cannot read the confirmations: " + e.getMessage());
+        }
+    }
+
+    /**
+     * Waits until all tasks have finished. Booking must have stopped before.
+     *
+     * @param timeout the longest time without a new confirmation
+     */
+    static ConfirmationAudit whenDone(Database database, Duration timeout) {
+        ConfirmationAudit last = of(database);
+        long progress = System.nanoTime();
+        while (!last.isDone() && System.nanoTime() - progress < timeout.toNanos()) {
+            Polling.pause(Duration.ofMillis(200));
+            ConfirmationAudit next = of(database);
+            if (next.confirmed.size() > last.confirmed.size()) {
+                progress = System.nanoTime();
+            }
+            last = next;
+        }
+        return last;
+    }
+
+    private static Map<String, String> references(Connection connection, String table) throws SQLException {
+        Map<String, String> references = new TreeMap<>();
+        try (Statement statement = connection.createStatement();
+                ResultSet row = statement.executeQuery("SELECT account, trade_number, reference FROM " + table)) {
+            while (row.next()) {
+                references.put(row.getString(1) + "/" + row.getLong(2), row.getString(3));
+            }
+        }
+        return references;
+    }
+
+    /** Counts tasks without schedules, which never finish. UNION counts a task once even while it moves to the history table. */
+    private static Map<String, Long> tasks(Connection connection) throws SQLException {
+        Map<String, Long> tasks = new TreeMap<>();
+        try (Statement statement = connection.createStatement();
+                ResultSet row = statement.executeQuery(
+                        "SELECT state, COUNT(*) FROM (SELECT id, state FROM ha_task"
+                                + " WHERE recurrence IS NULL UNION SELECT id, state FROM ha_task_history) all_tasks GROUP BY state")) {
+            while (row.next()) {
+                tasks.put(row.getString(1), row.getLong(2));
+            }
+        }
+        return tasks;
+    }
+
+    private boolean isDone() {
+        return tasks.keySet().stream().allMatch(Set.of("SUCCEEDED", "FAILED", "CANCELLED", "PARKED")::contains);
+    }
+
+    /** Adds the checks that must pass after all tasks have finished. */
+    void verify(Verdict verdict) {
+        Set<String> lost = new TreeSet<>(trades.keySet());
+        lost.removeAll(confirmed.keySet());
+        verdict.check(
+                lost.isEmpty(),
+                "every booked trade is confirmed",
+                lost.isEmpty() ? confirmed.size() + " confirmed" : summary(lost));
+        Set<String> wrong = confirmed.keySet().stream()
+                .filter(trade -> !confirmed.get(trade).equals(trades.get(trade)))
+                .collect(Collectors.toCollection(TreeSet::new));
+        verdict.check(wrong.isEmpty(), "every confirmation matches a booked trade", summary(wrong));
+        long submitted = tasks.values().stream().mapToLong(Long::longValue).sum();
+        verdict.check(
+                submitted == trades.size() && tasks.getOrDefault("SUCCEEDED", 0L) == submitted,
+                "one confirmation task per trade, and all succeeded",
+                "tasks " + tasks);
+    }
+
+    private static String summary(Set<String> names) {
+        return names.size()
+                + (names.isEmpty() ? "" : " " + names.stream().limit(5).toList());
+    }
+}

@@ -1,0 +1,139 @@
+package org.hatask.sample.cluster;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import org.hatask.sample.booking.TradeOrder;
+
+/** An HTTP client for the sample's API and its actuator endpoints. Thread-safe. */
+final class DeskClient {
+
+    private static final ObjectMapper JSON = new ObjectMapper();
+
+    private final Duration timeout;
+    private final HttpClient http = HttpClient.newBuilder()
+            .version(HttpClient.Version.HTTP_1_1)
+            .connectTimeout(Duration.ofSeconds(2))
+            .build();
+
+    /** @param timeout after this time a call fails like a broken connection */
+    DeskClient(Duration timeout) {
+        this.timeout = timeout;
+    }
+
+    /** An HTTP status and a JSON body. The body is a problem detail unless the status is 200. */
+    record Response(int status, JsonNode body) {
+
+        boolean isOk() {
+            return status == 200;
+        }
+    }
+
+    /** @throws IOException if there was no response */
+    Response price(URI node, String contract) throws IOException {
+        return send(request(node, "/price/" + contract, timeout).GET().build());
+    }
+
+    /** @throws IOException if there was no response; the trade may have been booked */
+    Response book(URI node, String account, TradeOrder order) throws IOException {
+        String json = JSON.writeValueAsString(order);
+        return send(request(node, "/accounts/" + account + "/trades", timeout)
+                .header("Content-Type", "application/json")
+                .POST(HttpRequest.BodyPublishers.ofString(json))
+                .build());
+    }
+
+    /** @throws IOException if there was no response */
+    Response report(URI node) throws IOException {
+        return send(request(node, "/report", timeout).GET().build());
+    }
+
+    /**
+     * Sends an operator command, such as {@code promote}.
+     *
+     * @throws IOException if there was no response
+     */
+    Response command(URI node, String action, String subject) throws IOException {
+        String json = JSON.writeValueAsString(Map.of("action", action, "node", subject));
+        return send(request(node, "/actuator/ha", timeout)
+                .header("Content-Type", "application/json")
+                .POST(HttpRequest.BodyPublishers.ofString(json))
+                .build());
+    }
+
+    /** Returns the node's {@code /actuator/ha}, or empty if the request fails. */
+    Optional<JsonNode> ha(URI node) {
+        return tryGet(node, "/actuator/ha").filter(Response::isOk).map(Response::body);
+    }
+
+    /**
+     * Injects a fault into a node that was started with {@code desk.faults=true}.
+     *
+     * @param fault {@code delay?time=2s}, {@code failure} or {@code hang}
+     */
+    void injectFault(URI node, String fault) throws IOException {
+        requireNoContent(send(request(node, "/faults/price/" + fault, timeout)
+                .POST(HttpRequest.BodyPublishers.noBody())
+                .build()));
+    }
+
+    void clearFault(URI node) throws IOException {
+        requireNoContent(send(request(node, "/faults/price", timeout).DELETE().build()));
+    }
+
+    private static void requireNoContent(Response response) throws IOException {
+        if (response.status() != 204) {
+            throw new IOException("The node responded with " + response.status() + " " + response.body());
+        }
+    }
+
+    /** Requests the health with this client's full timeout. {@link #isHealthy} gives up after a few seconds. */
+    Response health(URI node) throws IOException {
+        return send(request(node, "/actuator/health", timeout).GET().build());
+    }
+
+    boolean isHealthy(URI node) {
+        return tryGet(node, "/actuator/health").filter(Response::isOk).isPresent();
+    }
+
+    private Optional<Response> tryGet(URI node, String path) {
+        try {
+            return Optional.of(
+                    send(request(node, path, Duration.ofSeconds(3)).GET().build()));
+        } catch (IOException e) {
+            return Optional.empty();
+        }
+    }
+
+    private static HttpRequest.Builder request(URI node, String path, Duration timeout) {
+        return HttpRequest.newBuilder(node.resolve(path)).timeout(timeout);
+    }
+
+    private Response send(HttpRequest request) throws IOException {
+        try {
+            HttpResponse<String> response = http.send(request, HttpResponse.BodyHandlers.ofString());
+            return new Response(response.statusCode(), json(response.body()));
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new InterruptedIOException(request.uri().toString());
+        }
+    }
+
+    private static JsonNode json(String text) {
+        try {
+            return JSON.readTree(text);
+        } catch (JsonProcessingException e) {
+            return JsonNodeFactory.instance.textNode(text);
+        }
+    }
+}

@@ -1,0 +1,226 @@
+package org.hatask.sample.cluster;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.IntFunction;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.hatask.sample.cluster.Rotation.Target;
+import org.hatask.support.process.FreePorts;
+import org.hatask.support.process.JavaProcess;
+import org.springframework.util.FileSystemUtils;
+
+/**
+ * The processes of the nodes and their database, with all files in one directory. Thread-safe: the monitor orders launch and
+ * close.
+ */
+final class DeskCluster implements AutoCloseable {
+
+    private static final Duration START = Duration.ofSeconds(120);
+    private static final Duration STOP = Duration.ofSeconds(20);
+
+    private final Path directory;
+    private final Ports ports;
+    private final H2Process h2;
+    private final Database database;
+    private final List<NodeProcess> nodes;
+    private boolean ownsDirectory;
+    private volatile boolean keepDirectory;
+    private boolean closed;
+
+    private DeskCluster(
+            Path directory,
+            Ports ports,
+            int size,
+            Database configured,
+            NodeProcess.Program program,
+            IntFunction<List<String>> nodeProperties) {
+        this.directory = directory;
+        this.ports = ports;
+        DeskClient client = new DeskClient(Duration.ofSeconds(2));
+        this.h2 = configured == null ? new H2Process(directory, ports.database()) : null;
+        this.database = configured == null ? h2.database() : configured;
+        this.nodes = IntStream.range(0, size)
+                .mapToObj(i -> {
+                    List<String> properties = new ArrayList<>(nodeProperties.apply(i));
+                    if (h2 != null) {
+                        properties.addAll(database.nodeArguments());
+                    }
+                    return new NodeProcess(id(i), ports.node(i), directory, program, properties, client);
+                })
+                .toList();
+    }
+
+    /**
+     * Creates a cluster whose nodes host the ZooKeeper quorum.
+     *
+     * @param configured the database that the nodes' environment names, or null to start an H2 server
+     * @param properties additional properties for every node
+     */
+    static DeskCluster withEmbeddedQuorum(Path directory, Ports ports, Database configured, List<String> properties) {
+        String ensemble = IntStream.range(0, Ports.NODES)
+                .mapToObj(i -> id(i) + "@127.0.0.1:" + ports.zooKeeperClient(i) + ":" + ports.zooKeeperPeer(i) + ":"
+                        + ports.zooKeeperElection(i))
+                .collect(Collectors.joining(","));
+        return new DeskCluster(directory, ports, Ports.NODES, configured, NodeProcess.Program.DESK, i -> {
+            List<String> all = new ArrayList<>(properties);
+            all.add("--ha.zookeeper.embedded.ensemble=" + ensemble);
+            all.add("--ha.zookeeper.embedded.data-dir=" + directory.resolve(id(i)));
+            return all;
+        });
+    }
+
+    /** Creates a cluster that uses an external ZooKeeper. */
+    static DeskCluster withZooKeeper(Path directory, Ports ports, String connectString, List<String> properties) {
+        return withZooKeeper(directory, ports, connectString, null, NodeProcess.Program.DESK, properties);
+    }
+
+    /**
+     * Creates a cluster of any application that uses an external ZooKeeper.
+     *
+     * @param configured the database that the properties name, or null to start an H2 server
+     */
+    static DeskCluster withZooKeeper(
+            Path directory,
+            Ports ports,
+            String connectString,
+            Database configured,
+            NodeProcess.Program program,
+            List<String> properties) {
+        return new DeskCluster(directory, ports, Ports.NODES, configured, program, i -> {
+            List<String> all = new ArrayList<>(properties);
+            all.add("--ha.zookeeper.connect-string=" + connectString);
+            return all;
+        });
+    }
+
+    /**
+     * Creates a cluster that coordinates through its database.
+     *
+     * @param size the number of nodes
+     * @param configured the database that the properties or the environment name, or null to start an H2 server
+     * @param properties returns the properties of the node with the given index
+     */
+    static DeskCluster withDatabase(
+            Path directory, Ports ports, int size, Database configured, IntFunction<List<String>> properties) {
+        return new DeskCluster(directory, ports, size, configured, NodeProcess.Program.DESK, i -> {
+            List<String> all = new ArrayList<>(properties.apply(i));
+            all.add("--ha.coordination.type=jdbc");
+            return all;
+        });
+    }
+
+    Database database() {
+        return database;
+    }
+
+    List<NodeProcess> nodes() {
+        return nodes;
+    }
+
+    /** Returns the nodes, followed by the database server if this cluster starts one. */
+    List<JavaProcess> processes() {
+        List<JavaProcess> processes = new ArrayList<>();
+        nodes.forEach(node -> processes.add(node.process()));
+        if (h2 != null) {
+            processes.add(h2.process());
+        }
+        return processes;
+    }
+
+    NodeProcess node(String id) {
+        return nodes.stream()
+                .filter(node -> node.id().equals(id))
+                .findFirst()
+                .orElseThrow(() -> new ClusterException("The cluster has no node " + id));
+    }
+
+    /** Returns whether the node hosts the leader of the embedded ZooKeeper quorum. */
+    boolean leadsQuorum(NodeProcess node) {
+        // Only the leader listens on its peer port.
+        return FreePorts.isTaken(ports.zooKeeperPeer(nodes.indexOf(node)));
+    }
+
+    List<Target> targets() {
+        return nodes.stream().map(node -> new Target(node.id(), node.uri())).toList();
+    }
+
+    Path directory() {
+        return directory;
+    }
+
+    /** Keeps the directory with the logs after the cluster is closed. */
+    void keepDirectory() {
+        keepDirectory = true;
+    }
+
+    /** Starts all processes and waits until the nodes are ready. */
+    void start() {
+        ports.requireFree();
+        if (h2 == null) {
+            database.requireReachable();
+        }
+        launch();
+        nodes.forEach(node -> node.awaitReady(START));
+    }
+
+    private synchronized void launch() {
+        if (closed) {
+            throw new ClusterException("The cluster was stopped before it had started");
+        }
+        // The ports are free, so no other cluster uses this directory.
+        ownsDirectory = true;
+        delete(directory);
+        if (h2 != null) {
+            h2.startAndAwait();
+        }
+        nodes.forEach(NodeProcess::start);
+    }
+
+    /** Stops the nodes, then the database, and deletes the directory. A concurrent call waits until that is done. */
+    @Override
+    public synchronized void close() {
+        if (closed) {
+            return;
+        }
+        closed = true;
+        // The nodes need the database to leave the cluster.
+        processes().forEach(JavaProcess::resume);
+        // All at once: a node that stopped last would have no ZooKeeper quorum, and would wait for one.
+        nodes.forEach(NodeProcess::terminate);
+        long deadline = System.nanoTime() + STOP.toNanos();
+        nodes.forEach(node -> node.process().waitFor(Duration.ofNanos(deadline - System.nanoTime())));
+        processes().forEach(JavaProcess::kill);
+        if (ownsDirectory && !keepDirectory) {
+            delete(directory);
+        }
+    }
+
+    /** Describes a JVM of the cluster, which loads its classes from the sample's jar if that was built. */
+    static JavaProcess.Builder jvm(String name, String mainClass, Path directory) {
+        return JavaProcess.mainClass(mainClass)
+                .name(name)
+                .packagedApplication("sample")
+                .lightweight()
+                .options("-Djava.net.preferIPv4Stack=true")
+                // Otherwise Ctrl-C would stop the database while the nodes still need it.
+                .ignoreCtrlC()
+                .logFile(directory.resolve(name + ".log"));
+    }
+
+    static void delete(Path directory) {
+        try {
+            FileSystemUtils.deleteRecursively(directory);
+        } catch (IOException e) {
+            throw new UncheckedIOException("Cannot delete " + directory, e);
+        }
+    }
+
+    private static String id(int index) {
+        return "n" + (index + 1);
+    }
+}

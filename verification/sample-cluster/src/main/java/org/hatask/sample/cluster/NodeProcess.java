@@ -1,0 +1,95 @@
+package org.hatask.sample.cluster;
+
+import java.net.URI;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import org.hatask.sample.PricingDeskApplication;
+import org.hatask.support.process.JavaProcess;
+
+/** A node in a child JVM. Runs the pricing desk, or a test application that uses the desk's libraries. Thread-safe. */
+final class NodeProcess implements AutoCloseable {
+
+    /** The cluster key, shared by all nodes that this JVM starts. */
+    private static final String KEY = Base64.getEncoder().encodeToString(SecureRandom.getSeed(32));
+
+    private final JavaProcess process;
+    private final URI uri;
+    private final DeskClient client;
+
+    /** The application that a node runs. */
+    record Program(String mainClass, List<String> jvmOptions) {
+
+        static final Program DESK = new Program(PricingDeskApplication.class.getName(), List.of());
+    }
+
+    NodeProcess(String id, int port, Path directory, Program program, List<String> properties, DeskClient client) {
+        this.process = DeskCluster.jvm(id, program.mainClass(), directory)
+                .options(program.jvmOptions())
+                .arguments(
+                        "--ha.node.id=" + id,
+                        "--ha.node.host=127.0.0.1",
+                        "--server.address=127.0.0.1",
+                        "--server.port=" + port)
+                .arguments(properties)
+                // Other users of the machine can read the arguments of a process, but not its environment.
+                .environment(Map.of("HA_SECURITY_KEY", KEY))
+                .build();
+        this.uri = URI.create("http://127.0.0.1:" + port);
+        this.client = client;
+    }
+
+    String id() {
+        return process.name();
+    }
+
+    URI uri() {
+        return uri;
+    }
+
+    JavaProcess process() {
+        return process;
+    }
+
+    /** Returns whether the health endpoint reports UP, which means that the node has joined the cluster and accepts calls. */
+    boolean isReady() {
+        return process.isAlive() && client.isHealthy(uri);
+    }
+
+    /** @throws ClusterException with the end of the log, if the node exits or the timeout passes first */
+    void awaitReady(Duration timeout) {
+        try {
+            process.await(uri + "/actuator/health is UP", timeout, this::isReady);
+        } catch (IllegalStateException e) {
+            throw new ClusterException(e.getMessage());
+        }
+    }
+
+    void start() {
+        process.start();
+    }
+
+    void pause() {
+        process.pause();
+    }
+
+    void resume() {
+        process.resume();
+    }
+
+    void terminate() {
+        process.terminate();
+    }
+
+    void kill() {
+        process.kill();
+    }
+
+    @Override
+    public void close() {
+        kill();
+    }
+}

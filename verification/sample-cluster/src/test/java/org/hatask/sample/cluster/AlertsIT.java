@@ -1,0 +1,193 @@
+package org.hatask.sample.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import java.io.IOException;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+import org.hatask.support.Polling;
+import org.hatask.support.Proof;
+import org.hatask.support.TestZooKeeper;
+import org.hatask.support.console.Browser;
+import org.hatask.trouble.TroubleNode;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.function.Executable;
+
+/** Triggers each documented alert with real nodes and a real Prometheus, and checks the console. */
+@Timeout(600)
+@Proof
+class AlertsIT extends ProcessTest {
+
+    private final DeskClient client = new DeskClient(TIMEOUT);
+    private final Set<String> fired = new TreeSet<>();
+
+    private Prometheus prometheus;
+    private Browser page;
+    private NodeProcess n1;
+    private NodeProcess n2;
+
+    @Test
+    void eachAlertFiresForWhatItStandsFor() throws Throwable {
+        assumeTrue(Browser.isThere() && Prometheus.isThere(), "there is no Chromium or no Prometheus on this machine");
+        startCluster(
+                Duration.ofSeconds(6),
+                TIMEOUT,
+                program(TroubleNode.class),
+                null,
+                "--ha.console.enabled=true",
+                "--management.endpoint.ha.access=unrestricted",
+                "--ha.executor.threads=2",
+                "--ha.executor.queue-capacity=4",
+                "--ha.election.wait=3s",
+                "--ha.failure-detection.window=5s",
+                "--ha.failure-detection.minimum-calls=2",
+                "--ha.tasks.[trouble.ignoresInterrupts].timeout=2s");
+        awaitAgreement();
+        n1 = cluster.node("n1");
+        n2 = cluster.node("n2");
+        List<Integer> ports = TestZooKeeper.freePorts(2);
+        NodeProcess stray = open(nodeOfAnotherCluster(ports.get(0)));
+        prometheus = open(new Prometheus(
+                directory.resolve("prometheus"),
+                ports.get(1),
+                Stream.concat(cluster.nodes().stream(), Stream.of(stray))
+                        .map(NodeProcess::uri)
+                        .toList()));
+        page = console(n1);
+        await().ignoreExceptionsInstanceOf(IOException.class)
+                .until(() ->
+                        prometheus.scraped().size() == 3 && prometheus.firing().isEmpty());
+
+        durableTasksGoWrong();
+        nodesStumble();
+        callsGoWrong();
+        zooKeeperHangs(stray);
+        tasksDoNotEnd();
+
+        assertThat(fired).containsExactlyInAnyOrderElementsOf(Prometheus.documentedAlerts());
+    }
+
+    private NodeProcess nodeOfAnotherCluster(int port) throws Exception {
+        List<String> properties = new ArrayList<>(List.of(
+                "--ha.cluster=another",
+                "--ha.task-store.type=memory",
+                "--ha.zookeeper.connect-string=" + zooKeeper.connectString()));
+        properties.addAll(cluster.database().nodeArguments());
+        return new NodeProcess("stray", port, directory, program(TroubleNode.class), properties, client);
+    }
+
+    private void durableTasksGoWrong() throws Throwable {
+        post(n1, "/actuator/ha/durable", "{\"action\": \"pause\", \"task\": \"trouble.durable\"}");
+        call(n1, "durable", 3);
+        page.awaitText("#durable-totals [data-label=Waiting]", "3");
+        sql("UPDATE ha_task SET due_at = due_at - 600000");
+        until(() -> {}, "HaDurableTasksWait");
+        page.awaitText("#durable-note", "the longest due waits for 1");
+
+        sql("UPDATE ha_task SET arguments = '[1, 2]'");
+        sql("UPDATE ha_task SET state = 'OF_TOMORROW' WHERE id = (SELECT MIN(id) FROM ha_task)");
+        post(n1, "/actuator/ha/durable", "{\"action\": \"resume\", \"task\": \"trouble.durable\"}");
+        until(() -> {}, "HaTasksFailed", "HaDurableTasksParked", "HaDurableRecordsUnreadable");
+        page.awaitText("#durable-section", "PARKED", "1 record could not be read");
+    }
+
+    private void nodesStumble() throws Throwable {
+        until(
+                () -> client.command(
+                        n1.uri(), "promote", awaitAgreement().master().equals("n1") ? "n2" : "n1"),
+                "HaMasterChangesOften");
+        page.awaitText("#changes", "anonymous");
+
+        until(
+                () -> {
+                    n2.pause();
+                    Polling.pause(Duration.ofMillis(1500));
+                    n2.resume();
+                },
+                "HaLinkSlow");
+    }
+
+    private void callsGoWrong() throws Throwable {
+        until(() -> call(n2, "fails", 20), "HaCallsFail", "HaRetryBudgetUsedUp");
+        page.awaitText("[data-key='trouble.fails'] [data-label=Failed]", "(100 %)");
+
+        until(() -> call(n1, "hangs", 12), "HaQueueFull", "HaOutcomeUnknown", "HaNodeSick", "HaPanic");
+        page.awaitText("#concerns", "is SICK", "So many nodes look sick");
+    }
+
+    private void zooKeeperHangs(NodeProcess stray) throws Throwable {
+        // The last second of the lease may fall between two scrapes; then the next master is tried.
+        until(
+                () -> {
+                    awaitAgreement();
+                    zooKeeper.process().pause();
+                    Polling.pause(Duration.ofSeconds(5));
+                    zooKeeper.process().resume();
+                    Polling.pause(Duration.ofSeconds(2));
+                },
+                "HaLeaseShort");
+
+        zooKeeper.process().pause();
+        stray.start();
+        until(
+                () -> call(n1, "forTheMaster", 1),
+                "HaCoordinationLost",
+                "HaTasksStopped",
+                "HaCallsNotExecuted",
+                "HaNodeOutside",
+                "HaMembersDiffer");
+        page.awaitText("main", "OUTAGE", "There is no master", "ZooKeeper is out of reach");
+
+        zooKeeper.process().resume();
+        until(() -> {}, "HaTwoMasters");
+        awaitAgreement();
+    }
+
+    private void tasksDoNotEnd() throws Throwable {
+        until(
+                () -> {
+                    for (NodeProcess node : cluster.nodes()) {
+                        call(node, "ignoresInterrupts", 1);
+                    }
+                },
+                "HaTaskStuck",
+                "HaTaskSick");
+        page.awaitText("#concerns", "trouble.ignoresInterrupts is overdue wherever it runs");
+    }
+
+    /** Repeats the action twice a second until all these alerts have fired. */
+    private void until(Executable trouble, String... alerts) throws Throwable {
+        Instant begin = Instant.now();
+        Set<String> missing = new TreeSet<>(List.of(alerts));
+        while (!missing.isEmpty()) {
+            assertThat(Instant.now()).as("%s fire", missing).isBefore(begin.plusSeconds(90));
+            trouble.execute();
+            Polling.pause(Duration.ofMillis(500));
+            missing.removeAll(prometheus.firing());
+        }
+        report("%s after %s", List.of(alerts), millis(begin, Instant.now()));
+        fired.addAll(List.of(alerts));
+    }
+
+    private static void call(NodeProcess node, String task, int times) throws Exception {
+        post(node, "/call/" + task + "/" + times, "");
+    }
+
+    private void sql(String change) throws SQLException {
+        try (Connection connection = cluster.database().connect();
+                Statement statement = connection.createStatement()) {
+            assertThat(statement.executeUpdate(change)).isPositive();
+        }
+    }
+}

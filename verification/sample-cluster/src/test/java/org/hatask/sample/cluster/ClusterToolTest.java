@@ -1,0 +1,73 @@
+package org.hatask.sample.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Map;
+import org.hatask.support.process.JavaProcess;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A wrong invocation prints a short message without a stack trace, and leaves no files behind. */
+class ClusterToolTest {
+
+    private static final int REFUSED = 2;
+
+    @TempDir
+    private Path directory;
+
+    @Test
+    void unknownCommandShowsTheUsage() throws IOException {
+        assertThat(refusal(Map.of(), "down")).startsWith("Usage: ");
+    }
+
+    @Test
+    void basePortMustBeAPortWithRoomAboveIt() throws IOException {
+        assertThat(refusal(Map.of("BASE_PORT", "abc"), "up")).contains("BASE_PORT is 'abc' but must be a number");
+        assertThat(refusal(Map.of("BASE_PORT", "65530"), "up")).contains("BASE_PORT is '65530' but must be a number");
+    }
+
+    @Test
+    void portThatIsTakenIsNamedWithTheCure() throws IOException {
+        Ports ports = ProcessTest.freePorts();
+        try (ServerSocket taken = new ServerSocket(ports.node(1), 1, InetAddress.getLoopbackAddress())) {
+            assertThat(refusal(Map.of("BASE_PORT", Integer.toString(ports.base())), "up"))
+                    .contains("Port " + taken.getLocalPort() + " is taken")
+                    .contains("for example: BASE_PORT=");
+        }
+    }
+
+    @Test
+    void databaseThatDoesNotAnswerIsNamedBeforeAnyNodeStarts() throws IOException {
+        String url = "jdbc:postgresql://127.0.0.1:1/desk";
+        assertThat(refusal(
+                        Map.of(
+                                "BASE_PORT",
+                                Integer.toString(ProcessTest.freePorts().base()),
+                                "DESK_DB_URL",
+                                url),
+                        "drill"))
+                .contains("The database " + url + " cannot be used")
+                .contains("DESK_DB_URL");
+    }
+
+    private String refusal(Map<String, String> environment, String command) throws IOException {
+        Path runs = directory.resolve("run");
+        try (JavaProcess tool =
+                ProcessTest.tool(command, directory).environment(environment).start()) {
+            tool.awaitExit(Duration.ofSeconds(60));
+            String output = tool.log();
+            Files.delete(tool.logFile());
+            assertThat(tool.exitStatus()).as(output).isEqualTo(REFUSED);
+            assertThat(output).doesNotContain("\tat ");
+            assertThat(runs).satisfiesAnyOf(none -> assertThat(none).doesNotExist(), empty -> assertThat(empty)
+                    .isEmptyDirectory());
+            return output;
+        }
+    }
+}

@@ -1,0 +1,176 @@
+package org.hatask.sample.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import java.io.IOException;
+import java.math.BigDecimal;
+import java.time.Duration;
+import java.time.Instant;
+import org.hatask.sample.booking.TradeOrder;
+import org.hatask.sample.cluster.DeskClient.Response;
+import org.hatask.sample.cluster.MasterMonitor.Observation;
+import org.hatask.support.Polling;
+import org.hatask.support.Proof;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Kills the master in each topology in which an operator promotes the successor. */
+@Timeout(300)
+@Proof
+class OperatedTopologiesIT extends ProcessTest {
+
+    private static final Duration SESSION = Duration.ofSeconds(6);
+    private static final String OPERATOR = "--management.endpoint.ha.access=unrestricted";
+
+    private final DeskClient client = new DeskClient(Duration.ofSeconds(40));
+    private int orders;
+
+    private Response book(String node) throws IOException {
+        String reference = "by-hand-" + ++orders;
+        return client.book(
+                cluster.node(node).uri(),
+                "ACC-1",
+                new TradeOrder(reference, "OPT-0001", 1, BigDecimal.valueOf(100, 2)));
+    }
+
+    private String other(String id) {
+        return ids().stream().filter(each -> !each.equals(id)).findFirst().orElseThrow();
+    }
+
+    /** Checks only calls, confirmations and masters, because the test booked the trades directly. */
+    private void verify() {
+        load.close();
+        assertThat(load.calls()).filteredOn(Load.Call::failed).isEmpty();
+        Verdict verdict = new Verdict();
+        ConfirmationAudit.whenDone(cluster.database(), TIMEOUT).verify(verdict);
+        assertThat(verdict.failures()).isEmpty();
+        assertThat(watch.masters().values())
+                .as("one master per epoch: %s", watch.masters())
+                .allSatisfy(masters -> assertThat(masters).hasSize(1));
+    }
+
+    private void assertNobodyTakesOver(Observation dead) {
+        Polling.pause(SESSION.multipliedBy(2));
+        assertThat(watch.after(dead.epoch())).as("no automatic failover, ever").isEmpty();
+    }
+
+    /** Repeats the request until the killed node is detected as missing, and returns the last response. */
+    private Response awaitRefusal(String node) throws IOException {
+        long end = System.nanoTime() + TIMEOUT.toNanos();
+        Response answer = book(node);
+        while (answer.status() != 503 && System.nanoTime() - end < 0) {
+            answer = book(node);
+        }
+        return answer;
+    }
+
+    @Test
+    void withADeadPrimaryCallsFailAtOnceUntilItIsBackOrABackupIsPromoted() throws IOException {
+        startCluster(SESSION, "--ha.topology=primary-backup", OPERATOR);
+        Observation primary = awaitAgreement();
+        String backup = other(primary.master());
+        Response priced = client.price(cluster.node(backup).uri(), "OPT-0001");
+        assertThat(priced.body().path("node").asText()).isEqualTo(primary.master());
+        assertThat(book(backup).status()).isEqualTo(200);
+
+        Instant killed = Instant.now();
+        cluster.node(primary.master()).kill();
+        Response refused = awaitRefusal(backup);
+        Instant failed = Instant.now();
+        assertThat(refused.body().toString())
+                .contains("The appointed master " + primary.master())
+                .contains("\\\"action\\\": \\\"promote\\\"");
+        assertNobodyTakesOver(primary);
+        Instant asked = Instant.now();
+        assertThat(book(backup).status()).isEqualTo(503);
+        Duration clear = Duration.between(asked, Instant.now());
+
+        cluster.node(primary.master()).start();
+        cluster.node(primary.master()).awaitReady(TIMEOUT);
+        Observation again = awaitAgreementAfter(primary.epoch());
+        assertThat(again.master()).isEqualTo(primary.master());
+        assertThat(book(backup).status()).isEqualTo(200);
+
+        cluster.node(primary.master()).kill();
+        Instant promoted = Instant.now();
+        Response answer = client.command(cluster.node(backup).uri(), "promote", backup);
+        assertThat(answer.status()).as(answer.body().toString()).isEqualTo(200);
+        Instant done = Instant.now();
+        Response booked = book(backup);
+        assertThat(booked.body().path("node").asText()).isEqualTo(backup);
+        report(
+                "FIGURE primary-backup, session %d s: clear error %s after kill -9 and within %d ms later on; promotion right"
+                        + " after kill -9 done after %s, first booking after %s",
+                SESSION.toSeconds(),
+                millis(killed, failed),
+                clear.toMillis(),
+                millis(promoted, done),
+                millis(promoted, Instant.now()));
+        verify();
+    }
+
+    @Test
+    void aColdStandbyStartsItsBusinessWhenItIsPromoted() throws IOException {
+        startCluster(SESSION, "--ha.topology=primary-backup", "--ha.standby=cold", OPERATOR);
+        Observation primary = awaitAgreement();
+        String backup = other(primary.master());
+        assertThat(Polling.until(TIMEOUT, () -> standby(primary.master()).equals("ACTIVE 2 of 2")))
+                .as(standby(primary.master()))
+                .isTrue();
+        assertThat(standby(backup)).isEqualTo("STANDBY 0 of 2");
+        assertThat(book(backup).body().path("node").asText()).isEqualTo(primary.master());
+
+        cluster.node(primary.master()).kill();
+        Response refused = awaitRefusal(backup);
+        assertThat(refused.body().toString()).contains("The appointed master " + primary.master());
+        Instant promoted = Instant.now();
+        Response answer = client.command(cluster.node(backup).uri(), "promote", backup);
+        assertThat(answer.status()).as(answer.body().toString()).isEqualTo(200);
+        Instant done = Instant.now();
+        Response booked = book(backup);
+
+        assertThat(booked.body().path("node").asText()).isEqualTo(backup);
+        await().untilAsserted(() -> assertThat(standby(backup)).isEqualTo("ACTIVE 2 of 2"));
+        report(
+                "FIGURE cold standby: promotion done after %s, first booking after %s",
+                millis(promoted, done), millis(promoted, Instant.now()));
+        verify();
+    }
+
+    private String standby(String node) {
+        return client.ha(cluster.node(node).uri())
+                .map(ha -> ha.path("standby"))
+                .map(standby -> standby.path("state").asText() + " "
+                        + standby.path("started").asInt() + " of "
+                        + standby.path("total").asInt())
+                .orElse("no answer");
+    }
+
+    @Test
+    void withADeadMasterTheSlavesGoOnUntouched() throws IOException {
+        startCluster(SESSION, "--ha.topology=master-slave", OPERATOR);
+        Observation master = awaitAgreement();
+        String slave = other(master.master());
+        load.pricing(6, Duration.ofMillis(100));
+        awaitValuations(50);
+        assertThat(book(slave).status()).isEqualTo(200);
+
+        cluster.node(master.master()).kill();
+        Response refused = awaitRefusal(slave);
+        assertThat(refused.body().toString()).contains("The appointed master " + master.master());
+        assertNobodyTakesOver(master);
+        awaitValuations(100);
+        Response report = client.report(cluster.node(slave).uri());
+        assertThat(report.status()).isEqualTo(200);
+        assertThat(report.body().path("node").asText()).isNotEqualTo(master.master());
+
+        Instant promoted = Instant.now();
+        Response answer = client.command(cluster.node(slave).uri(), "promote", slave);
+        assertThat(answer.status()).as(answer.body().toString()).isEqualTo(200);
+        Response booked = book(slave);
+        assertThat(booked.body().path("node").asText()).isEqualTo(slave);
+        report("FIGURE master-slave: promotion of a slave and first booking after %s", millis(promoted, Instant.now()));
+        verify();
+    }
+}
