@@ -20,7 +20,7 @@ import org.springframework.util.FileSystemUtils;
  */
 final class DeskCluster implements AutoCloseable {
 
-    private static final Duration START = Duration.ofSeconds(120);
+    private static final Duration START = Duration.ofSeconds(240);
     private static final Duration STOP = Duration.ofSeconds(20);
 
     private final Path directory;

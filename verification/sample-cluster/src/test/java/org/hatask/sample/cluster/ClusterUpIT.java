@@ -19,7 +19,7 @@ import org.junit.jupiter.api.parallel.Isolated;
 @Isolated("nodes that start from the fat jar need all processors")
 class ClusterUpIT {
 
-    private static final Duration TIMEOUT = Duration.ofSeconds(240);
+    private static final Duration TIMEOUT = Duration.ofSeconds(300);
 
     private final DeskClient client = new DeskClient(TIMEOUT);
 

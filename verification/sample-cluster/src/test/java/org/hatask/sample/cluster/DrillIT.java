@@ -9,9 +9,11 @@ import org.hatask.support.Proof;
 import org.hatask.support.process.JavaProcess;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.parallel.Isolated;
 
 @Timeout(420)
 @Proof
+@Isolated("the drill uses the default session timeout, which a second cluster on the same processors could exceed")
 class DrillIT {
 
     @Test

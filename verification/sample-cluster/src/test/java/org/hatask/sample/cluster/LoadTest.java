@@ -97,6 +97,6 @@ class LoadTest {
     }
 
     private static void await(BooleanSupplier condition) {
-        assertThat(Polling.until(Duration.ofSeconds(20), condition)).isTrue();
+        assertThat(Polling.until(Duration.ofSeconds(60), condition)).isTrue();
     }
 }

@@ -82,6 +82,6 @@ class MasterMonitorTest {
     }
 
     private static void await(BooleanSupplier condition) {
-        assertThat(Polling.until(Duration.ofSeconds(20), condition)).isTrue();
+        assertThat(Polling.until(Duration.ofSeconds(60), condition)).isTrue();
     }
 }

@@ -42,7 +42,9 @@ record ProofRuns(
         try (Stream<Path> files = Files.list(directory)) {
             for (Path file :
                     files.filter(path -> path.toString().endsWith(".runs")).toList()) {
-                Files.readAllLines(file).forEach(runs::count);
+                // A node may be writing the last line.
+                String text = Files.readString(file);
+                text.substring(0, text.lastIndexOf('\n') + 1).lines().forEach(runs::count);
             }
         } catch (IOException e) {
             throw new UncheckedIOException(e);
