@@ -12,7 +12,7 @@ import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.hatask.internal.autoconfigure.HaFenceAutoConfiguration;
 import org.hatask.internal.cluster.Coordination;
-import org.hatask.internal.jdbc.fence.JdbcFence;
+import org.hatask.spi.JdbcFence;
 import org.hatask.support.Proof;
 import org.hatask.support.jdbc.DatabaseKind;
 import org.hatask.support.jdbc.DatabaseServer;

@@ -11,7 +11,7 @@ import java.time.Clock;
 import java.util.List;
 import org.hatask.internal.autoconfigure.HaEndpointAutoConfiguration;
 import org.hatask.internal.durable.MemoryTaskStore;
-import org.hatask.internal.durable.TaskStore;
+import org.hatask.spi.TaskStore;
 import org.hatask.support.Proof;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;

@@ -29,7 +29,6 @@ import org.hatask.internal.dispatch.TaskLoadBalancer;
 import org.hatask.internal.durable.DurableSchedules;
 import org.hatask.internal.durable.DurableTasks;
 import org.hatask.internal.durable.TaskManager;
-import org.hatask.internal.durable.TaskStore;
 import org.hatask.internal.durable.Transaction;
 import org.hatask.internal.durable.WorkerSettings;
 import org.hatask.internal.execute.ArgumentCodec;
@@ -53,6 +52,7 @@ import org.hatask.internal.lifecycle.LocalCluster;
 import org.hatask.internal.lifecycle.MasterRole;
 import org.hatask.internal.lifecycle.NodeLifecycle;
 import org.hatask.internal.link.LinkTransport;
+import org.hatask.spi.TaskStore;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
@@ -259,7 +259,7 @@ public class HaAutoConfiguration {
     @Bean
     @ConditionalOnMissingBean
     NodeChooser haNodeChooser(ObjectProvider<LoadBalancerClientFactory> factory, Strategies strategies) {
-        return new LoadBalancerNodeChooser(() -> balancer(factory.getIfAvailable(), strategies));
+        return new LoadBalancerNodeChooser(() -> balancer(factory.getIfAvailable(), strategies), strategies);
     }
 
     /** With Spring Cloud LoadBalancer switched off for the application, ours stays what it is by default. */

@@ -2,7 +2,8 @@ package org.hatask.internal.autoconfigure;
 
 import javax.sql.DataSource;
 import org.hatask.HaCluster;
-import org.hatask.internal.jdbc.fence.JdbcFence;
+import org.hatask.internal.jdbc.fence.TableFence;
+import org.hatask.spi.JdbcFence;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
@@ -23,26 +24,31 @@ import org.springframework.core.env.Environment;
             "org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration"
         })
 @ConditionalOnClass(name = "org.springframework.jdbc.core.JdbcTemplate")
-@ConditionalOnSingleCandidate(DataSource.class)
 @EnableConfigurationProperties(HaProperties.class)
 public class HaFenceAutoConfiguration {
 
-    /** Made when somebody injects it: nobody else's database gets a table or must be there at the start. */
+    @Bean
+    JdbcFence.Factory haFenceFactory(HaProperties properties, ObjectProvider<HaCluster> cluster) {
+        return (dataSource, table, defaultName) -> new TableFence(
+                dataSource, table, defaultName, properties.enabled() ? null : () -> epoch(cluster.getIfAvailable()));
+    }
+
+    /** Is lazy, so that an application without a fence needs no table and no database at startup. */
     @Bean
     @Lazy
     @ConditionalOnMissingBean
+    @ConditionalOnSingleCandidate(DataSource.class)
     @DependsOnDatabaseInitialization
     JdbcFence haFence(
+            JdbcFence.Factory fences,
             DataSource dataSource,
             HaProperties properties,
             Environment environment,
-            ListableBeanFactory beans,
-            ObjectProvider<HaCluster> cluster) {
-        return new JdbcFence(
+            ListableBeanFactory beans) {
+        return fences.create(
                 dataSource,
                 properties.fence().table(),
-                ClusterName.of(properties, environment, beans).value(),
-                properties.enabled() ? null : () -> epoch(cluster.getIfAvailable()));
+                ClusterName.of(properties, environment, beans).value());
     }
 
     private static long epoch(@Nullable HaCluster cluster) {

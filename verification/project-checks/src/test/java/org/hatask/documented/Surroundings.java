@@ -3,7 +3,7 @@ package org.hatask.documented;
 import java.time.LocalDate;
 import java.util.List;
 import org.hatask.HaTasks;
-import org.hatask.internal.jdbc.fence.JdbcFence;
+import org.hatask.spi.JdbcFence;
 import org.springframework.security.config.annotation.web.builders.HttpSecurity;
 
 /**

@@ -2,7 +2,7 @@ package org.hatask.internal.actuator;
 
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
-import org.hatask.internal.durable.TaskCounts;
+import org.hatask.spi.TaskCounts;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -9,7 +9,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
-import org.hatask.internal.durable.TaskCounts;
+import org.hatask.spi.TaskCounts;
 import org.jspecify.annotations.Nullable;
 
 /**

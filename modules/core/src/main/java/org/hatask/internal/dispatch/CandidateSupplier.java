@@ -1,6 +1,7 @@
 package org.hatask.internal.dispatch;
 
 import java.util.List;
+import org.hatask.spi.CandidateRequest;
 import org.springframework.cloud.client.ServiceInstance;
 import org.springframework.cloud.client.loadbalancer.Request;
 import org.springframework.cloud.loadbalancer.core.ServiceInstanceListSupplier;
@@ -22,8 +23,8 @@ public final class CandidateSupplier implements ServiceInstanceListSupplier {
 
     @Override
     public Flux<List<ServiceInstance>> get(@SuppressWarnings("rawtypes") Request request) {
-        return request.getContext() instanceof CandidateRequest.Context context
-                ? Flux.just(List.copyOf(context.candidates()))
+        return request.getContext() instanceof CandidateRequest context
+                ? Flux.just(context.candidates(ServiceInstance.class))
                 : get();
     }
 }

@@ -8,6 +8,7 @@ import org.hatask.internal.cluster.Node;
 import org.hatask.internal.execute.TaskDefinition;
 import org.jspecify.annotations.Nullable;
 import org.springframework.cloud.client.ServiceInstance;
+import org.springframework.cloud.client.loadbalancer.DefaultRequest;
 import org.springframework.cloud.client.loadbalancer.Response;
 import org.springframework.cloud.client.loadbalancer.reactive.ReactiveLoadBalancer;
 import org.springframework.util.function.SingletonSupplier;
@@ -23,8 +24,10 @@ public final class LoadBalancerNodeChooser implements NodeChooser {
     public static final String SERVICE_ID = "ha-task";
 
     private final Supplier<ReactiveLoadBalancer<ServiceInstance>> balancer;
+    private final Strategies builtIn;
 
-    public LoadBalancerNodeChooser(Supplier<ReactiveLoadBalancer<ServiceInstance>> balancer) {
+    public LoadBalancerNodeChooser(Supplier<ReactiveLoadBalancer<ServiceInstance>> balancer, Strategies builtIn) {
+        this.builtIn = builtIn;
         this.balancer = SingletonSupplier.of(balancer);
     }
 
@@ -36,12 +39,12 @@ public final class LoadBalancerNodeChooser implements NodeChooser {
         ReactiveLoadBalancer<ServiceInstance> current = balancer.get();
         return current instanceof TaskLoadBalancer ours
                 ? Optional.of(ours.choose(task.balance().strategy(), task.name(), key, candidates))
-                : ask(current, new CandidateRequest(task, key, candidates));
+                : ask(current, new BalancedCall(task.name(), task.balance().strategy(), key, candidates, builtIn));
     }
 
-    private static Optional<Node> ask(ReactiveLoadBalancer<ServiceInstance> own, CandidateRequest request) {
+    private static Optional<Node> ask(ReactiveLoadBalancer<ServiceInstance> own, BalancedCall call) {
         Response<ServiceInstance> response =
-                Mono.from(own.choose(request)).toFuture().getNow(null);
+                Mono.from(own.choose(new DefaultRequest<>(call))).toFuture().getNow(null);
         if (response == null) {
             throw new HaException("The load balancer strategy for '" + SERVICE_ID + "' ("
                     + own.getClass().getName() + ") must answer at once, without waiting for anything");

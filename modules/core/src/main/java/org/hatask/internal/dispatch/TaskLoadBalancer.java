@@ -3,6 +3,7 @@ package org.hatask.internal.dispatch;
 import java.util.List;
 import org.hatask.Balance;
 import org.hatask.internal.cluster.Node;
+import org.hatask.spi.CandidateRequest;
 import org.jspecify.annotations.Nullable;
 import org.springframework.cloud.client.ServiceInstance;
 import org.springframework.cloud.client.loadbalancer.DefaultResponse;
@@ -12,10 +13,7 @@ import org.springframework.cloud.client.loadbalancer.Response;
 import org.springframework.cloud.loadbalancer.core.ReactorServiceInstanceLoadBalancer;
 import reactor.core.publisher.Mono;
 
-/**
- * The built-in strategies behind Spring Cloud LoadBalancer's interface, each task by its own. A user's bean may take its place,
- * or ask it: it answers whoever hands on the request that it was given.
- */
+/** Provides the built-in strategies to Spring Cloud LoadBalancer, unless the application defines its own strategy. */
 public final class TaskLoadBalancer implements ReactorServiceInstanceLoadBalancer {
 
     private final Strategies strategies;
@@ -27,17 +25,9 @@ public final class TaskLoadBalancer implements ReactorServiceInstanceLoadBalance
     @Override
     public Mono<Response<ServiceInstance>> choose(@SuppressWarnings("rawtypes") Request request) {
         return Mono.just(
-                request.getContext() instanceof CandidateRequest.Context context
-                                && !context.candidates().isEmpty()
-                        ? choose(context)
+                request.getContext() instanceof CandidateRequest call
+                        ? new DefaultResponse(call.chooseBuiltIn(ServiceInstance.class))
                         : new EmptyResponse());
-    }
-
-    private Response<ServiceInstance> choose(CandidateRequest.Context context) {
-        List<Node> nodes =
-                context.candidates().stream().map(CandidateInstance::node).toList();
-        Node chosen = strategies.choose(context.balance(), context.taskName(), context.key(), nodes);
-        return new DefaultResponse(context.candidates().get(nodes.indexOf(chosen)));
     }
 
     /** The same without the detour over Spring's types. */

@@ -14,6 +14,8 @@ import org.hatask.TaskStoreException;
 import org.hatask.internal.execute.ArgumentCodec;
 import org.hatask.internal.execute.CodecException;
 import org.hatask.internal.execute.Journal;
+import org.hatask.spi.TaskRecord;
+import org.hatask.spi.TaskStore;
 
 /** Stores the progress and checkpoints of a running attempt. The worker writes progress periodically; a checkpoint is written at once. */
 final class AttemptJournal implements Journal {
@@ -33,7 +35,7 @@ final class AttemptJournal implements Journal {
         this.writer = writer;
         this.store = store;
         this.codec = codec;
-        this.scheduledTime = claimed.record().scheduledTime();
+        this.scheduledTime = TaskRuns.scheduledTime(claimed.record());
     }
 
     @Override
@@ -113,7 +115,7 @@ final class AttemptJournal implements Journal {
     }
 
     private TaskRecord withCheckpoint(TaskRecord record, String json) {
-        TaskRecord after = record.reported(record.progress(), json);
+        TaskRecord after = Transitions.reported(record, record.progress(), json);
         if (!store.fits(after)) {
             throw new TaskStoreException(
                     "The checkpoint of task " + record + " is too large to be kept: " + json.length()

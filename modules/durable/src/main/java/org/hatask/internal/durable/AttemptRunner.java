@@ -32,6 +32,8 @@ import org.hatask.internal.execute.Trace;
 import org.hatask.internal.supervision.FirstError;
 import org.hatask.internal.supervision.Heap;
 import org.hatask.internal.supervision.Supervised;
+import org.hatask.spi.TaskRecord;
+import org.hatask.spi.TaskStore;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -169,7 +171,7 @@ final class AttemptRunner {
         if (!lease.isHeldBy(claimed.worker())) {
             finish(claimed, this::released);
         } else if (!entitled || !admits(task)) {
-            finish(claimed, record -> record.givenBack(store.now().plus(pollInterval)));
+            finish(claimed, record -> Transitions.givenBack(record, store.now().plus(pollInterval)));
         } else if (running) {
             execute(claimed, epoch);
         } else {
@@ -190,7 +192,7 @@ final class AttemptRunner {
         Instant now = store.now();
         Instant latestStart = record.latestStart();
         return latestStart != null && !now.isBefore(latestStart)
-                ? record.givenBack(now)
+                ? Transitions.givenBack(record, now)
                 : record.started(now, epoch, task.onNodeLoss());
     }
 
@@ -214,8 +216,8 @@ final class AttemptRunner {
         long deadline = nanoTime.getAsLong() + timeout;
         Attempt attempt = new Attempt(
                 task,
-                record.runId(),
-                record.runAttempt(),
+                TaskRuns.runId(record),
+                TaskRuns.runAttempt(record),
                 partition(task),
                 epoch,
                 deadline,
@@ -268,7 +270,8 @@ final class AttemptRunner {
         boolean interrupted = outcome instanceof Outcome.Cancelled
                 || outcome instanceof Outcome.Unknown unknown && unknown.cause() == Outcome.Unknown.Cause.INTERRUPTED;
         if (interrupted && stopping.get() == Stopping.ENGINE_FAILED) {
-            return record -> record.lost(store.now(), "The engine of its node failed.", TaskSupervisor.DEATHS_TO_PARK);
+            return record -> Transitions.lost(
+                    record, store.now(), "The engine of its node failed.", TaskSupervisor.DEATHS_TO_PARK);
         }
         if (outcome instanceof Outcome.Failed failed && failed.error() instanceof OutOfMemoryError) {
             claimed.ranOutOfMemory();
@@ -282,7 +285,7 @@ final class AttemptRunner {
     }
 
     private TaskRecord released(TaskRecord record) {
-        return record.givenBack(store.now());
+        return Transitions.givenBack(record, store.now());
     }
 
     private void finish(ClaimedTask claimed, UnaryOperator<TaskRecord> step) {
@@ -358,7 +361,7 @@ final class AttemptRunner {
         // A task that has called System.exit is the cause of the shutdown, and would stop one node after the other.
         if (stopping.get() == Stopping.IN_ORDER && attempt != null && !executor.isExitingJvm(attempt)) {
             int number = claimed.record().attempt();
-            writeInBackground(claimed, record -> record.excused(number));
+            writeInBackground(claimed, record -> Transitions.excused(record, number));
         }
     }
 
@@ -378,7 +381,7 @@ final class AttemptRunner {
     }
 
     private static TaskRecord withProgress(TaskRecord record, @Nullable String progress) {
-        return progress == null ? record : record.reported(progress, record.checkpoint());
+        return progress == null ? record : Transitions.reported(record, progress, record.checkpoint());
     }
 
     /** Writes a change for which no step of the task waits, and logs a failure. */
@@ -397,7 +400,9 @@ final class AttemptRunner {
             if (claimed.state() == ClaimedTask.State.RUNNING) {
                 log.warn("Task {} ignores its interrupt; this node stops and records the attempt as lost", claimed);
                 TaskRecord before = claimed.record();
-                writeInBackground(claimed, record -> record.lost(store.now(), reason, TaskSupervisor.DEATHS_TO_PARK))
+                writeInBackground(
+                                claimed,
+                                record -> Transitions.lost(record, store.now(), reason, TaskSupervisor.DEATHS_TO_PARK))
                         .thenAccept(result -> {
                             if (result == Result.WRITTEN) {
                                 FailureLog.changed(before, claimed.record(), null);

@@ -7,6 +7,9 @@ import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.hatask.TaskState;
+import org.hatask.spi.TaskQuery;
+import org.hatask.spi.TaskRecord;
+import org.hatask.spi.TaskStore;
 
 /**
  * Changes many tasks of a name by one order, the last submitted first. Each is changed by itself, so an order that ends in an

@@ -3,6 +3,7 @@ package org.hatask.internal.durable;
 import java.time.Duration;
 import org.hatask.internal.execute.Attempt;
 import org.hatask.internal.execute.TaskDefinition;
+import org.hatask.spi.TaskRecord;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -116,7 +117,9 @@ final class ClaimedTask {
     /** Returns whether this claim has executed the last attempt of the record. */
     boolean isAttemptOf(TaskRecord other) {
         Attempt made = attempt;
-        return made != null && made.taskId().equals(other.runId()) && made.number() == other.runAttempt();
+        return made != null
+                && made.taskId().equals(TaskRuns.runId(other))
+                && made.number() == TaskRuns.runAttempt(other);
     }
 
     void ranOutOfMemory() {

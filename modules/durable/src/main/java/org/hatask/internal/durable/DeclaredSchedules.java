@@ -8,7 +8,6 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiFunction;
@@ -18,6 +17,8 @@ import org.hatask.internal.cluster.Node;
 import org.hatask.internal.durable.Declarations.Declaration;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskRegistry;
+import org.hatask.spi.TaskRecord;
+import org.hatask.spi.TaskStore;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -27,7 +28,7 @@ import org.slf4j.LoggerFactory;
  * {@link Declarations} of its schedules and removes the nodes that have no registered worker. Only the nodes of the newest declaration
  * write their settings, so versions do not overwrite each other. A round in which nothing has changed reads twice and writes nothing.
  *
- * <p>A schedule that no living node declares becomes {@linkplain TaskRecord#dormant dormant}, and keeps its state for a node that returns.
+ * <p>A schedule that no living node declares becomes {@linkplain Transitions#dormant dormant}, and keeps its state for a node that returns.
  *
  * <p>A renamed task has one record for each name. One of them is the schedule; the others are dormant and refer to it. See ADR 0024.
  *
@@ -119,7 +120,7 @@ final class DeclaredSchedules {
         List<TaskRecord> found = task.names().stream()
                 .map(name -> schedules.follow(task, name, this::current))
                 .flatMap(Optional::stream)
-                .sorted(Comparator.comparing(TaskRecord::isDormant)
+                .sorted(Comparator.comparing(TaskRecord::hasDormantSignature)
                         .thenComparing(TaskRecord::submittedAt)
                         .thenComparing(TaskRecord::id))
                 .toList();
@@ -145,7 +146,7 @@ final class DeclaredSchedules {
     }
 
     private TaskRecord declare(TaskDefinition task, TaskRecord record, Set<String> living) {
-        Recurrence stored = record.recurrence();
+        Recurrence stored = Recurrence.ofNullable(record);
         if (stored == null || stored.declarations().movedTo() != null) {
             return record;
         }
@@ -153,10 +154,10 @@ final class DeclaredSchedules {
         Declaration own = declaration(task);
         Declarations declarations = stored.declarations().adding(own, now).retaining(living, now);
         Recurrence recurrence = stored.with(declarations);
-        if (record.isDormant() && hasExpired(stored, now)) {
+        if (record.hasDormantSignature() && hasExpired(stored, now)) {
             recurrence = recurrence.restarted(now);
         }
-        TaskRecord joined = record.recurringAs(recurrence).awake(now);
+        TaskRecord joined = Transitions.awake(Transitions.recurringAs(record, recurrence), now);
         TaskRecord changed = declarations.newest().filter(own::matches).isPresent()
                 ? Schedules.declaring(task, joined, task.timings(), recurrence.arguments(), now)
                 : joined;
@@ -170,10 +171,9 @@ final class DeclaredSchedules {
     }
 
     private void report(TaskDefinition task, TaskRecord before, TaskRecord after) {
-        Recurrence schedule = Objects.requireNonNull(after.recurrence());
-        if (before.isDormant()
-                || !schedule.timings()
-                        .equals(Objects.requireNonNull(before.recurrence()).timings())) {
+        Recurrence schedule = Recurrence.of(after);
+        if (before.hasDormantSignature()
+                || !schedule.timings().equals(Recurrence.of(before).timings())) {
             log.info("Schedule {} is now: {}", task, schedule.timings());
         }
         ZoneId here = ZoneId.systemDefault();
@@ -198,17 +198,19 @@ final class DeclaredSchedules {
         Recurrence fresh = schedules.beginning(task, now).with(declarations);
         TaskRecord wanted = schedules.record(task, name, Schedules.KEY, fresh, now);
         TaskRecord known = records.get(name);
-        TaskRecord kept = store.submit(List.of(movedTo == null ? wanted : wanted.dormant()))
+        TaskRecord kept = store.submit(List.of(movedTo == null ? wanted : Transitions.dormant(wanted)))
                 .get(0);
         return remember(update(kept, (record, living) -> {
             // The key may belong to a schedule that was removed, or to a reference that leads nowhere.
             boolean unused = record.recurrence() == null
-                    || known != null && known.isDormant() && declarations(known).equals(declarations(record));
+                    || known != null
+                            && known.hasDormantSignature()
+                            && declarations(known).equals(declarations(record));
             if (!unused) {
                 return record;
             }
-            TaskRecord again = record.recurringAs(fresh);
-            return movedTo == null ? again.awake(now) : again.dormant();
+            TaskRecord again = Transitions.recurringAs(record, fresh);
+            return movedTo == null ? Transitions.awake(again, now) : Transitions.dormant(again);
         }));
     }
 
@@ -225,7 +227,7 @@ final class DeclaredSchedules {
                 || declarations(other).isOtherTaskThan(kept)) {
             return other;
         }
-        return with(other, Declarations.NONE.moved(schedule.task(), 0)).dormant();
+        return Transitions.dormant(with(other, Declarations.NONE.moved(schedule.task(), 0)));
     }
 
     /** Stops the schedule under its current name. {@link Schedules#follow} then starts it under the new name, on any node. */
@@ -241,8 +243,8 @@ final class DeclaredSchedules {
         update(schedule, (record, living) -> {
             Declarations declarations = declarations(record);
             return record.recurrence() != null && declarations.movedTo() == null && mayMove(record)
-                    ? with(record, declarations.moved(name, Math.max(moves, declarations.moves() + 1)))
-                            .dormant()
+                    ? Transitions.dormant(
+                            with(record, declarations.moved(name, Math.max(moves, declarations.moves() + 1))))
                     : record;
         });
         schedules.follow(task, schedule.task(), this::read);
@@ -251,7 +253,7 @@ final class DeclaredSchedules {
     /** A move changes the id of a run. So it waits until the run has finished, unless a node cannot claim the run without the move. */
     private static boolean mayMove(TaskRecord schedule) {
         return !schedule.state().isHeld()
-                && (!schedule.isInRun() || !declarations(schedule).isKnownToAll(schedule.task()));
+                && (!TaskRuns.isInRun(schedule) || !declarations(schedule).isKnownToAll(schedule.task()));
     }
 
     /** Handles a record that is not the schedule of a task that this node declares. */
@@ -262,26 +264,27 @@ final class DeclaredSchedules {
         // A node that only dispatches may run while all workers are stopped.
         boolean mayEnd = cluster.view().self().acceptsTasks();
         TaskRecord after = update(found, (record, living) -> {
-            Recurrence stored = record.recurrence();
+            Recurrence stored = Recurrence.ofNullable(record);
             Instant now = store.now();
             if (stored == null || record.state().isHeld()) {
                 return record;
             }
-            if (record.isDormant()) {
+            if (record.hasDormantSignature()) {
                 boolean obsolete = stored.declarations().movedTo() == null
                         ? hasExpired(stored, now) && stored.declared() == null
                         : leadsNowhere;
-                if (record.failedAt() != null && target != null && !target.isDormant()) {
-                    return record.dismissed(); // The failure has moved to the new name with the rest of the state.
+                if (record.failedAt() != null && target != null && !target.hasDormantSignature()) {
+                    return Transitions.dismissed(
+                            record); // The failure has moved to the new name with the rest of the state.
                 }
-                return obsolete ? record.recurringNoMore(now) : record.dormant();
+                return obsolete ? Transitions.recurringNoMore(record, now) : Transitions.dormant(record);
             }
             Declarations declarations = stored.declarations().retaining(living, now);
-            return mayEnd && declarations.newest().isEmpty()
-                    ? with(record, declarations).dormant()
-                    : record;
+            return mayEnd && declarations.newest().isEmpty() ? Transitions.dormant(with(record, declarations)) : record;
         });
-        if (after.isDormant() && !found.isDormant() && declarations(after).movedTo() == null) {
+        if (after.hasDormantSignature()
+                && !found.hasDormantSignature()
+                && declarations(after).movedTo() == null) {
             log.info("Schedule {} has ended, because no living node declares it", found.task());
         }
     }
@@ -322,11 +325,11 @@ final class DeclaredSchedules {
     }
 
     static Declarations declarations(TaskRecord record) {
-        Recurrence recurrence = record.recurrence();
+        Recurrence recurrence = Recurrence.ofNullable(record);
         return recurrence == null ? Declarations.NONE : recurrence.declarations();
     }
 
     static TaskRecord with(TaskRecord record, Declarations declarations) {
-        return record.recurringAs(Objects.requireNonNull(record.recurrence()).with(declarations));
+        return Transitions.recurringAs(record, Recurrence.of(record).with(declarations));
     }
 }

@@ -11,6 +11,7 @@ import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.execute.DaemonThreads;
 import org.hatask.internal.execute.TaskRegistry;
 import org.hatask.internal.supervision.GuardedScheduler;
+import org.hatask.spi.TaskStore;
 
 /**
  * Wires the components that exist while the {@link TaskManager} runs, and owns their scheduler threads. Each component guards its own

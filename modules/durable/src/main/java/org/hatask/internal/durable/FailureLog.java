@@ -2,6 +2,8 @@ package org.hatask.internal.durable;
 
 import org.hatask.TaskState;
 import org.hatask.internal.cluster.OneLine;
+import org.hatask.spi.TaskFailure;
+import org.hatask.spi.TaskRecord;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -26,8 +28,8 @@ final class FailureLog {
         String error = OneLine.of(failure.message(), TaskFailure.MAX_MESSAGE);
         if (after.failedAt() != null && !after.failedAt().equals(before.failedAt())) {
             String line = before.recurrence() != null
-                    ? "Scheduled run " + before.runId() + " of task " + before.task() + ", planned for "
-                            + before.recurrence().scheduledTime() + ", failed and is not repeated: " + error
+                    ? "Scheduled run " + TaskRuns.runId(before) + " of task " + before.task() + ", planned for "
+                            + Recurrence.of(before).scheduledTime() + ", failed and is not repeated: " + error
                     : "Durable task " + before.task() + " " + before.id() + " is " + after.state()
                             + " and does not run again unless an operator retries it: " + error;
             try {
@@ -39,9 +41,9 @@ final class FailureLog {
         } else if (after.state() == TaskState.RETRY_WAIT && after.failures() > before.failures()) {
             log.warn(
                     "Attempt {} of task {} {} failed and is retried at {}: {}",
-                    before.runAttempt(),
+                    TaskRuns.runAttempt(before),
                     before.task(),
-                    before.runId(),
+                    TaskRuns.runId(before),
                     after.dueAt(),
                     error);
         }

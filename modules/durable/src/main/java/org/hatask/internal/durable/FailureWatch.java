@@ -10,6 +10,8 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.hatask.spi.FailedRun;
+import org.hatask.spi.TaskStore;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,7 +49,7 @@ final class FailureWatch {
     private static String readError(TaskStore store, FailedRun run) {
         return store.summaries(List.of(run.id())).stream()
                 .findFirst()
-                .map(TaskRecord::lastError)
+                .map(TaskRuns::lastError)
                 .orElse("see the log");
     }
 

@@ -7,6 +7,8 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
+import org.hatask.spi.TaskRecord;
+import org.hatask.spi.TaskStore;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -77,8 +79,9 @@ final class Housekeeper {
         if (outdated.isEmpty()) {
             return false;
         }
-        List<TaskRecord> expired =
-                outdated.stream().map(task -> task.expired(store.now())).toList();
+        List<TaskRecord> expired = outdated.stream()
+                .map(task -> Transitions.expired(task, store.now()))
+                .toList();
         List<Boolean> replaced = TaskSupervisor.replace(store, expired);
         int failed = 0;
         for (int i = 0; i < expired.size(); i++) {

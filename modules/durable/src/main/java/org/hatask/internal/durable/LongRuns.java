@@ -14,6 +14,10 @@ import org.hatask.TaskState;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.execute.TaskRegistry;
+import org.hatask.spi.TaskAttempt;
+import org.hatask.spi.TaskQuery;
+import org.hatask.spi.TaskRecord;
+import org.hatask.spi.TaskStore;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -73,9 +77,10 @@ public final class LongRuns {
                                 run.task(),
                                 name -> store.list(
                                         new TaskQuery(name, Set.of(TaskState.SUCCEEDED), null, RECENT_RUNS)));
-                boolean young = run.startedAt().plus(NEVER_UNUSUAL).isAfter(now);
+                boolean young = TaskRuns.startedAt(run).plus(NEVER_UNUSUAL).isAfter(now);
                 Duration expected = expected(task, young ? List.of() : history.get());
-                runs.add(new LongRun(run.task(), run.id(), String.valueOf(run.lastNode()), run.startedAt(), expected));
+                runs.add(new LongRun(
+                        run.task(), run.id(), String.valueOf(run.lastNode()), TaskRuns.startedAt(run), expected));
             });
         }
         foundIds = oldestLongRuns(runs, now).stream().map(LongRun::id).toList();

@@ -14,6 +14,13 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CopyOnWriteArrayList;
+import org.hatask.spi.ClaimRequest;
+import org.hatask.spi.FailedRun;
+import org.hatask.spi.TaskCounts;
+import org.hatask.spi.TaskQuery;
+import org.hatask.spi.TaskRecord;
+import org.hatask.spi.TaskStore;
+import org.hatask.spi.WaitingTasks;
 
 /**
  * Keeps durable tasks in the memory of this process: for tests and for a single node that may forget them when it ends. Its

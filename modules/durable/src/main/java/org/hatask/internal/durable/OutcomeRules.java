@@ -13,6 +13,9 @@ import org.hatask.internal.execute.ArgumentCodec;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.Refusal;
 import org.hatask.internal.execute.TaskDefinition;
+import org.hatask.spi.TaskFailure;
+import org.hatask.spi.TaskRecord;
+import org.hatask.spi.TaskStore;
 import org.jspecify.annotations.Nullable;
 
 /** Maps the outcome of an attempt to the change of the task's record. Thread-safe. */
@@ -43,49 +46,54 @@ final class OutcomeRules {
     UnaryOperator<TaskRecord> step(ClaimedTask claimed, @Nullable Outcome outcome, @Nullable Throwable error) {
         TaskDefinition task = claimed.task();
         if (outcome == null) {
-            return record -> record.failed(
-                    store.now(), new TaskFailure(TaskFailure.Kind.OUTCOME_UNKNOWN, String.valueOf(error), null), null);
+            return record -> Transitions.failed(
+                    record,
+                    store.now(),
+                    new TaskFailure(TaskFailure.Kind.OUTCOME_UNKNOWN, String.valueOf(error), null),
+                    null);
         }
         if (outcome instanceof Outcome.Succeeded succeeded) {
             return succeeded(task, succeeded);
         }
         if (outcome instanceof Outcome.Failed failed && failed.isInterruptedCall()) {
-            return record -> record.interrupted(store.now(), "A task that it had called was interrupted.");
+            return record -> Transitions.interrupted(record, store.now(), "A task that it had called was interrupted.");
         }
         if (outcome instanceof Outcome.Failed failed
                 && failed.isLostCall()
-                && claimed.record().rerunsOnNodeLoss()) {
+                && TaskRuns.rerunsOnNodeLoss(claimed.record())) {
             // This counts towards the poison limit, because the call may have killed the node.
-            return record ->
-                    record.lost(store.now(), "A task that it had called lost its node.", TaskSupervisor.DEATHS_TO_PARK);
+            return record -> Transitions.lost(
+                    record, store.now(), "A task that it had called lost its node.", TaskSupervisor.DEATHS_TO_PARK);
         }
         if (outcome instanceof Outcome.Failed failed) {
             UnaryOperator<TaskRecord> failure = failed(task, failed);
             return record -> isFirstFenceRefusal(record, failed)
-                    ? record.interrupted(store.now(), FENCED)
-                            .rerunNotBefore(store.now().plus(DEMOTION_DELAY))
+                    ? Transitions.rerunNotBefore(
+                            Transitions.interrupted(record, store.now(), FENCED),
+                            store.now().plus(DEMOTION_DELAY))
                     : failure.apply(record);
         }
         if (outcome instanceof Outcome.Refused refused && refused.refusal() == Refusal.BAD_ARGUMENTS) {
-            return record -> record.parked(store.now(), refused.message());
+            return record -> Transitions.parked(record, store.now(), refused.message());
         }
         if (outcome instanceof Outcome.Refused refused) {
             Duration pause = refused.comeBackAfter().compareTo(SHORTEST_REFUSAL) > 0
                     ? refused.comeBackAfter()
                     : SHORTEST_REFUSAL;
-            return record -> record.givenBack(store.now().plus(pause));
+            return record -> Transitions.givenBack(record, store.now().plus(pause));
         }
         if (outcome instanceof Outcome.Unknown unknown && unknown.timedOut()) {
             return timedOut(task, unknown);
         }
         if (outcome instanceof Outcome.Unknown unknown) {
             return record -> unknown.cause() == Outcome.Unknown.Cause.INTERRUPTED
-                    ? record.interrupted(store.now(), sentence(unknown.reason()))
-                    : record.outcomeUnknown(store.now(), sentence(unknown.reason()));
+                    ? Transitions.interrupted(record, store.now(), sentence(unknown.reason()))
+                    : Transitions.outcomeUnknown(record, store.now(), sentence(unknown.reason()));
         }
         return record -> record.cancelRequested()
-                ? record.cancelled(store.now())
-                : record.interrupted(
+                ? Transitions.cancelled(record, store.now())
+                : Transitions.interrupted(
+                        record,
                         store.now(),
                         "It was interrupted on node " + record.lastNode()
                                 + ", which stopped or could not renew its lease.");
@@ -105,10 +113,11 @@ final class OutcomeRules {
     private UnaryOperator<TaskRecord> succeeded(TaskDefinition task, Outcome.Succeeded succeeded) {
         String json = text(codec.writeResult(task, succeeded.value()));
         return record -> {
-            TaskRecord done = record.succeeded(store.now(), json);
+            TaskRecord done = Transitions.succeeded(record, store.now(), json);
             return store.fits(done)
                     ? done
-                    : record.succeeded(
+                    : Transitions.succeeded(
+                            record,
                             store.now(),
                             text(codec.writeLostResult("Task " + record
                                     + " was executed and is not executed again, but what it returned is too large to be kept: "
@@ -126,7 +135,8 @@ final class OutcomeRules {
                 new TaskFailure(TaskFailure.Kind.THREW, failed.error().toString(), error);
         RetryPolicy policy = policy(task);
         boolean again = policy.covers(failed);
-        return record -> fitting(record.failed(store.now(), failure, again ? pause(policy, record) : null), record);
+        return record ->
+                fitting(Transitions.failed(record, store.now(), failure, again ? pause(policy, record) : null), record);
     }
 
     /** Drops the serialized exception and keeps its message if the record is too large for the store. */
@@ -136,7 +146,7 @@ final class OutcomeRules {
             return after;
         }
         Duration pause = after.state() == TaskState.RETRY_WAIT ? Duration.between(store.now(), after.dueAt()) : null;
-        return before.failed(store.now(), new TaskFailure(failure.kind(), failure.message(), null), pause);
+        return Transitions.failed(before, store.now(), new TaskFailure(failure.kind(), failure.message(), null), pause);
     }
 
     private UnaryOperator<TaskRecord> timedOut(TaskDefinition task, Outcome.Unknown unknown) {
@@ -145,7 +155,7 @@ final class OutcomeRules {
         return record -> {
             boolean again = policy.covers(
                     new TaskTimeoutException(unknown.reason(), record.id(), String.valueOf(record.lastNode()), null));
-            return record.failed(store.now(), failure, again ? pause(policy, record) : null);
+            return Transitions.failed(record, store.now(), failure, again ? pause(policy, record) : null);
         };
     }
 

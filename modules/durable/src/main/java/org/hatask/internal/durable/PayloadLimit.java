@@ -2,6 +2,7 @@ package org.hatask.internal.durable;
 
 import java.util.Collection;
 import org.hatask.TaskStoreException;
+import org.hatask.spi.TaskRecord;
 import org.jspecify.annotations.Nullable;
 
 /**

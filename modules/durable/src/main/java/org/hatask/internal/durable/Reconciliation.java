@@ -4,6 +4,8 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.hatask.TaskState;
+import org.hatask.spi.TaskRecord;
+import org.hatask.spi.TaskStore;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -64,7 +66,7 @@ final class Reconciliation {
      */
     private boolean excuse(ClaimedTask claimed) {
         for (TaskRecord record : store.find(List.of(claimed.record().id()))) {
-            TaskRecord excused = record.excused(claimed.record().attempt());
+            TaskRecord excused = Transitions.excused(record, claimed.record().attempt());
             if (excused.nodeDeaths() < record.nodeDeaths()) {
                 return store.replace(List.of(excused)).get(0);
             }
@@ -91,8 +93,8 @@ final class Reconciliation {
     private void recoverOrphan(TaskRecord record) {
         boolean executed = claimedTasks.unrecorded().stream().anyMatch(claimed -> claimed.isAttemptOf(record));
         TaskRecord recovered = executed
-                ? record.outcomeUnknown(store.now(), "Its node could not store the outcome.")
-                : record.givenBack(store.now());
+                ? Transitions.outcomeUnknown(record, store.now(), "Its node could not store the outcome.")
+                : Transitions.givenBack(record, store.now());
         // The write fails if the task has finished since the record was read.
         if (store.replace(List.of(recovered)).get(0)) {
             log.warn(

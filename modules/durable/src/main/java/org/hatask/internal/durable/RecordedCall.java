@@ -1,5 +1,7 @@
 package org.hatask.internal.durable;
 
+import org.hatask.spi.TaskRecord;
+
 /**
  * What a record keeps of the call: the arguments, and above them, in a line of its own that begins with {@code #}, what the
  * application names of the caller's context.

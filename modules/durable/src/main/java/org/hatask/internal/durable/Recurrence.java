@@ -6,12 +6,18 @@ import java.time.ZoneId;
 import java.time.ZonedDateTime;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.function.Consumer;
 import org.hatask.HaSchedule;
 import org.hatask.Misfire;
+import org.hatask.TaskStoreException;
 import org.hatask.Timing;
 import org.hatask.internal.execute.CronTimes;
+import org.hatask.spi.StoredRecurrence;
+import org.hatask.spi.TaskRecord;
 import org.jspecify.annotations.Nullable;
+import org.springframework.util.ConcurrentReferenceHashMap;
 
 /**
  * Makes a task a schedule: after a run, the record waits for the next planned time. The outcome of a run and the next time are one write,
@@ -51,6 +57,10 @@ public record Recurrence(
     static final Instant NEVER = Instant.parse("9999-01-01T00:00:00Z");
 
     private static final HaSchedule.Totals NO_RUNS = new HaSchedule.Totals(0, 0, 0, null);
+
+    /** Saves parsing a rule on each access. The garbage collector removes the entries. */
+    private static final Map<StoredRecurrence, Recurrence> PARSED =
+            new ConcurrentReferenceHashMap<>(16, ConcurrentReferenceHashMap.ReferenceType.WEAK);
 
     /** Limits the work of counting missed times. */
     private static final int MOST_COUNTED = 10_000;
@@ -118,7 +128,7 @@ public record Recurrence(
      * @param initialDelay the time until the first run if there is no cron expression; null for one rate or delay
      * @throws IllegalArgumentException if a cron expression is invalid
      */
-    static Recurrence beginning(
+    public static Recurrence beginning(
             List<Timing> timings,
             ZoneId zone,
             Misfire misfire,
@@ -132,6 +142,32 @@ public record Recurrence(
                 timings, zone, misfire, arguments, first, null, null, null, NO_RUNS, null, false, Declarations.NONE);
     }
 
+    /**
+     * Returns the recurrence of a schedule.
+     *
+     * @throws TaskStoreException if the store has changed the rule
+     */
+    public static Recurrence of(TaskRecord schedule) {
+        return PARSED.computeIfAbsent(
+                Objects.requireNonNull(schedule.recurrence()), stored -> TaskJson.readRecurrence(stored)
+                        .orElseThrow(() -> new TaskStoreException(
+                                "The recurrence of task " + schedule
+                                        + " is corrupt, so the schedule cannot run. Delete its record from the task store.",
+                                null)));
+    }
+
+    /** Returns the recurrence of the task, or null if the task is not a schedule. */
+    public static @Nullable Recurrence ofNullable(TaskRecord task) {
+        return task.recurrence() == null ? null : of(task);
+    }
+
+    /** Returns the form that a {@link TaskRecord} holds. */
+    public StoredRecurrence stored() {
+        StoredRecurrence stored = new StoredRecurrence(TaskJson.writeRule(this), arguments);
+        PARSED.put(stored, this);
+        return stored;
+    }
+
     /** Returns the time for which the current or coming run is made. */
     Instant scheduledTime() {
         return manual != null ? manual : next;
@@ -140,11 +176,6 @@ public record Recurrence(
     /** Returns whether an operator started the current or coming run. */
     boolean outOfTurn() {
         return manual != null;
-    }
-
-    /** Returns the same recurrence with empty arguments, for a summary. */
-    Recurrence withoutArguments() {
-        return with(misfire, "");
     }
 
     /**
@@ -182,31 +213,12 @@ public record Recurrence(
                 totals.failed() + (ran && failed ? 1 : 0),
                 totals.missed() + missed,
                 missed > 0 ? next : totals.missedFrom());
-        return new Recurrence(
-                timings,
-                zone,
-                misfire,
-                arguments,
-                next,
-                manual,
-                declared,
-                former,
-                counted,
-                failedFor,
-                paused,
-                declarations);
+        return edit(draft -> draft.totals = counted);
     }
 
     /** Returns whether the current run is for the time of the failed run, or for a later time. */
     boolean coversFailedRun() {
         return failedFor == null || !scheduledTime().isBefore(failedFor);
-    }
-
-    /** Notes that the current run has failed. */
-    Recurrence failing() {
-        Instant time = scheduledTime();
-        return new Recurrence(
-                timings, zone, misfire, arguments, next, manual, declared, former, totals, time, paused, declarations);
     }
 
     /** Counts the planned times that have passed, including {@code next}. */
@@ -231,40 +243,6 @@ public record Recurrence(
     /** Returns when a node may claim the next planned run. */
     Instant dueAt() {
         return paused ? NEVER : next;
-    }
-
-    /** Pauses or resumes the schedule. Times that pass during a pause are missed times. */
-    Recurrence pausing(boolean pause) {
-        return new Recurrence(
-                timings,
-                zone,
-                misfire,
-                arguments,
-                next,
-                manual,
-                declared,
-                former,
-                totals,
-                failedFor,
-                pause,
-                declarations);
-    }
-
-    /** Makes the coming run an additional one for this time, or with null the next planned run. */
-    Recurrence runningFor(@Nullable Instant time) {
-        return new Recurrence(
-                timings,
-                zone,
-                misfire,
-                arguments,
-                next,
-                time,
-                declared,
-                former,
-                totals,
-                failedFor,
-                paused,
-                declarations);
     }
 
     /** Drops the times that have passed. */
@@ -334,42 +312,77 @@ public record Recurrence(
                 former == null ? new Former(timings, next, now) : former);
     }
 
+    /** Records that the current run has failed. */
+    Recurrence failing() {
+        return edit(draft -> draft.failedFor = scheduledTime());
+    }
+
+    /** Pauses or resumes the schedule. Times that pass during a pause are missed times. */
+    Recurrence pausing(boolean pause) {
+        return edit(draft -> draft.paused = pause);
+    }
+
+    /** Makes the coming run an additional one for this time, or with null the next planned run. */
+    Recurrence runningFor(@Nullable Instant time) {
+        return edit(draft -> draft.manual = time);
+    }
+
     Recurrence with(Declarations changed) {
-        return new Recurrence(
-                timings, zone, misfire, arguments, next, manual, declared, former, totals, failedFor, paused, changed);
+        return edit(draft -> draft.declarations = changed);
     }
 
     private Recurrence with(Misfire newMisfire, String newArguments) {
-        return new Recurrence(
-                timings,
-                zone,
-                newMisfire,
-                newArguments,
-                next,
-                manual,
-                declared,
-                former,
-                totals,
-                failedFor,
-                paused,
-                declarations);
+        return edit(draft -> {
+            draft.misfire = newMisfire;
+            draft.arguments = newArguments;
+        });
     }
 
     private Recurrence with(
             List<Timing> newTimings, Instant newNext, @Nullable List<Timing> newDeclared, @Nullable Former newFormer) {
-        return new Recurrence(
-                newTimings,
-                zone,
-                misfire,
-                arguments,
-                newNext,
-                manual,
-                newDeclared,
-                newFormer,
-                totals,
-                failedFor,
-                paused,
-                declarations);
+        return edit(draft -> {
+            draft.timings = newTimings;
+            draft.next = newNext;
+            draft.declared = newDeclared;
+            draft.former = newFormer;
+        });
+    }
+
+    private Recurrence edit(Consumer<Draft> change) {
+        Draft draft = new Draft();
+        change.accept(draft);
+        return draft.build();
+    }
+
+    /** Holds a mutable copy of the components during one change. */
+    private final class Draft {
+        private List<Timing> timings = Recurrence.this.timings;
+        private Misfire misfire = Recurrence.this.misfire;
+        private String arguments = Recurrence.this.arguments;
+        private Instant next = Recurrence.this.next;
+        private @Nullable Instant manual = Recurrence.this.manual;
+        private @Nullable List<Timing> declared = Recurrence.this.declared;
+        private @Nullable Former former = Recurrence.this.former;
+        private HaSchedule.Totals totals = Recurrence.this.totals;
+        private @Nullable Instant failedFor = Recurrence.this.failedFor;
+        private boolean paused = Recurrence.this.paused;
+        private Declarations declarations = Recurrence.this.declarations;
+
+        Recurrence build() {
+            return new Recurrence(
+                    timings,
+                    zone,
+                    misfire,
+                    arguments,
+                    next,
+                    manual,
+                    declared,
+                    former,
+                    totals,
+                    failedFor,
+                    paused,
+                    declarations);
+        }
     }
 
     /**

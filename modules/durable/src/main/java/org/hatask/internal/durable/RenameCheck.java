@@ -11,6 +11,10 @@ import java.util.TreeMap;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskRegistry;
+import org.hatask.spi.TaskQuery;
+import org.hatask.spi.TaskRecord;
+import org.hatask.spi.TaskStore;
+import org.hatask.spi.WaitingTasks;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -41,7 +45,7 @@ final class RenameCheck {
         }
         Map<String, Integer> signatures = new TreeMap<>();
         waiting.stream()
-                .filter(kind -> !TaskRecord.isDormantSignature(kind.signature()))
+                .filter(kind -> !TaskRuns.isDormantSignature(kind.signature()))
                 .forEach(kind -> signatures.put(kind.task(), kind.signature().hashCode()));
         members.stream().map(Node::tasks).filter(Objects::nonNull).forEach(signatures::putAll);
         signatures.forEach((name, signature) -> {
@@ -53,7 +57,7 @@ final class RenameCheck {
 
     private void check(String old, int signature, List<Node> members) {
         TaskRecord stored = store.find(old, Schedules.KEY).orElse(null);
-        Recurrence schedule = stored == null ? null : stored.recurrence();
+        Recurrence schedule = stored == null ? null : Recurrence.ofNullable(stored);
         if (schedule != null && schedule.declarations().movedTo() != null) {
             return;
         }

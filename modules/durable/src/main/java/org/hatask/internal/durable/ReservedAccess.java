@@ -1,5 +1,7 @@
 package org.hatask.internal.durable;
 
+import org.hatask.spi.TaskStore;
+
 /** Implemented by a {@link TaskStore} whose callers would otherwise wait for each other's connections. */
 public interface ReservedAccess {
 

@@ -18,6 +18,8 @@ import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import org.hatask.HaException;
 import org.hatask.TaskState;
+import org.hatask.spi.TaskRecord;
+import org.hatask.spi.TaskStore;
 
 /**
  * Waits for the ends of tasks: those that end on this node tell it at once, the others are looked for in the store, all

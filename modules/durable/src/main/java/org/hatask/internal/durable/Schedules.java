@@ -10,7 +10,6 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiFunction;
@@ -27,6 +26,9 @@ import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.execute.ArgumentCodec;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskRegistry;
+import org.hatask.spi.TaskAttempt;
+import org.hatask.spi.TaskRecord;
+import org.hatask.spi.TaskStore;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -92,7 +94,7 @@ public final class Schedules {
     }
 
     TaskRecord record(TaskDefinition task, String name, String key, Recurrence recurrence, Instant now) {
-        return TaskRecord.recurring(
+        return Transitions.recurring(
                 ids.get(),
                 name,
                 task.signature(),
@@ -106,9 +108,9 @@ public final class Schedules {
     /** Applies the settings of the task to a stored schedule. */
     static TaskRecord declaring(
             TaskDefinition task, TaskRecord schedule, List<Timing> timings, String arguments, Instant now) {
-        return schedule.recurringAs(
-                Objects.requireNonNull(schedule.recurrence())
-                        .declaredAs(timings, task.misfire(), arguments, now, schedule.isInRun()),
+        return Transitions.recurringAs(
+                schedule,
+                Recurrence.of(schedule).declaredAs(timings, task.misfire(), arguments, now, TaskRuns.isInRun(schedule)),
                 task.signature(),
                 task.retry().maxAttempts());
     }
@@ -150,11 +152,16 @@ public final class Schedules {
     private TaskRecord arrived(String sourceId, TaskRecord target) {
         return store.find(List.of(sourceId)).stream()
                 .filter(source -> isMoving(source, target))
-                .map(source -> target.continuing(DeclaredSchedules.with(
-                                source,
-                                declarations(source)
-                                        .moved(null, declarations(source).moves())))
-                        .awake(store.now()))
+                .map(source -> Transitions.awake(
+                        Transitions.continuing(
+                                target,
+                                DeclaredSchedules.with(
+                                        source,
+                                        declarations(source)
+                                                .moved(
+                                                        null,
+                                                        declarations(source).moves()))),
+                        store.now()))
                 .map(this::afterLostRun)
                 .findFirst()
                 .orElse(target);
@@ -175,18 +182,18 @@ public final class Schedules {
      */
     @Nullable
     UnaryOperator<TaskRecord> insteadOfRunning(TaskRecord run) {
-        Recurrence schedule = run.recurrence();
+        Recurrence schedule = Recurrence.ofNullable(run);
         if (schedule == null) {
             boolean wasRemoved =
                     KEY.equals(run.key()) || String.valueOf(run.key()).startsWith(KEY + " ");
-            return wasRemoved ? record -> record.leftOut(store.now()) : null;
+            return wasRemoved ? record -> Transitions.leftOut(record, store.now()) : null;
         }
         if (KEY.equals(run.key()) && !isDeclared(schedule.declarations())) {
-            return record -> record.givenBack(store.now().plusSeconds(1)); // It is about to end.
+            return record -> Transitions.givenBack(record, store.now().plusSeconds(1)); // It is about to end.
         }
         Instant now = store.now();
         Instant free = freeSince(run, schedule.next());
-        if (run.runAttempt() > 1
+        if (TaskRuns.runAttempt(run) > 1
                 || schedule.outOfTurn()
                 || free.plus(Recurrence.LATE).isAfter(now)) {
             return null;
@@ -205,7 +212,7 @@ public final class Schedules {
                                 : "It runs now");
         missed.accept(new ScheduleMissedEvent(
                 registry.currentName(run.task()), idOf(run), schedule.next(), times, schedule.misfire()));
-        return skips ? record -> record.leftOut(store.now()) : null;
+        return skips ? record -> Transitions.leftOut(record, store.now()) : null;
     }
 
     /** Returns whether a living node declares the schedule. Reads the store only if this node is not one of them. */
@@ -280,7 +287,8 @@ public final class Schedules {
             // A run from before the schedule was removed is not the run of the first planned time.
             TaskRecord schedule = record.recurrence() != null
                     ? record
-                    : record.recurringAs(record.state() == TaskState.RUNNING ? fresh.runningFor(now) : fresh);
+                    : Transitions.recurringAs(
+                            record, record.state() == TaskState.RUNNING ? fresh.runningFor(now) : fresh);
             return declaring(task, schedule, fresh.timings(), fresh.arguments(), now);
         };
     }
@@ -300,13 +308,13 @@ public final class Schedules {
             }
         }
         List<TaskRecord> stored = store.schedules(atMost);
-        long dormant = stored.stream().filter(TaskRecord::isDormant).count();
+        long dormant = stored.stream().filter(TaskRecord::hasDormantSignature).count();
         if (dormant > 0 && stored.size() == atMost) {
             // Dormant records are not listed, and must not shorten the page. There is at most one for each name.
             stored = store.schedules(atMost + store.waiting().size());
         }
         stored.stream()
-                .filter(record -> !record.isDormant())
+                .filter(record -> !record.hasDormantSignature())
                 .forEach(record -> schedules.putIfAbsent(record.id(), view(record, record.task(), paused)));
         return schedules.values().stream().limit(atMost).toList();
     }
@@ -318,7 +326,7 @@ public final class Schedules {
     }
 
     private boolean end(TaskRecord schedule) {
-        return change.apply(schedule.id(), found -> found.recurringNoMore(store.now()))
+        return change.apply(schedule.id(), found -> Transitions.recurringNoMore(found, store.now()))
                 .isPresent();
     }
 
@@ -337,10 +345,10 @@ public final class Schedules {
                     "The time " + time + " is in the future: it is " + now + " now. Give a past time, or none.");
         }
         Optional<HaSchedule> started = change(task, id, record -> {
-            if (time != null && record.isInRun()) {
+            if (time != null && TaskRuns.isInRun(record)) {
                 throw new IllegalStateException(record + " has a run in progress");
             }
-            return record.runningFor(time != null ? time : now, now);
+            return Transitions.runningFor(record, time != null ? time : now, now);
         });
         TaskRecord busy = started.isEmpty() ? record(task, id).orElse(null) : null;
         if (busy != null) {
@@ -348,7 +356,7 @@ public final class Schedules {
                     ? "is in progress"
                     : isPaused(task, store.paused()) ? "waits until the task is resumed" : "waits to start";
             throw new IllegalStateException(
-                    "The run for " + busy.scheduledTime().orElseThrow() + " " + state
+                    "The run for " + TaskRuns.scheduledTime(busy).orElseThrow() + " " + state
                             + ", and runs do not overlap. Try again when it has finished.");
         }
         return started;
@@ -374,7 +382,7 @@ public final class Schedules {
                 task,
                 id,
                 record -> afterLostRun(
-                        record.recurringAs(step.apply(Objects.requireNonNull(record.recurrence()), record.isInRun()))));
+                        Transitions.recurringAs(record, step.apply(Recurrence.of(record), TaskRuns.isInRun(record)))));
     }
 
     /** Other times do not shorten the wait for a node that may still be in the last run. */
@@ -382,13 +390,15 @@ public final class Schedules {
         List<TaskAttempt> attempts = schedule.attempts();
         TaskAttempt last = attempts.isEmpty() ? null : attempts.get(attempts.size() - 1);
         Instant lost = last != null && last.end() == TaskAttempt.End.LOST ? last.endedAt() : null;
-        return lost != null && schedule.runAttempt() == 0 ? schedule.notBefore(lost.plus(lease)) : schedule;
+        return lost != null && TaskRuns.runAttempt(schedule) == 0
+                ? Transitions.notBefore(schedule, lost.plus(lease))
+                : schedule;
     }
 
     private Optional<HaSchedule> change(String task, String id, UnaryOperator<TaskRecord> step) {
         return record(task, id)
                 .flatMap(record -> change.apply(record.id(), current -> {
-                    if (current.recurrence() == null || current.isDormant()) {
+                    if (current.recurrence() == null || current.hasDormantSignature()) {
                         throw new IllegalStateException(current + " has ended");
                     }
                     return step.apply(current);
@@ -403,7 +413,7 @@ public final class Schedules {
         TaskDefinition own = registry.find(task).orElse(null);
         return registry.names(task).stream()
                 .flatMap(name -> follow(own, name, any -> store.find(any, KEY).orElse(null)).stream())
-                .filter(record -> !record.isDormant())
+                .filter(record -> !record.hasDormantSignature())
                 .findFirst();
     }
 
@@ -438,7 +448,7 @@ public final class Schedules {
     }
 
     private HaSchedule view(TaskRecord record, String task, Set<String> pausedTasks) {
-        Recurrence schedule = record.recurrence();
+        Recurrence schedule = Recurrence.ofNullable(record);
         if (schedule == null) {
             throw new IllegalArgumentException(record + " is no schedule");
         }

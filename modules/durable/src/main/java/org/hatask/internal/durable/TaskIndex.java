@@ -15,7 +15,13 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.hatask.TaskState;
-import org.hatask.internal.durable.TaskQuery.Position;
+import org.hatask.spi.ClaimRequest;
+import org.hatask.spi.FailedRun;
+import org.hatask.spi.TaskCounts;
+import org.hatask.spi.TaskQuery;
+import org.hatask.spi.TaskQuery.Position;
+import org.hatask.spi.TaskRecord;
+import org.hatask.spi.WaitingTasks;
 
 /**
  * Sorted views of the tasks in {@link MemoryTaskStore}, so that no claim, list or count reads all tasks. The monitor of the store

@@ -6,13 +6,21 @@ import com.fasterxml.jackson.core.type.TypeReference;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.SerializationFeature;
+import com.fasterxml.jackson.databind.deser.std.StdDelegatingDeserializer;
 import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.databind.ser.std.StdDelegatingSerializer;
+import com.fasterxml.jackson.databind.util.StdConverter;
 import com.fasterxml.jackson.datatype.jsr310.JavaTimeModule;
 import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import org.hatask.spi.StoredRecurrence;
+import org.hatask.spi.TaskAttempt;
+import org.hatask.spi.TaskFailure;
+import org.hatask.spi.TaskRecord;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,6 +31,9 @@ public final class TaskJson {
 
     private static final ObjectMapper JSON = JsonMapper.builder()
             .addModule(new JavaTimeModule())
+            .addModule(new SimpleModule()
+                    .addSerializer(StoredRecurrence.class, new StdDelegatingSerializer(new ParseRecurrence()))
+                    .addDeserializer(StoredRecurrence.class, new StdDelegatingDeserializer<>(new StoreRecurrence())))
             .disable(SerializationFeature.WRITE_DATES_AS_TIMESTAMPS)
             .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
             .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
@@ -35,6 +46,22 @@ public final class TaskJson {
     private static final TypeReference<TaskFailure> FAILURE = new TypeReference<>() {};
 
     private static final TypeReference<Recurrence> RECURRENCE = new TypeReference<>() {};
+
+    /** Makes a recurrence a nested object in the JSON of a record. */
+    private static final class ParseRecurrence extends StdConverter<StoredRecurrence, Recurrence> {
+        @Override
+        public Recurrence convert(StoredRecurrence stored) {
+            return readRecurrence(stored).orElseThrow();
+        }
+    }
+
+    /** Validates a recurrence when its record is read, so that a store can quarantine the record. */
+    private static final class StoreRecurrence extends StdConverter<Recurrence, StoredRecurrence> {
+        @Override
+        public StoredRecurrence convert(Recurrence recurrence) {
+            return recurrence.stored();
+        }
+    }
 
     private TaskJson() {}
 
@@ -103,6 +130,18 @@ public final class TaskJson {
     /** Empty when it cannot be understood. */
     public static Optional<Recurrence> readRecurrence(String json) {
         return read(json, RECURRENCE);
+    }
+
+    /** Writes a recurrence without its arguments. */
+    static String writeRule(Recurrence recurrence) {
+        return text(JSON.<ObjectNode>valueToTree(recurrence).without("arguments"));
+    }
+
+    static Optional<Recurrence> readRecurrence(StoredRecurrence stored) {
+        String rule = stored.rule();
+        return rule.startsWith("{")
+                ? readRecurrence("{\"arguments\":" + text(stored.arguments()) + "," + rule.substring(1))
+                : Optional.empty();
     }
 
     private static String text(Object value) {

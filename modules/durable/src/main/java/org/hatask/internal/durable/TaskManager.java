@@ -24,6 +24,11 @@ import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.execute.TaskRegistry;
 import org.hatask.internal.supervision.Supervised;
+import org.hatask.spi.FailedRun;
+import org.hatask.spi.TaskCounts;
+import org.hatask.spi.TaskQuery;
+import org.hatask.spi.TaskRecord;
+import org.hatask.spi.TaskStore;
 import org.jspecify.annotations.Nullable;
 import org.springframework.context.SmartLifecycle;
 
@@ -213,7 +218,7 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
      * @return the task; empty if there is none, or it has finished
      */
     public Optional<TaskRecord> cancel(String taskId) {
-        return change(taskId, task -> task.cancel(store().now()));
+        return change(taskId, task -> Transitions.cancel(task, store().now()));
     }
 
     /**
@@ -222,7 +227,7 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
      * @return the task; empty if there is none, or it is in another state
      */
     public Optional<TaskRecord> retry(String taskId) {
-        return change(taskId, task -> task.retried(store().now()));
+        return change(taskId, task -> Transitions.retried(task, store().now()));
     }
 
     /**
@@ -244,7 +249,9 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
                 task,
                 states,
                 atMost,
-                record -> record.cancelRequested() ? Optional.empty() : Optional.of(record.cancel(store().now())));
+                record -> record.cancelRequested()
+                        ? Optional.empty()
+                        : Optional.of(Transitions.cancel(record, store().now())));
     }
 
     /**
@@ -254,7 +261,7 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
      * @param atMost how many
      */
     public Changed retryAll(String task, Set<TaskState> states, int atMost) {
-        return changeAll(task, states, atMost, record -> Optional.of(record.retried(store().now())));
+        return changeAll(task, states, atMost, record -> Optional.of(Transitions.retried(record, store().now())));
     }
 
     /** Returns the unresolved failures of the last refresh, without reading the store. */
@@ -273,16 +280,17 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
 
     /** Without a stored schedule, each run of a durable {@code @Scheduled} task is a task of its own. A success resolves the earlier ones. */
     void resolveEarlierRuns(TaskRecord ended) {
-        if (ended.state() != TaskState.SUCCEEDED || ended.scheduledTime().isEmpty()) {
+        if (ended.state() != TaskState.SUCCEEDED
+                || TaskRuns.scheduledTime(ended).isEmpty()) {
             return;
         }
         if (failures().stream().anyMatch(failed -> failed.task().equals(ended.task()))) {
             parts.callbacks().execute(() -> store().failedRuns(TaskFailures.CAP).stream()
                     .filter(run ->
-                            run.task().equals(ended.task()) && !run.failedAt().isAfter(ended.startedAt()))
+                            run.task().equals(ended.task()) && !run.failedAt().isAfter(TaskRuns.startedAt(ended)))
                     .filter(run ->
-                            summary(run.id()).flatMap(TaskRecord::scheduledTime).isPresent())
-                    .forEach(run -> change(run.id(), TaskRecord::dismissed)));
+                            summary(run.id()).flatMap(TaskRuns::scheduledTime).isPresent())
+                    .forEach(run -> change(run.id(), Transitions::dismissed)));
         }
     }
 
@@ -292,7 +300,7 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
      * @return the task; empty if there is none, or it has no such failure
      */
     public Optional<TaskRecord> dismiss(String taskId) {
-        Optional<TaskRecord> dismissed = change(taskId, TaskRecord::dismissed);
+        Optional<TaskRecord> dismissed = change(taskId, Transitions::dismissed);
         refreshFailures();
         return dismissed;
     }
@@ -307,7 +315,7 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
                 .filter(run -> namesOf(task).contains(run.task()))
                 .toList();
         for (FailedRun run : runs) {
-            dismissed += change(run.id(), TaskRecord::dismissed).isPresent() ? 1 : 0;
+            dismissed += change(run.id(), Transitions::dismissed).isPresent() ? 1 : 0;
         }
         refreshFailures();
         return new Changed(dismissed, runs.size() >= atMost);
@@ -327,7 +335,7 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
 
     /** Returns the task with this id. */
     public Optional<TaskRecord> find(String taskId) {
-        return store().find(List.of(TaskRecord.idOf(taskId))).stream().findFirst();
+        return store().find(List.of(TaskRuns.idOf(taskId))).stream().findFirst();
     }
 
     /** Returns the task of this name with this idempotency key. */
@@ -348,7 +356,7 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
 
     /** Returns the {@linkplain TaskRecord#summary summary} of the task with this id. */
     public Optional<TaskRecord> summary(String taskId) {
-        return store().summaries(List.of(TaskRecord.idOf(taskId))).stream().findFirst();
+        return store().summaries(List.of(TaskRuns.idOf(taskId))).stream().findFirst();
     }
 
     /** Returns the queue through which the endpoint, the console and the metrics of this node read the store. */
@@ -391,7 +399,7 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
     public SortedSet<String> names() {
         SortedSet<String> names = new TreeSet<>();
         store().waiting().stream()
-                .filter(kind -> !TaskRecord.isDormantSignature(kind.signature()))
+                .filter(kind -> !TaskRuns.isDormantSignature(kind.signature()))
                 .forEach(kind -> names.add(kind.task()));
         registry().all().stream().filter(TaskDefinition::isRecorded).forEach(task -> names.add(task.name()));
         return names;

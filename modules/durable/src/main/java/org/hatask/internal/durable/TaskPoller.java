@@ -13,6 +13,10 @@ import org.hatask.internal.cluster.Node;
 import org.hatask.internal.dispatch.RoleRouter;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskRegistry;
+import org.hatask.spi.ClaimRequest;
+import org.hatask.spi.Lease;
+import org.hatask.spi.TaskRecord;
+import org.hatask.spi.TaskStore;
 
 /**
  * Claims due tasks: as many as this node has slots for, plus a prefetch of as many as finished during the previous claim. The prefetch

@@ -21,6 +21,8 @@ import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeState;
 import org.hatask.internal.cluster.OneLine;
+import org.hatask.spi.TaskRecord;
+import org.hatask.spi.TaskStore;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -241,7 +243,10 @@ final class TaskSupervisor implements ClusterListener {
                     .toList();
             List<TaskRecord> decided = new ArrayList<>();
             for (TaskRecord task : abandoned) {
-                decided.add(task.state() == TaskState.LEASED ? task.givenBack(store.now()) : lost(task, store.now()));
+                decided.add(
+                        task.state() == TaskState.LEASED
+                                ? Transitions.givenBack(task, store.now())
+                                : lost(task, store.now()));
             }
             taken = tell(abandoned, decided, replace(store, decided));
             any |= taken > 0;
@@ -253,7 +258,7 @@ final class TaskSupervisor implements ClusterListener {
     private boolean wouldOverlap(TaskRecord task) {
         return task.recurrence() != null
                 && task.state() == TaskState.RUNNING
-                && task.rerunsOnNodeLoss()
+                && TaskRuns.rerunsOnNodeLoss(task)
                 && task.lease() != null
                 && possiblyCutOff.containsKey(
                         WorkerLease.incarnationOf(task.lease().worker()));
@@ -261,16 +266,17 @@ final class TaskSupervisor implements ClusterListener {
 
     /** If a scheduled run is given up, the next run waits for the end of the lease, because the node may only be frozen or cut off. */
     private TaskRecord lost(TaskRecord task, Instant now) {
-        TaskRecord after = task.lost(
+        TaskRecord after = Transitions.lost(
+                task,
                 now,
                 "Node " + nodeOf(task) + " died or was cut off while it executed it, and nobody knows how far it came.",
                 DEATHS_TO_PARK);
-        return isRunOver(task, after) ? after.notBefore(now.plus(lease.length())) : after;
+        return isRunOver(task, after) ? Transitions.notBefore(after, now.plus(lease.length())) : after;
     }
 
     /** Whether it is a schedule that now waits for another planned time. */
     private static boolean isRunOver(TaskRecord before, TaskRecord after) {
-        return before.recurrence() != null && !before.recurrence().equals(after.recurrence());
+        return before.recurrence() != null && !Recurrence.of(before).equals(Recurrence.of(after));
     }
 
     private long tell(List<TaskRecord> before, List<TaskRecord> after, List<Boolean> replaced) {

@@ -17,6 +17,8 @@ import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskRegistry;
 import org.hatask.internal.supervision.GuardedScheduler;
 import org.hatask.internal.supervision.Supervised;
+import org.hatask.spi.TaskRecord;
+import org.hatask.spi.TaskStore;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -163,8 +165,8 @@ final class TaskWorker {
         Duration toStop = TICK.multipliedBy(4);
         for (ClaimedTask claimed : claimedTasks.all()) {
             // An upper bound of the store's time, which cannot be read now.
-            Instant latest = claimed.record().startedAt().plus(claimed.age(nanoTime.getAsLong()));
-            if (!lease.isHeldBy(claimed.worker()) && claimed.record().mayRunElsewhere(latest.plus(toStop))) {
+            Instant latest = TaskRuns.startedAt(claimed.record()).plus(claimed.age(nanoTime.getAsLong()));
+            if (!lease.isHeldBy(claimed.worker()) && TaskRuns.mayRunElsewhere(claimed.record(), latest.plus(toStop))) {
                 runner.cancel(claimed, "this node's lease on it could not be renewed");
             }
         }

@@ -2,6 +2,7 @@ package org.hatask.internal.durable;
 
 import java.util.function.Consumer;
 import org.hatask.HaException;
+import org.hatask.spi.TaskRecord;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.config.BeanPostProcessor;

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.hatask.internal.cluster.Node;
+import org.hatask.spi.WaitingTasks;
 
 /**
  * Tasks that wait although no member of the cluster can execute them, as far as the members say what they have. They are kept, and
@@ -20,7 +21,7 @@ public record UnrunnableTasks(String task, String signature, long waiting, Strin
     /** @param members of the cluster; where there are none, nothing is known of any task */
     static List<UnrunnableTasks> among(List<WaitingTasks> waiting, List<Node> members) {
         return waiting.stream()
-                .filter(kind -> !TaskRecord.isDormantSignature(kind.signature()))
+                .filter(kind -> !TaskRuns.isDormantSignature(kind.signature()))
                 .filter(kind -> !members.isEmpty() && members.stream().allMatch(lacks(kind)))
                 .map(kind -> new UnrunnableTasks(kind.task(), kind.signature(), kind.count(), why(kind, members)))
                 .sorted(Comparator.comparing(UnrunnableTasks::task).thenComparing(UnrunnableTasks::signature))

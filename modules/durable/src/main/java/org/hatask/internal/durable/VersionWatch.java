@@ -12,6 +12,8 @@ import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.execute.TaskRegistry;
+import org.hatask.spi.TaskStore;
+import org.hatask.spi.WaitingTasks;
 
 /** Runs the rounds of {@link DeclaredSchedules} and finds the tasks of other versions. One thread does both and owns the fields. */
 final class VersionWatch {

@@ -19,6 +19,8 @@ import org.hatask.internal.dispatch.RoleRouter;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.execute.TaskRegistry;
+import org.hatask.spi.TaskRecord;
+import org.hatask.spi.TaskStore;
 
 /**
  * Ends the deadlock in which every durable task on this node waits for the result of another durable task, and that task has no slot to start

@@ -8,6 +8,9 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.Mastership;
+import org.hatask.spi.TaskCounts;
+import org.hatask.spi.TaskStore;
+import org.hatask.spi.WaitingTasks;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -75,7 +78,7 @@ final class WaitingWatch {
         // To count a long backlog is work: not for every node without a reason.
         List<WaitingTasks> waiting = leads || !held.isEmpty() ? store.waiting() : List.of();
         paused = waiting.stream()
-                .filter(kind -> held.contains(kind.task()) && !TaskRecord.isDormantSignature(kind.signature()))
+                .filter(kind -> held.contains(kind.task()) && !TaskRuns.isDormantSignature(kind.signature()))
                 .collect(Collectors.groupingBy(
                         WaitingTasks::task, TreeMap::new, Collectors.summingLong(WaitingTasks::count)));
         names = waiting.stream().map(WaitingTasks::task).collect(Collectors.toSet());

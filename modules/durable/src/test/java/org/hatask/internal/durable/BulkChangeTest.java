@@ -10,6 +10,10 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.hatask.TaskState;
+import org.hatask.spi.Lease;
+import org.hatask.spi.TaskQuery;
+import org.hatask.spi.TaskRecord;
+import org.hatask.spi.TaskStore;
 import org.junit.jupiter.api.Test;
 
 class BulkChangeTest {
@@ -31,7 +35,7 @@ class BulkChangeTest {
     }
 
     private Optional<TaskRecord> cancelled(TaskRecord task) {
-        return Optional.of(task.cancel(store.now()));
+        return Optional.of(Transitions.cancel(task, store.now()));
     }
 
     private Optional<TaskRecord> leasedMeanwhile(TaskRecord task) {

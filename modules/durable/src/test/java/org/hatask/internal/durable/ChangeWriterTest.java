@@ -18,6 +18,10 @@ import org.hatask.TaskStoreException;
 import org.hatask.internal.durable.ChangeWriter.Result;
 import org.hatask.internal.durable.FlakyStore.Line;
 import org.hatask.internal.execute.TaskDefinition;
+import org.hatask.spi.Lease;
+import org.hatask.spi.StoreUnavailableException;
+import org.hatask.spi.TaskRecord;
+import org.hatask.spi.TaskStore;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -62,7 +66,7 @@ class ChangeWriterTest {
     }
 
     private CompletableFuture<Result> succeed(ClaimedTask claimed) {
-        return writer.change(claimed, record -> record.succeeded(store.now(), "1"));
+        return writer.change(claimed, record -> Transitions.succeeded(record, store.now(), "1"));
     }
 
     private static Result get(CompletableFuture<Result> written) throws Exception {
@@ -76,7 +80,7 @@ class ChangeWriterTest {
         all.add(start(claimed));
         for (int i = 0; i < 20; i++) {
             String text = "step " + i;
-            all.add(writer.change(claimed, record -> record.reported(text, null)));
+            all.add(writer.change(claimed, record -> Transitions.reported(record, text, null)));
         }
         all.add(succeed(claimed));
 
@@ -126,13 +130,13 @@ class ChangeWriterTest {
     void stepIsMadeFromWhatSomebodyElseHasWritten() throws Exception {
         ClaimedTask claimed = claimed("a");
         get(start(claimed));
-        store.replace(List.of(kept("a").cancel(store.now())));
+        store.replace(List.of(Transitions.cancel(kept("a"), store.now())));
 
         assertThat(get(writer.change(
                         claimed,
                         record -> record.cancelRequested()
-                                ? record.cancelled(store.now())
-                                : record.succeeded(store.now(), "1"))))
+                                ? Transitions.cancelled(record, store.now())
+                                : Transitions.succeeded(record, store.now(), "1"))))
                 .isEqualTo(Result.WRITTEN);
         assertThat(kept("a").state()).isEqualTo(TaskState.CANCELLED);
     }
@@ -141,7 +145,7 @@ class ChangeWriterTest {
     void changeOfATaskInOtherHandsComesTooLate() throws Exception {
         ClaimedTask claimed = claimed("a");
         get(start(claimed));
-        store.replace(List.of(kept("a").lost(store.now(), "it died", 2)));
+        store.replace(List.of(Transitions.lost(kept("a"), store.now(), "it died", 2)));
         store.replace(List.of(kept("a").leasedTo(new Lease("other.1", "n2"))));
         TaskRecord others = kept("a");
 
@@ -153,7 +157,7 @@ class ChangeWriterTest {
     void changeOfATaskThatTheSameWorkerHoldsInALaterAttemptComesTooLate() throws Exception {
         ClaimedTask claimed = claimed("a");
         get(start(claimed));
-        store.replace(List.of(kept("a").lost(store.now(), "it died", 2)));
+        store.replace(List.of(Transitions.lost(kept("a"), store.now(), "it died", 2)));
         store.replace(List.of(kept("a").leasedTo(LEASE)));
         store.replace(List.of(kept("a").started(store.now(), 0, NodeLoss.RERUN)));
 
@@ -165,7 +169,7 @@ class ChangeWriterTest {
     void changeOfATaskThatTheSameWorkerHasClaimedAgainComesTooLate() throws Exception {
         ClaimedTask claimed = claimed("a");
         get(start(claimed));
-        store.replace(List.of(kept("a").lost(store.now(), "it died", 2)));
+        store.replace(List.of(Transitions.lost(kept("a"), store.now(), "it died", 2)));
         store.replace(List.of(kept("a").leasedTo(LEASE)));
 
         assertThat(get(succeed(claimed))).isEqualTo(Result.TOO_LATE);
@@ -178,7 +182,7 @@ class ChangeWriterTest {
         start(claimed);
         succeed(claimed);
 
-        assertThat(get(writer.change(claimed, record -> record.reported("late", null))))
+        assertThat(get(writer.change(claimed, record -> Transitions.reported(record, "late", null))))
                 .isEqualTo(Result.TOO_LATE);
     }
 

@@ -11,6 +11,10 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.IntStream;
 import org.hatask.NodeLoss;
+import org.hatask.spi.ClaimRequest;
+import org.hatask.spi.Lease;
+import org.hatask.spi.TaskFailure;
+import org.hatask.spi.TaskRecord;
 import org.junit.jupiter.api.Test;
 
 /** In which order nodes try to take a task. */
@@ -38,16 +42,17 @@ class ClaimRequestTest {
     void everyTaskHasOneNodeThatIsFirstAndAnotherTurnForEachOther() {
         for (int i = 0; i < 100; i++) {
             TaskRecord task = task(i);
-            assertThat(NODES.stream().map(node -> by(node).turn(task)))
-                    .containsExactlyInAnyOrder(DUE, DUE.plusMillis(150), DUE.plus(ClaimRequest.LAST_TURN));
+            assertThat(NODES.stream().map(node -> ClaimTurns.turn(by(node), task)))
+                    .containsExactlyInAnyOrder(DUE, DUE.plusMillis(150), DUE.plus(ClaimTurns.LAST_TURN));
         }
     }
 
     @Test
     void everyNodeIsFirstForItsPart() {
         for (String node : NODES) {
-            assertThat(IntStream.range(0, 3000).mapToObj(ClaimRequestTest::task).filter(task -> by(node).turn(task)
-                            .equals(DUE)))
+            assertThat(IntStream.range(0, 3000)
+                            .mapToObj(ClaimRequestTest::task)
+                            .filter(task -> ClaimTurns.turn(by(node), task).equals(DUE)))
                     .hasSizeBetween(850, 1150);
         }
     }
@@ -56,11 +61,13 @@ class ClaimRequestTest {
     void nobodyWaitsForTheNodeOfTheLastAttempt() {
         List<String> first = new ArrayList<>();
         for (int i = 0; i < 100; i++) {
-            TaskRecord failed = task(i).leasedTo(new Lease("n1.1", "n1"))
-                    .started(DUE, 0, NodeLoss.RERUN)
-                    .failed(DUE, new TaskFailure(TaskFailure.Kind.THREW, "no", null), Duration.ZERO);
+            TaskRecord failed = Transitions.failed(
+                    task(i).leasedTo(new Lease("n1.1", "n1")).started(DUE, 0, NodeLoss.RERUN),
+                    DUE,
+                    new TaskFailure(TaskFailure.Kind.THREW, "no", null),
+                    Duration.ZERO);
             List.of("n2", "n3").stream()
-                    .filter(node -> by(node).turn(failed).equals(DUE))
+                    .filter(node -> ClaimTurns.turn(by(node), failed).equals(DUE))
                     .forEach(first::add);
         }
         assertThat(first).hasSize(100).contains("n2", "n3");

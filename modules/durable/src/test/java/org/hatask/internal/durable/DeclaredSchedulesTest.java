@@ -34,6 +34,12 @@ import org.hatask.internal.execute.InvalidTaskException;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskRegistry;
 import org.hatask.internal.execute.Tasks;
+import org.hatask.spi.ClaimRequest;
+import org.hatask.spi.Lease;
+import org.hatask.spi.StoreUnavailableException;
+import org.hatask.spi.TaskQuery;
+import org.hatask.spi.TaskRecord;
+import org.hatask.spi.TaskStore;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -169,8 +175,8 @@ class DeclaredSchedulesTest {
                             task -> new ClaimRequest.Claimable(task.getValue(), 0, Set.of(), NodeLoss.RERUN)));
             ClaimRequest request = new ClaimRequest(new Lease(node.worker, "n"), wanted, Duration.ZERO, 1, false);
             for (List<TaskRecord> due = store.claim(request); !due.isEmpty(); due = store.claim(request)) {
-                runs.add(due.get(0).scheduledTime().orElseThrow());
-                store.replace(List.of(due.get(0).succeeded(now, "null")));
+                runs.add(TaskRuns.scheduledTime(due.get(0)).orElseThrow());
+                store.replace(List.of(Transitions.succeeded(due.get(0), now, "null")));
             }
         }
     }

@@ -5,6 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.time.Duration;
 import java.time.Instant;
 import org.hatask.NodeLoss;
+import org.hatask.spi.Lease;
+import org.hatask.spi.TaskFailure;
+import org.hatask.spi.TaskRecord;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.boot.test.system.CapturedOutput;
@@ -24,7 +27,8 @@ class FailureLogTest {
         TaskRecord running = TaskRecord.submitted("t1", "mail", "()", "[]", now, "n1", null, Duration.ZERO, null, 1)
                 .leasedTo(new Lease("w.1", "n1"))
                 .started(now, 0, NodeLoss.RERUN);
-        TaskRecord failed = running.failed(now, new TaskFailure(TaskFailure.Kind.THREW, "no mailbox", null), null);
+        TaskRecord failed =
+                Transitions.failed(running, now, new TaskFailure(TaskFailure.Kind.THREW, "no mailbox", null), null);
 
         FailureLog.changed(running, failed, chain);
 

@@ -4,6 +4,10 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.util.List;
 import java.util.function.Predicate;
+import org.hatask.spi.ClaimRequest;
+import org.hatask.spi.StoreUnavailableException;
+import org.hatask.spi.TaskRecord;
+import org.hatask.spi.TaskStore;
 import org.jspecify.annotations.Nullable;
 
 /** One node's way to a store that others share: it can be cut, before the store hears of a call or before it answers. */

@@ -17,6 +17,10 @@ import org.hatask.Timing;
 import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.execute.TaskRegistry;
 import org.hatask.internal.execute.Tasks;
+import org.hatask.spi.Lease;
+import org.hatask.spi.TaskQuery;
+import org.hatask.spi.TaskRecord;
+import org.hatask.spi.TaskStore;
 import org.junit.jupiter.api.Test;
 
 class LongRunsTest {
@@ -54,7 +58,7 @@ class LongRunsTest {
 
     private void succeedAfter(long seconds, String id) {
         now = now.plusSeconds(seconds);
-        change(id, task -> task.succeeded(now, "null"));
+        change(id, task -> Transitions.succeeded(task, now, "null"));
     }
 
     private List<String> foundAfter(long seconds) {
@@ -109,7 +113,7 @@ class LongRunsTest {
     @Test
     void aRunThatContinuedFromACheckpointIsNoMeasure() {
         submitAndStart("bean.export", "a");
-        change("a", task -> task.interrupted(now, "stopped"));
+        change("a", task -> Transitions.interrupted(task, now, "stopped"));
         start("a");
         succeedAfter(1, "a");
         submitAndStart("bean.export", "b");
@@ -121,7 +125,7 @@ class LongRunsTest {
     void aScheduleIsComparedWithItsOwnRuns() {
         Recurrence hourly = Recurrence.beginning(
                 List.of(Timing.atRate(Duration.ofHours(1))), ZoneOffset.UTC, Misfire.RUN_ONCE, "[]", now, null);
-        store.submit(List.of(TaskRecord.recurring("s", "bean.export", "()void", hourly, now, "n1", "key", 1)));
+        store.submit(List.of(Transitions.recurring("s", "bean.export", "()void", hourly, now, "n1", "key", 1)));
         start("s");
         succeedAfter(1, "s");
         start("s");

@@ -1,6 +1,7 @@
 package org.hatask.internal.durable;
 
 import java.time.Clock;
+import org.hatask.spi.TaskStore;
 
 class MemoryTaskStoreTest extends TaskStoreConformanceTest {
 

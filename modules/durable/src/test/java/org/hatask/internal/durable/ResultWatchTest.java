@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import org.hatask.HaException;
+import org.hatask.spi.TaskRecord;
 import org.junit.jupiter.api.Test;
 
 class ResultWatchTest {
@@ -29,7 +30,7 @@ class ResultWatchTest {
         TaskRecord task = submit("t");
         CompletableFuture<TaskRecord> first = watch.end("t");
         CompletableFuture<TaskRecord> second = watch.end("t");
-        store.replace(List.of(task.cancel(store.now())));
+        store.replace(List.of(Transitions.cancel(task, store.now())));
 
         for (int i = 0; i < 10; i++) {
             nanos.addAndGet(Duration.ofSeconds(1).toNanos());
@@ -63,7 +64,7 @@ class ResultWatchTest {
     void whoStillWaitsAtTheEndIsTold() {
         TaskRecord task = submit("t");
         CompletableFuture<TaskRecord> end = watch.end("t");
-        store.replace(List.of(task.cancel(store.now())));
+        store.replace(List.of(Transitions.cancel(task, store.now())));
         watch.poll();
 
         watch.close();

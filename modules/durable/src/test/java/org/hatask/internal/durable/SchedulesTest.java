@@ -34,6 +34,10 @@ import org.hatask.Timing;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.Tasks;
+import org.hatask.spi.Lease;
+import org.hatask.spi.TaskFailure;
+import org.hatask.spi.TaskQuery;
+import org.hatask.spi.TaskRecord;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -153,7 +157,7 @@ class SchedulesTest {
     private void run(Schedules node, String task, Duration takes) {
         assertThat(begin(node, task)).isNull();
         time.now = time.now.plus(takes);
-        change(only(task).id(), found -> found.succeeded(time.now, "null"));
+        change(only(task).id(), found -> Transitions.succeeded(found, time.now, "null"));
     }
 
     private static Instant at(String text) {
@@ -194,7 +198,7 @@ class SchedulesTest {
         run(node, "nightly", Duration.ofMinutes(1));
         time.now = at("05T02:00");
         begin(node, "nightly", NodeLoss.FAIL);
-        change(only("nightly").id(), found -> found.lost(time.now, "dead", 3));
+        change(only("nightly").id(), found -> Transitions.lost(found, time.now, "dead", 3));
         node.run("nightly", "", null);
         run(node, "nightly", Duration.ofMinutes(1));
 
@@ -240,12 +244,14 @@ class SchedulesTest {
         begin(node, "nightly", NodeLoss.FAIL);
         begin(node, "delay", NodeLoss.FAIL);
 
-        assertThat(only("nightly").mayRunElsewhere(at("03T01:59"))).isFalse();
-        assertThat(only("nightly").mayRunElsewhere(at("03T02:00"))).isTrue();
-        assertThat(only("delay").mayRunElsewhere(time.now)).isTrue();
-        change(only("nightly").id(), found -> found.givenBack(time.now));
+        assertThat(TaskRuns.mayRunElsewhere(only("nightly"), at("03T01:59"))).isFalse();
+        assertThat(TaskRuns.mayRunElsewhere(only("nightly"), at("03T02:00"))).isTrue();
+        assertThat(TaskRuns.mayRunElsewhere(only("delay"), time.now)).isTrue();
+        change(only("nightly").id(), found -> Transitions.givenBack(found, time.now));
         begin(node, "nightly");
-        assertThat(only("nightly").mayRunElsewhere(time.now)).as("with RERUN").isTrue();
+        assertThat(TaskRuns.mayRunElsewhere(only("nightly"), time.now))
+                .as("with RERUN")
+                .isTrue();
     }
 
     @Test
@@ -316,7 +322,7 @@ class SchedulesTest {
         run(node, "nightly", Duration.ofMinutes(1));
         assertThat(only("nightly").dueAt()).isEqualTo(at("02T02:00"));
 
-        change(only("nightly").id(), found -> found.cancel(time.now));
+        change(only("nightly").id(), found -> Transitions.cancel(found, time.now));
         assertThat(only("nightly").dueAt()).as("that night is left out").isEqualTo(at("03T02:00"));
         assertThat(missed).isEmpty();
     }
@@ -324,16 +330,16 @@ class SchedulesTest {
     @Test
     void eachRunOutOfTurnHasAnIdOfItsOwn() {
         Schedules node = node(Tasks.of(Jobs.class, "nightly"));
-        List<String> ids = new ArrayList<>(List.of(only("nightly").runId()));
+        List<String> ids = new ArrayList<>(List.of(TaskRuns.runId(only("nightly"))));
         for (int i = 0; i < 2; i++) {
             node.run("nightly", "", null);
-            ids.add(only("nightly").runId());
+            ids.add(TaskRuns.runId(only("nightly")));
             run(node, "nightly", Duration.ofMinutes(1));
         }
 
         assertThat(ids)
                 .doesNotHaveDuplicates()
-                .map(TaskRecord::idOf)
+                .map(TaskRuns::idOf)
                 .containsOnly(only("nightly").id());
     }
 
@@ -345,7 +351,7 @@ class SchedulesTest {
         begin(node, "nightly");
 
         node.order("nightly", "", null);
-        change(only("nightly").id(), found -> found.succeeded(time.now, "null"));
+        change(only("nightly").id(), found -> Transitions.succeeded(found, time.now, "null"));
 
         assertThat(only("nightly").dueAt()).isEqualTo(at("02T02:00"));
     }
@@ -356,7 +362,7 @@ class SchedulesTest {
         time.now = at("02T02:00");
         begin(node, "nightly", NodeLoss.FAIL);
         time.now = at("04T09:00");
-        change(only("nightly").id(), found -> found.lost(time.now, "dead", 3));
+        change(only("nightly").id(), found -> Transitions.lost(found, time.now, "dead", 3));
 
         run(node, "nightly", Duration.ofMinutes(1));
 
@@ -368,11 +374,11 @@ class SchedulesTest {
         Schedules node = node(Tasks.of(Jobs.class, "nightly"));
         time.now = at("02T02:00");
         begin(node, "nightly");
-        String runId = only("nightly").runId();
-        change(only("nightly").id(), found -> found.interrupted(time.now, "scaled to zero"));
+        String runId = TaskRuns.runId(only("nightly"));
+        change(only("nightly").id(), found -> Transitions.interrupted(found, time.now, "scaled to zero"));
         time.now = at("04T09:00");
 
-        assertThat(only("nightly").runId()).isEqualTo(runId);
+        assertThat(TaskRuns.runId(only("nightly"))).isEqualTo(runId);
         run(node, "nightly", Duration.ofMinutes(1));
         assertThat(missed).isEmpty();
         run(node, "nightly", Duration.ofMinutes(1));
@@ -402,7 +408,7 @@ class SchedulesTest {
         time.now = at("01T12:05");
         begin(node, "nightly", NodeLoss.FAIL);
         node.pause("nightly", "anna", true);
-        change(only("nightly").id(), found -> found.lost(time.now, "frozen", 3));
+        change(only("nightly").id(), found -> Transitions.lost(found, time.now, "frozen", 3));
 
         assertThat(node.pause("nightly", "anna", false).orElseThrow().dueAt()).isEqualTo(time.now.plus(LEASE));
     }
@@ -417,7 +423,7 @@ class SchedulesTest {
 
         node.remove("nightly", "anna");
         node.put(task, "anna", Timing.atRate(Duration.ofMinutes(9)), "[]");
-        change(only("nightly").id(), found -> found.succeeded(time.now, "null"));
+        change(only("nightly").id(), found -> Transitions.succeeded(found, time.now, "null"));
 
         assertThat(only("nightly").dueAt()).isEqualTo(at("01T12:14"));
     }
@@ -429,7 +435,7 @@ class SchedulesTest {
         time.now = at("01T12:05");
         begin(node, "nightly");
         node.remove("nightly", "anna");
-        change(only("nightly").id(), found -> found.lost(time.now, "dead", 3));
+        change(only("nightly").id(), found -> Transitions.lost(found, time.now, "dead", 3));
 
         change(only("nightly").id(), begin(node, "nightly"));
 
@@ -445,9 +451,9 @@ class SchedulesTest {
 
         node.order("nightly", "", Timing.cron("0 0 0 29 2 *", ZoneOffset.UTC));
 
-        assertThat(only("nightly").scheduledTime()).contains(at("02T02:00"));
+        assertThat(TaskRuns.scheduledTime(only("nightly"))).contains(at("02T02:00"));
         time.now = at("02T02:01");
-        change(only("nightly").id(), found -> found.succeeded(time.now, "null"));
+        change(only("nightly").id(), found -> Transitions.succeeded(found, time.now, "null"));
         assertThat(only("nightly").dueAt()).isEqualTo("2028-02-29T00:00:00Z");
     }
 
@@ -459,15 +465,15 @@ class SchedulesTest {
         time.now = at("01T13:00");
         begin(node, "nightly");
         TaskFailure failure = new TaskFailure(TaskFailure.Kind.THREW, "no", null);
-        change(only("nightly").id(), found -> found.failed(time.now, failure, Duration.ofMinutes(40)));
+        change(only("nightly").id(), found -> Transitions.failed(found, time.now, failure, Duration.ofMinutes(40)));
 
         time.now = at("01T13:20");
         node.put(task, "anna", Timing.cron("0 10,30 13 * * *", ZoneOffset.UTC), "[]");
 
         time.now = at("01T13:40");
-        assertThat(only("nightly").scheduledTime()).contains(at("01T13:00"));
+        assertThat(TaskRuns.scheduledTime(only("nightly"))).contains(at("01T13:00"));
         run(node, "nightly", Duration.ZERO);
-        assertThat(only("nightly").scheduledTime()).contains(at("01T13:30"));
+        assertThat(TaskRuns.scheduledTime(only("nightly"))).contains(at("01T13:30"));
     }
 
     @Test
@@ -480,8 +486,9 @@ class SchedulesTest {
 
         List<Long> seconds = new ArrayList<>();
         while (only("each").isDue(time.now)) {
-            seconds.add(Duration.between(start, only("each").scheduledTime().orElseThrow())
-                    .toSeconds());
+            seconds.add(
+                    Duration.between(start, TaskRuns.scheduledTime(only("each")).orElseThrow())
+                            .toSeconds());
             run(node, "each", Duration.ZERO);
         }
 
@@ -498,15 +505,15 @@ class SchedulesTest {
 
         node.run("nightly", "", at("01T02:00"));
 
-        assertThat(only("nightly").scheduledTime()).contains(at("01T02:00"));
+        assertThat(TaskRuns.scheduledTime(only("nightly"))).contains(at("01T02:00"));
         assertThatIllegalStateException()
                 .isThrownBy(() -> node.run("nightly", "", at("01T03:00")))
                 .withMessageContaining("waits to start");
         run(node, "nightly", Duration.ofMinutes(1));
-        assertThat(only("nightly").scheduledTime()).contains(at("02T02:00"));
+        assertThat(TaskRuns.scheduledTime(only("nightly"))).contains(at("02T02:00"));
         run(node, "nightly", Duration.ofMinutes(1));
         node.run("nightly", "", null);
-        assertThat(only("nightly").scheduledTime())
+        assertThat(TaskRuns.scheduledTime(only("nightly")))
                 .as("the time of the command")
                 .contains(time.now);
     }
@@ -530,7 +537,7 @@ class SchedulesTest {
             node.run("nightly", "", at(failed));
             begin(node, "nightly");
             TaskRecord running = only("nightly");
-            change(running.id(), found -> found.failed(time.now, failure, null));
+            change(running.id(), found -> Transitions.failed(found, time.now, failure, null));
             FailureLog.changed(running, only("nightly"), null);
         }
         assertThat(output).contains("planned for 2026-06-01T05:00:00Z, failed");
@@ -625,7 +632,7 @@ class SchedulesTest {
         for (int run = 0; run < 20; run++) {
             clock.now = clock.now.plusMillis(random.nextInt(10) == 0 ? 30_000 : random.nextInt(1500));
             TaskRecord record = fresh.find(definition.name(), Schedules.KEY).orElseThrow();
-            assertThat(record.recurrence().next())
+            assertThat(Recurrence.of(record).next())
                     .as("seed %d, run %d", seed, run)
                     .isEqualTo(expected);
             if (!record.isDue(clock.now)) {
@@ -645,13 +652,14 @@ class SchedulesTest {
                 seen.merge(what, 1, Integer::sum);
                 TaskFailure failure = new TaskFailure(TaskFailure.Kind.THREW, "no", null);
                 record = switch (what) {
-                    case "succeeded" -> record.succeeded(clock.now, "null");
-                    case "failed" -> record.failed(clock.now, failure, random.nextBoolean() ? Duration.ZERO : null);
-                    case "lost" -> record.lost(clock.now, "dead", 2);
-                    default -> record.givenBack(clock.now);
+                    case "succeeded" -> Transitions.succeeded(record, clock.now, "null");
+                    case "failed" ->
+                        Transitions.failed(record, clock.now, failure, random.nextBoolean() ? Duration.ZERO : null);
+                    case "lost" -> Transitions.lost(record, clock.now, "dead", 2);
+                    default -> Transitions.givenBack(record, clock.now);
                 };
-                first = what.equals("given back") && record.runAttempt() == 0 ? null : first;
-                over = !record.recurrence().next().equals(expected);
+                first = what.equals("given back") && TaskRuns.runAttempt(record) == 0 ? null : first;
+                over = !Recurrence.of(record).next().equals(expected);
                 began = clock.now;
             }
             Instant covered = definition.name().equals("each") || expected.isAfter(first) ? expected : first;

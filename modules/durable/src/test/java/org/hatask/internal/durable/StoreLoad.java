@@ -7,6 +7,8 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.function.IntFunction;
+import org.hatask.spi.TaskRecord;
+import org.hatask.spi.TaskStore;
 
 /** What runs that measure stores have in common. */
 public final class StoreLoad {

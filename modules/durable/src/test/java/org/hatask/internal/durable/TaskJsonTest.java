@@ -13,6 +13,9 @@ import org.hatask.NodeLoss;
 import org.hatask.TaskState;
 import org.hatask.Timing;
 import org.hatask.internal.durable.Declarations.Declaration;
+import org.hatask.spi.Lease;
+import org.hatask.spi.TaskFailure;
+import org.hatask.spi.TaskRecord;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -21,19 +24,33 @@ class TaskJsonTest {
 
     private static final Instant NOW = Instant.parse("2026-01-01T00:00:00.123Z");
     private static final TaskFailure FAILURE = new TaskFailure(TaskFailure.Kind.THREW, "no \"ü€😀\"", "{\"types\":[]}");
-    private static final TaskRecord RUNNING = TaskRecord.submitted(
-                    "id", "mail", "()void", "[1]", NOW, "n1", "key", Duration.ZERO, Duration.ofHours(1), 3)
-            .leasedTo(new Lease("w.1", "n1"))
-            .started(NOW, 7, NodeLoss.RERUN)
-            .failed(NOW, FAILURE, Duration.ZERO)
-            .leasedTo(new Lease("w.2", "n2"))
-            .started(NOW, 8, NodeLoss.RERUN)
-            .reported("half", "{\"page\":1}");
+    private static final TaskRecord RUNNING = Transitions.reported(
+            Transitions.failed(
+                            TaskRecord.submitted(
+                                            "id",
+                                            "mail",
+                                            "()void",
+                                            "[1]",
+                                            NOW,
+                                            "n1",
+                                            "key",
+                                            Duration.ZERO,
+                                            Duration.ofHours(1),
+                                            3)
+                                    .leasedTo(new Lease("w.1", "n1"))
+                                    .started(NOW, 7, NodeLoss.RERUN),
+                            NOW,
+                            FAILURE,
+                            Duration.ZERO)
+                    .leasedTo(new Lease("w.2", "n2"))
+                    .started(NOW, 8, NodeLoss.RERUN),
+            "half",
+            "{\"page\":1}");
 
     @Test
     void aRecordIsReadAsItWasWritten() {
         assertThat(TaskJson.read(TaskJson.write(RUNNING), 5)).contains(RUNNING.withVersion(5));
-        TaskRecord done = RUNNING.succeeded(NOW, "\"x\"");
+        TaskRecord done = Transitions.succeeded(RUNNING, NOW, "\"x\"");
         assertThat(TaskJson.read(TaskJson.write(done), 6)).contains(done.withVersion(6));
     }
 
@@ -84,7 +101,7 @@ class TaskJsonTest {
                 .isEmpty();
         assertThat(read(json.replaceFirst("\"startedAt\":\"2026", "\"startedAt\":\"-2026")))
                 .isEmpty();
-        String done = new String(TaskJson.write(RUNNING.succeeded(NOW, "1")), StandardCharsets.UTF_8);
+        String done = new String(TaskJson.write(Transitions.succeeded(RUNNING, NOW, "1")), StandardCharsets.UTF_8);
         assertThat(read(done)).isPresent();
         assertThat(read(done.replace("SUCCEEDED\",\"submittedAt", "PENDING\",\"submittedAt")))
                 .isEmpty();

@@ -14,6 +14,10 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.hatask.NodeLoss;
 import org.hatask.TaskState;
+import org.hatask.spi.Lease;
+import org.hatask.spi.TaskAttempt;
+import org.hatask.spi.TaskFailure;
+import org.hatask.spi.TaskRecord;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Test;
@@ -44,11 +48,11 @@ class TaskRecordTest {
         records.put(TaskState.PENDING, pending(2));
         records.put(TaskState.LEASED, pending(2).leasedTo(LEASE));
         records.put(TaskState.RUNNING, running(2));
-        records.put(TaskState.RETRY_WAIT, running(2).failed(NOW, THREW, Duration.ofSeconds(1)));
-        records.put(TaskState.SUCCEEDED, running(2).succeeded(NOW, "1"));
-        records.put(TaskState.FAILED, running(1).failed(NOW, THREW, Duration.ofSeconds(1)));
-        records.put(TaskState.CANCELLED, pending(2).cancel(NOW));
-        records.put(TaskState.PARKED, pending(2).leasedTo(LEASE).parked(NOW, "unreadable"));
+        records.put(TaskState.RETRY_WAIT, Transitions.failed(running(2), NOW, THREW, Duration.ofSeconds(1)));
+        records.put(TaskState.SUCCEEDED, Transitions.succeeded(running(2), NOW, "1"));
+        records.put(TaskState.FAILED, Transitions.failed(running(1), NOW, THREW, Duration.ofSeconds(1)));
+        records.put(TaskState.CANCELLED, Transitions.cancel(pending(2), NOW));
+        records.put(TaskState.PARKED, Transitions.parked(pending(2).leasedTo(LEASE), NOW, "unreadable"));
         return records;
     }
 
@@ -64,18 +68,18 @@ class TaskRecordTest {
         Map<String, UnaryOperator<TaskRecord>> steps = new LinkedHashMap<>();
         steps.put("leasedTo", task -> task.leasedTo(LEASE));
         steps.put("started", task -> task.started(NOW, 0, NodeLoss.RERUN));
-        steps.put("givenBack", task -> task.givenBack(NOW));
-        steps.put("succeeded", task -> task.succeeded(NOW, "1"));
-        steps.put("failed", task -> task.failed(NOW, THREW, null));
-        steps.put("failed for now", task -> task.failed(NOW, THREW, Duration.ZERO));
-        steps.put("lost", task -> task.lost(NOW, "gone", 2));
-        steps.put("interrupted", task -> task.interrupted(NOW, "stopped"));
-        steps.put("cancelled", task -> task.cancelled(NOW));
-        steps.put("cancel", task -> task.cancel(NOW));
-        steps.put("expired", task -> task.expired(NOW));
-        steps.put("parked", task -> task.parked(NOW, "unreadable"));
-        steps.put("retried", task -> task.retried(NOW));
-        steps.put("reported", task -> task.reported("half", null));
+        steps.put("givenBack", task -> Transitions.givenBack(task, NOW));
+        steps.put("succeeded", task -> Transitions.succeeded(task, NOW, "1"));
+        steps.put("failed", task -> Transitions.failed(task, NOW, THREW, null));
+        steps.put("failed for now", task -> Transitions.failed(task, NOW, THREW, Duration.ZERO));
+        steps.put("lost", task -> Transitions.lost(task, NOW, "gone", 2));
+        steps.put("interrupted", task -> Transitions.interrupted(task, NOW, "stopped"));
+        steps.put("cancelled", task -> Transitions.cancelled(task, NOW));
+        steps.put("cancel", task -> Transitions.cancel(task, NOW));
+        steps.put("expired", task -> Transitions.expired(task, NOW));
+        steps.put("parked", task -> Transitions.parked(task, NOW, "unreadable"));
+        steps.put("retried", task -> Transitions.retried(task, NOW));
+        steps.put("reported", task -> Transitions.reported(task, "half", null));
         Map<String, Map<TaskState, TaskState>> allowed = Map.ofEntries(
                 Map.entry(
                         "leasedTo",
@@ -138,7 +142,7 @@ class TaskRecordTest {
 
     @Test
     void aFailedAttemptWithoutRetryIsTheEnd() {
-        TaskRecord failed = running(1).failed(LATER, THREW, Duration.ZERO);
+        TaskRecord failed = Transitions.failed(running(1), LATER, THREW, Duration.ZERO);
         assertThat(failed.state()).isEqualTo(TaskState.FAILED);
         assertThat(failed.failure()).isEqualTo(THREW);
         assertThat(failed.endedAt()).isEqualTo(LATER);
@@ -147,18 +151,19 @@ class TaskRecordTest {
 
     @Test
     void aFailedAttemptWithRetryWaitsForItsPause() {
-        TaskRecord waiting = running(2).failed(LATER, THREW, Duration.ofSeconds(5));
+        TaskRecord waiting = Transitions.failed(running(2), LATER, THREW, Duration.ofSeconds(5));
         assertThat(waiting.dueAt()).isEqualTo(LATER.plusSeconds(5));
         assertThat(waiting.isDue(LATER.plusMillis(4999))).isFalse();
         assertThat(waiting.isDue(LATER.plusSeconds(5))).isTrue();
         TaskRecord second = waiting.leasedTo(LEASE).started(LATER, 0, NodeLoss.RERUN);
         assertThat(second.attempt()).isEqualTo(2);
-        assertThat(second.failed(LATER, THREW, Duration.ZERO).state()).isEqualTo(TaskState.FAILED);
+        assertThat(Transitions.failed(second, LATER, THREW, Duration.ZERO).state())
+                .isEqualTo(TaskState.FAILED);
     }
 
     @Test
     void whatWasNotStartedIsNoAttempt() {
-        TaskRecord back = running(1).givenBack(LATER);
+        TaskRecord back = Transitions.givenBack(running(1), LATER);
         assertThat(back.attempts()).isEmpty();
         assertThat(back.leasedTo(LEASE).started(LATER, 0, NodeLoss.RERUN).attempt())
                 .isEqualTo(1);
@@ -167,9 +172,10 @@ class TaskRecordTest {
     @Test
     void withFailALostOrInterruptedAttemptIsAFailureOfUnknownOutcomeEvenWithRetry() {
         TaskRecord running = pending(5).leasedTo(LEASE).started(NOW, 0, NodeLoss.FAIL);
-        assertThat(running.interrupted(LATER, "stopped").state()).isEqualTo(TaskState.FAILED);
-        assertThat(running.failed(LATER, THREW, Duration.ZERO).state()).isEqualTo(TaskState.RETRY_WAIT);
-        TaskRecord lost = running.lost(LATER, "node n1 has left", 2);
+        assertThat(Transitions.interrupted(running, LATER, "stopped").state()).isEqualTo(TaskState.FAILED);
+        assertThat(Transitions.failed(running, LATER, THREW, Duration.ZERO).state())
+                .isEqualTo(TaskState.RETRY_WAIT);
+        TaskRecord lost = Transitions.lost(running, LATER, "node n1 has left", 2);
         assertThat(lost.state()).isEqualTo(TaskState.FAILED);
         assertThat(lost.failure().kind()).isEqualTo(TaskFailure.Kind.OUTCOME_UNKNOWN);
         assertThat(lost.attempts().get(0).end()).isEqualTo(TaskAttempt.End.LOST);
@@ -177,46 +183,46 @@ class TaskRecordTest {
 
     @Test
     void aLostAttemptIsFollowedByAnotherAndTheSecondDeathIsTheLast() {
-        TaskRecord lost = running(1).lost(LATER, "node n1 has left", 2);
+        TaskRecord lost = Transitions.lost(running(1), LATER, "node n1 has left", 2);
         assertThat(lost.state()).isEqualTo(TaskState.PENDING);
         assertThat(lost.isDue(LATER)).isTrue();
         TaskRecord parked =
-                lost.leasedTo(LEASE).started(LATER, 0, NodeLoss.RERUN).lost(LATER, "node n2 has left", 2);
+                Transitions.lost(lost.leasedTo(LEASE).started(LATER, 0, NodeLoss.RERUN), LATER, "node n2 has left", 2);
         assertThat(parked.state()).isEqualTo(TaskState.PARKED);
         assertThat(parked.failure().kind()).isEqualTo(TaskFailure.Kind.POISON);
     }
 
     @Test
     void theStopOfANodeIsNoDeath() {
-        TaskRecord lost = running(5).excused(1).lost(LATER, "node n1 was killed while it drained", 2);
+        TaskRecord lost =
+                Transitions.lost(Transitions.excused(running(5), 1), LATER, "node n1 was killed while it drained", 2);
         assertThat(lost.nodeDeaths()).isZero();
-        assertThat(lost.leasedTo(LEASE)
-                        .started(LATER, 0, NodeLoss.RERUN)
-                        .lost(LATER, "died", 2)
+        assertThat(Transitions.lost(lost.leasedTo(LEASE).started(LATER, 0, NodeLoss.RERUN), LATER, "died", 2)
                         .state())
                 .isEqualTo(TaskState.PENDING);
     }
 
     @Test
     void aCancelledTaskIsNotTriedAgainButASuccessStands() {
-        TaskRecord asked = running(5).cancel(LATER);
+        TaskRecord asked = Transitions.cancel(running(5), LATER);
         assertThat(asked.cancelRequested()).isTrue();
-        assertThat(asked.lost(LATER, "died", 2).state()).isEqualTo(TaskState.CANCELLED);
-        assertThat(asked.givenBack(LATER).state()).isEqualTo(TaskState.CANCELLED);
-        assertThat(asked.failed(LATER, THREW, Duration.ZERO).state()).isEqualTo(TaskState.FAILED);
-        assertThat(asked.cancelled(LATER).state()).isEqualTo(TaskState.CANCELLED);
-        assertThat(asked.succeeded(LATER, "1").state()).isEqualTo(TaskState.SUCCEEDED);
+        assertThat(Transitions.lost(asked, LATER, "died", 2).state()).isEqualTo(TaskState.CANCELLED);
+        assertThat(Transitions.givenBack(asked, LATER).state()).isEqualTo(TaskState.CANCELLED);
+        assertThat(Transitions.failed(asked, LATER, THREW, Duration.ZERO).state())
+                .isEqualTo(TaskState.FAILED);
+        assertThat(Transitions.cancelled(asked, LATER).state()).isEqualTo(TaskState.CANCELLED);
+        assertThat(Transitions.succeeded(asked, LATER, "1").state()).isEqualTo(TaskState.SUCCEEDED);
     }
 
     @Test
     void anOperatorsRetryBeginsAnew() {
-        TaskRecord failed = running(1).failed(NOW, THREW, null);
-        TaskRecord again = failed.retried(LATER);
+        TaskRecord failed = Transitions.failed(running(1), NOW, THREW, null);
+        TaskRecord again = Transitions.retried(failed, LATER);
         assertThat(again.isDue(LATER)).isTrue();
         assertThat(again.failure()).isNull();
         TaskRecord second = again.leasedTo(LEASE).started(LATER, 0, NodeLoss.RERUN);
         assertThat(second.attempt()).isEqualTo(2);
-        assertThat(second.succeeded(LATER, "1").state()).isEqualTo(TaskState.SUCCEEDED);
+        assertThat(Transitions.succeeded(second, LATER, "1").state()).isEqualTo(TaskState.SUCCEEDED);
         assertThat(second.failures()).isZero();
     }
 
@@ -227,14 +233,14 @@ class TaskRecordTest {
         assertThat(task.isOutdated(NOW.plusSeconds(60))).isTrue();
         assertThat(task.isDue(NOW.plusSeconds(60))).isFalse();
         assertThat(running(1).isOutdated(NOW.plusSeconds(60))).isFalse();
-        assertThat(task.expired(LATER).failure().kind()).isEqualTo(TaskFailure.Kind.EXPIRED);
+        assertThat(Transitions.expired(task, LATER).failure().kind()).isEqualTo(TaskFailure.Kind.EXPIRED);
     }
 
     @Test
     void onlyTheFirstAndTheNewestAttemptsAreKept() {
         TaskRecord task = pending(1000);
         for (int i = 1; i <= 100; i++) {
-            task = task.leasedTo(LEASE).started(NOW, i, NodeLoss.RERUN).failed(NOW, THREW, Duration.ZERO);
+            task = Transitions.failed(task.leasedTo(LEASE).started(NOW, i, NodeLoss.RERUN), NOW, THREW, Duration.ZERO);
             assertThat(task.attempt()).isEqualTo(i);
         }
         assertThat(task.attempts()).hasSize(TaskRecord.MAX_ATTEMPTS_KEPT);
@@ -245,7 +251,8 @@ class TaskRecordTest {
 
     @Test
     void aCheckpointIsHandedToTheNextAttempt() {
-        TaskRecord task = running(2).reported("half", "{\"page\":7}").failed(NOW, THREW, Duration.ZERO);
+        TaskRecord task =
+                Transitions.failed(Transitions.reported(running(2), "half", "{\"page\":7}"), NOW, THREW, Duration.ZERO);
         TaskRecord next = task.leasedTo(LEASE).started(LATER, 0, NodeLoss.RERUN);
         assertThat(next.checkpoint()).isEqualTo("{\"page\":7}");
     }
@@ -257,7 +264,7 @@ class TaskRecordTest {
                 "id", "mail", "()void", "[]", precise, "n1", null, Duration.ZERO, Duration.ofNanos(1), 1);
         assertThat(List.of(task.submittedAt(), task.dueAt(), task.expiresAt())).containsOnly(NOW);
         TaskRecord ended =
-                task.leasedTo(LEASE).started(precise, 0, NodeLoss.RERUN).succeeded(precise, "1");
+                Transitions.succeeded(task.leasedTo(LEASE).started(precise, 0, NodeLoss.RERUN), precise, "1");
         assertThat(ended.endedAt()).isEqualTo(NOW);
         assertThat(ended.attempts().get(0).startedAt()).isEqualTo(NOW);
         assertThat(ended.attempts().get(0).endedAt()).isEqualTo(NOW);
@@ -265,47 +272,53 @@ class TaskRecordTest {
 
     @Test
     void interruptionsUseUpNoAttemptAndKeepTheCheckpoint() {
-        TaskRecord task = running(2).reported(null, "7");
+        TaskRecord task = Transitions.reported(running(2), null, "7");
         for (int i = 0; i < 2 * TaskRecord.MAX_ATTEMPTS_KEPT; i++) {
-            task = task.interrupted(LATER, "stopped");
+            task = Transitions.interrupted(task, LATER, "stopped");
             assertThat(task.isDue(LATER)).isTrue();
             task = restarted(task);
         }
         assertThat(task.checkpoint()).isEqualTo("7");
 
-        task = task.failed(LATER, THREW, Duration.ZERO);
+        task = Transitions.failed(task, LATER, THREW, Duration.ZERO);
         assertThat(task.state()).isEqualTo(TaskState.RETRY_WAIT);
-        task = restarted(restarted(task).lost(LATER, "died", 2));
-        assertThat(task.failed(LATER, THREW, Duration.ZERO).state()).isEqualTo(TaskState.FAILED);
+        task = restarted(Transitions.lost(restarted(task), LATER, "died", 2));
+        assertThat(Transitions.failed(task, LATER, THREW, Duration.ZERO).state())
+                .isEqualTo(TaskState.FAILED);
     }
 
     @Test
     void aNodeThatHasSurvivedTakesItsDeathBackOnce() {
-        TaskRecord parked = restarted(running(1).lost(LATER, "frozen", 2)).lost(LATER, "died", 2);
+        TaskRecord parked =
+                Transitions.lost(restarted(Transitions.lost(running(1), LATER, "frozen", 2)), LATER, "died", 2);
 
-        TaskRecord excused = parked.excused(1);
+        TaskRecord excused = Transitions.excused(parked, 1);
 
         assertThat(excused.isDue(LATER)).isTrue();
         assertThat(excused.nodeDeaths()).isOne();
-        assertThat(excused.excused(1)).isSameAs(excused);
-        assertThat(restarted(excused).lost(LATER, "died", 2).state()).isEqualTo(TaskState.PARKED);
+        assertThat(Transitions.excused(excused, 1)).isSameAs(excused);
+        assertThat(Transitions.lost(restarted(excused), LATER, "died", 2).state())
+                .isEqualTo(TaskState.PARKED);
     }
 
     @Test
     void theTimeToLiveLetsAnInterruptedAttemptContinueAndStillEndsRetries() {
         Instant tooLate = NOW.plusSeconds(60);
-        TaskRecord interrupted = running(3).interrupted(LATER, "stopped");
+        TaskRecord interrupted = Transitions.interrupted(running(3), LATER, "stopped");
         assertThat(interrupted.isDue(tooLate)).isTrue();
-        assertThat(restarted(interrupted).givenBack(LATER).isDue(tooLate)).isTrue();
+        assertThat(Transitions.givenBack(restarted(interrupted), LATER).isDue(tooLate))
+                .isTrue();
 
-        TaskRecord failed = restarted(interrupted).failed(LATER, THREW, Duration.ZERO);
+        TaskRecord failed = Transitions.failed(restarted(interrupted), LATER, THREW, Duration.ZERO);
         assertThat(failed.isOutdated(tooLate)).isTrue();
-        assertThat(restarted(failed).givenBack(LATER).state()).isEqualTo(TaskState.RETRY_WAIT);
+        assertThat(Transitions.givenBack(restarted(failed), LATER).state()).isEqualTo(TaskState.RETRY_WAIT);
     }
 
     @Test
     void errorsOfTheEngineUseUpAttempts() {
-        TaskRecord again = running(2).outcomeUnknown(LATER, "not stored");
-        assertThat(restarted(again).outcomeUnknown(LATER, "not stored").state()).isEqualTo(TaskState.FAILED);
+        TaskRecord again = Transitions.outcomeUnknown(running(2), LATER, "not stored");
+        assertThat(Transitions.outcomeUnknown(restarted(again), LATER, "not stored")
+                        .state())
+                .isEqualTo(TaskState.FAILED);
     }
 }

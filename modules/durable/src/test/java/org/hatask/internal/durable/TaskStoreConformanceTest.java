@@ -28,6 +28,17 @@ import org.hatask.NodeLoss;
 import org.hatask.TaskState;
 import org.hatask.TaskStoreException;
 import org.hatask.Timing;
+import org.hatask.spi.ClaimRequest;
+import org.hatask.spi.FailedRun;
+import org.hatask.spi.Lease;
+import org.hatask.spi.StoreUnavailableException;
+import org.hatask.spi.TaskAttempt;
+import org.hatask.spi.TaskCounts;
+import org.hatask.spi.TaskFailure;
+import org.hatask.spi.TaskQuery;
+import org.hatask.spi.TaskRecord;
+import org.hatask.spi.TaskStore;
+import org.hatask.spi.WaitingTasks;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -88,17 +99,18 @@ abstract class TaskStoreConformanceTest {
         register("w.1");
         TaskRecord leased = change(kept.leasedTo(new Lease("w.1", "n1")));
         TaskRecord running = change(leased.started(store.now(), 42, NodeLoss.RERUN));
-        TaskRecord reported = change(running.reported("half ü€😀 \u0001 done", "{\"page\":\"ü€😀\"}"));
-        TaskRecord failed = change(reported.failed(
+        TaskRecord reported = change(Transitions.reported(running, "half ü€😀 \u0001 done", "{\"page\":\"ü€😀\"}"));
+        TaskRecord failed = change(Transitions.failed(
+                reported,
                 store.now(),
                 new TaskFailure(TaskFailure.Kind.THREW, "no ü€😀", "{\"types\":[\"x\"]}"),
                 Duration.ofMillis(1)));
         assertThat(failed.state()).isEqualTo(TaskState.RETRY_WAIT);
         TaskRecord again =
                 change(change(failed.leasedTo(new Lease("w.1", "n1"))).started(store.now(), 43, NodeLoss.RERUN));
-        TaskRecord asked = change(again.cancel(store.now()));
+        TaskRecord asked = change(Transitions.cancel(again, store.now()));
         assertThat(asked.cancelRequested()).isTrue();
-        TaskRecord done = change(asked.succeeded(store.now(), "\"ü€😀\""));
+        TaskRecord done = change(Transitions.succeeded(asked, store.now(), "\"ü€😀\""));
         assertThat(done.attempts()).hasSize(2);
         assertThat(done.endedAt()).isNotNull();
     }
@@ -114,20 +126,21 @@ abstract class TaskStoreConformanceTest {
                 "[\"ü\"]",
                 now,
                 Duration.ZERO);
-        TaskRecord schedule = submit(TaskRecord.recurring(
+        TaskRecord schedule = submit(Transitions.recurring(
                 UUID.randomUUID().toString(), "mail", SIGNATURE, hourly, now, "n1", Schedules.KEY, 1));
 
-        TaskRecord ran = change(change(change(schedule.runningFor(now, now)).leasedTo(new Lease("w.1", "n1")))
-                .started(store.now(), 0, NodeLoss.RERUN));
-        TaskRecord waits = change(ran.succeeded(store.now(), "null"));
+        TaskRecord ran =
+                change(change(change(Transitions.runningFor(schedule, now, now)).leasedTo(new Lease("w.1", "n1")))
+                        .started(store.now(), 0, NodeLoss.RERUN));
+        TaskRecord waits = change(Transitions.succeeded(ran, store.now(), "null"));
 
         assertThat(waits.state()).isEqualTo(TaskState.PENDING);
-        assertThat(waits.dueAt()).isEqualTo(waits.recurrence().next()).isAfter(store.now());
+        assertThat(waits.dueAt()).isEqualTo(Recurrence.of(waits).next()).isAfter(store.now());
         assertThat(store.find("mail", Schedules.KEY)).contains(waits);
         assertThat(store.counts().byState()).as("no work that waits for a node").containsEntry(TaskState.PENDING, 0L);
-        TaskRecord ended = change(waits.recurringNoMore(store.now()));
+        TaskRecord ended = change(Transitions.recurringNoMore(waits, store.now()));
         assertThat(ended.state()).isEqualTo(TaskState.CANCELLED);
-        TaskRecord revived = change(ended.recurringAs(hourly, "()void", 3));
+        TaskRecord revived = change(Transitions.recurringAs(ended, hourly, "()void", 3));
         assertThat(revived.state()).isEqualTo(TaskState.PENDING);
         assertThat(revived.maxAttempts()).isEqualTo(3);
     }
@@ -140,7 +153,7 @@ abstract class TaskStoreConformanceTest {
         TaskRecord leased = change(submit(task("mail").build(store)).leasedTo(lease));
         TaskRecord running = change(
                 change(submit(task("mail").build(store)).leasedTo(lease)).started(store.now(), 0, NodeLoss.RERUN));
-        TaskRecord cancelled = change(submit(task("mail").build(store)).cancel(store.now()));
+        TaskRecord cancelled = change(Transitions.cancel(submit(task("mail").build(store)), store.now()));
         submit(task("bill").build(store));
         List<TaskRecord> all = List.of(pending, leased, running, cancelled);
         for (Set<TaskState> states : List.of(
@@ -211,7 +224,7 @@ abstract class TaskStoreConformanceTest {
         try (OtherView view = new OtherView()) {
             assertThat(view.store.find("mail", "ü€😀 k")).contains(first);
         }
-        TaskRecord cancelled = change(first.cancel(store.now()));
+        TaskRecord cancelled = change(Transitions.cancel(first, store.now()));
         store.tidy();
         assertThat(store.find("mail", "ü€😀 k")).contains(cancelled);
         assertThat(store.prune(store.now().plusSeconds(3600), 10)).isEqualTo(1);
@@ -233,7 +246,7 @@ abstract class TaskStoreConformanceTest {
     @Test
     void theSameKeyFindsAFinalTaskToo() {
         TaskRecord first = submit(task("mail").key("k").build(store));
-        TaskRecord cancelled = change(first.cancel(store.now()));
+        TaskRecord cancelled = change(Transitions.cancel(first, store.now()));
         assertThat(submit(task("mail").key("k").build(store))).isEqualTo(cancelled);
     }
 
@@ -280,7 +293,7 @@ abstract class TaskStoreConformanceTest {
     @Test
     void onlyTheNewestVersionCanBeChanged() {
         TaskRecord task = submit(task("mail").build(store));
-        TaskRecord cancelled = change(task.cancel(store.now()));
+        TaskRecord cancelled = change(Transitions.cancel(task, store.now()));
         assertThat(cancelled.version()).isEqualTo(task.version() + 1);
         assertThat(store.replace(List.of(task.leasedTo(new Lease("w.1", "n1")))))
                 .containsExactly(false);
@@ -292,15 +305,19 @@ abstract class TaskStoreConformanceTest {
         TaskRecord a = submit(task("mail").build(store));
         TaskRecord b = submit(task("mail").build(store));
         TaskRecord c = submit(task("mail").build(store));
-        change(b.cancel(store.now()));
-        assertThat(store.replace(List.of(a.cancel(store.now()), b.cancel(store.now()), c.cancel(store.now()))))
+        change(Transitions.cancel(b, store.now()));
+        assertThat(store.replace(List.of(
+                        Transitions.cancel(a, store.now()),
+                        Transitions.cancel(b, store.now()),
+                        Transitions.cancel(c, store.now()))))
                 .containsExactly(true, false, true);
     }
 
     @Test
     void whatIsNotKeptCannotBeChanged() {
         TaskRecord task = task("mail").build(store).withVersion(1);
-        assertThat(store.replace(List.of(task.cancel(store.now())))).containsExactly(false);
+        assertThat(store.replace(List.of(Transitions.cancel(task, store.now()))))
+                .containsExactly(false);
         assertThat(store.find(List.of(task.id()))).isEmpty();
     }
 
@@ -362,9 +379,9 @@ abstract class TaskStoreConformanceTest {
         eventually(() -> assertThat(store.abandoned(10)).containsExactlyInAnyOrder(leased, running));
         assertThat(store.abandoned(1)).hasSize(1);
         assertThat(store.heldBy("w.2")).containsExactly(others.summary());
-        change(leased.givenBack(store.now()));
+        change(Transitions.givenBack(leased, store.now()));
         assertThat(store.abandoned(10)).containsExactly(running);
-        change(running.lost(store.now(), "gone", 2));
+        change(Transitions.lost(running, store.now(), "gone", 2));
         assertThat(store.abandoned(10)).isEmpty();
     }
 
@@ -373,7 +390,7 @@ abstract class TaskStoreConformanceTest {
         register("w.1");
         TaskRecord running = change(change(submit(task("mail").build(store)).leasedTo(new Lease("w.1", "n1")))
                 .started(store.now(), 0, NodeLoss.RERUN));
-        change(running.succeeded(store.now(), "1"));
+        change(Transitions.succeeded(running, store.now(), "1"));
         assertThat(store.heldBy("w.1")).isEmpty();
     }
 
@@ -386,8 +403,11 @@ abstract class TaskStoreConformanceTest {
                 change(submit(task("mail").arguments(large).maxAttempts(2).build(store))
                                 .leasedTo(new Lease("w.1", "n1")))
                         .started(store.now(), 0, NodeLoss.RERUN));
-        TaskRecord failed = change(change(running.reported("half", "7"))
-                .failed(store.now(), new TaskFailure(TaskFailure.Kind.THREW, message, large), Duration.ofHours(1)));
+        TaskRecord failed = change(Transitions.failed(
+                change(Transitions.reported(running, "half", "7")),
+                store.now(),
+                new TaskFailure(TaskFailure.Kind.THREW, message, large),
+                Duration.ofHours(1)));
 
         TaskRecord summary = store.list(new TaskQuery(null, Set.of(), null, 1)).get(0);
 
@@ -396,7 +416,8 @@ abstract class TaskStoreConformanceTest {
         assertThat(summary.arguments()).isEmpty();
         assertThat(summary.checkpoint()).isEmpty();
         assertThat(summary.failure()).isEqualTo(new TaskFailure(TaskFailure.Kind.THREW, message, null));
-        assertThat(store.replace(List.of(summary.cancel(store.now())))).containsExactly(false);
+        assertThat(store.replace(List.of(Transitions.cancel(summary, store.now()))))
+                .containsExactly(false);
         assertThat(find(failed.id())).isEqualTo(failed);
     }
 
@@ -406,9 +427,8 @@ abstract class TaskStoreConformanceTest {
         Instant later = store.now().plusSeconds(1);
         Recurrence hourly = Recurrence.beginning(
                 List.of(Timing.atRate(Duration.ofHours(1))), ZoneOffset.UTC, Misfire.SKIP, "[]", later, null);
-        submit(TaskRecord.recurring(
-                        UUID.randomUUID().toString(), "mail", SIGNATURE, hourly, later, "n1", Schedules.KEY, 1)
-                .dormant());
+        submit(Transitions.dormant(Transitions.recurring(
+                UUID.randomUUID().toString(), "mail", SIGNATURE, hourly, later, "n1", Schedules.KEY, 1)));
 
         assertThat(store.list(new TaskQuery(null, Set.of(), null, 1))).containsExactly(waiting.summary());
     }
@@ -420,7 +440,7 @@ abstract class TaskStoreConformanceTest {
         Recurrence hourly = Recurrence.beginning(
                 List.of(Timing.atRate(Duration.ofHours(1))), ZoneOffset.UTC, Misfire.SKIP, "[\"x\"]", now, null);
         List<TaskRecord> schedules = IntStream.range(0, 3)
-                .mapToObj(i -> submit(TaskRecord.recurring(
+                .mapToObj(i -> submit(Transitions.recurring(
                         UUID.randomUUID().toString(),
                         "name" + i % 2,
                         SIGNATURE,
@@ -432,9 +452,11 @@ abstract class TaskStoreConformanceTest {
                 .toList();
         Lease lease = new Lease("w.1", "n1");
         TaskRecord leased = change(schedules.get(1).leasedTo(lease));
-        TaskRecord retrying =
-                change(change(change(schedules.get(2).leasedTo(lease)).started(now, 0, NodeLoss.RERUN))
-                        .failed(now, new TaskFailure(TaskFailure.Kind.THREW, "no", null), Duration.ofHours(1)));
+        TaskRecord retrying = change(Transitions.failed(
+                change(change(schedules.get(2).leasedTo(lease)).started(now, 0, NodeLoss.RERUN)),
+                now,
+                new TaskFailure(TaskFailure.Kind.THREW, "no", null),
+                Duration.ofHours(1)));
         submit(task("name0").build(store));
         change(submit(task("name0").build(store)).leasedTo(lease));
 
@@ -544,7 +566,7 @@ abstract class TaskStoreConformanceTest {
                 change(change(submit(task("mail").maxAttempts(2).build(store)).leasedTo(new Lease("w.1", "n1")))
                         .started(store.now(), 0, NodeLoss.RERUN));
         TaskFailure why = new TaskFailure(TaskFailure.Kind.THREW, "no", null);
-        TaskRecord waiting = change(running.failed(store.now(), why, Duration.ofMillis(200)));
+        TaskRecord waiting = change(Transitions.failed(running, store.now(), why, Duration.ofMillis(200)));
         eventually(() -> assertThat(store.claim(request("w.1", ALL, 10)))
                 .extracting(TaskRecord::id)
                 .containsExactly(waiting.id()));
@@ -559,7 +581,7 @@ abstract class TaskStoreConformanceTest {
                 change(change(submit(task("mail").maxAttempts(3).build(store)).leasedTo(new Lease("w.1", "n1")))
                         .started(store.now(), 0, NodeLoss.RERUN));
         TaskFailure why = new TaskFailure(TaskFailure.Kind.THREW, "no", null);
-        change(running.failed(store.now(), why, Duration.ZERO));
+        change(Transitions.failed(running, store.now(), why, Duration.ZERO));
         assertThat(store.claim(new ClaimRequest(
                         new Lease("w.1", "n1"), Map.of("mail", wantedBy("n2")), Duration.ofHours(1), 10, false)))
                 .isEmpty();
@@ -575,7 +597,8 @@ abstract class TaskStoreConformanceTest {
             TaskRecord running =
                     change(change(submit(task(name).maxAttempts(3).build(store)).leasedTo(new Lease("w.1", "n1")))
                             .started(store.now(), 0, NodeLoss.RERUN));
-            change(running.failed(store.now(), new TaskFailure(TaskFailure.Kind.THREW, "no", null), Duration.ZERO));
+            change(Transitions.failed(
+                    running, store.now(), new TaskFailure(TaskFailure.Kind.THREW, "no", null), Duration.ZERO));
         }
         Map<String, ClaimRequest.Claimable> wanted = Map.of("mail", wantedBy("n2"), "bill", WANTED);
         assertThat(store.claim(new ClaimRequest(new Lease("w.1", "n1"), wanted, Duration.ofHours(1), 10, false)))
@@ -590,7 +613,7 @@ abstract class TaskStoreConformanceTest {
                 change(change(submit(task("mail").maxAttempts(3).build(store)).leasedTo(new Lease("w.1", "n1")))
                         .started(store.now(), 0, NodeLoss.RERUN));
         TaskFailure why = new TaskFailure(TaskFailure.Kind.THREW, "no", null);
-        change(running.failed(store.now(), why, Duration.ZERO));
+        change(Transitions.failed(running, store.now(), why, Duration.ZERO));
         eventually(() -> {
             List<TaskRecord> again = store.claim(request("w.1", ALL, 10));
             assertThat(again).hasSize(1);
@@ -631,7 +654,7 @@ abstract class TaskStoreConformanceTest {
         assertThat(store.claim(request("w.1", ALL, 10)))
                 .extracting(TaskRecord::id)
                 .containsExactly(other.id());
-        change(task.expired(store.now()));
+        change(Transitions.expired(task, store.now()));
         assertThat(store.outdated(10)).isEmpty();
     }
 
@@ -644,7 +667,7 @@ abstract class TaskStoreConformanceTest {
                 .containsValue(0L);
         assertThat(store.counts().oldestDue()).isNull();
         submit(task("mail").at(store.now().minusSeconds(100)).build(store));
-        change(submit(task("mail").build(store)).cancel(store.now()));
+        change(Transitions.cancel(submit(task("mail").build(store)), store.now()));
         register("w.1");
         change(submit(task("mail").build(store)).leasedTo(new Lease("w.1", "n1")));
         TaskCounts counts = store.counts();
@@ -662,7 +685,7 @@ abstract class TaskStoreConformanceTest {
         submit(task("mail").build(store));
         submit(task("mail").build(store));
         submit(task("bill").build(store));
-        change(submit(task("bill").build(store)).cancel(store.now()));
+        change(Transitions.cancel(submit(task("bill").build(store)), store.now()));
 
         assertThat(store.counts().byTask())
                 .isEqualTo(Map.of(
@@ -685,14 +708,14 @@ abstract class TaskStoreConformanceTest {
                 change(change(submit(task("mail").maxAttempts(2).build(store)).leasedTo(new Lease("w.1", "n1")))
                         .started(store.now(), 0, NodeLoss.RERUN));
         change(submit(task("mail").build(store)).leasedTo(new Lease("w.1", "n1")));
-        change(submit(task("mail").build(store)).cancel(store.now()));
+        change(Transitions.cancel(submit(task("mail").build(store)), store.now()));
         assertThat(store.waiting())
                 .containsExactlyInAnyOrder(
                         new WaitingTasks("bill", SIGNATURE, 1),
                         new WaitingTasks("mail", SIGNATURE, 2),
                         new WaitingTasks("mail", "(int)void", 1));
         TaskFailure why = new TaskFailure(TaskFailure.Kind.THREW, "no", null);
-        change(running.failed(store.now(), why, Duration.ofHours(1)));
+        change(Transitions.failed(running, store.now(), why, Duration.ofHours(1)));
         assertThat(store.waiting()).contains(new WaitingTasks("mail", SIGNATURE, 3));
     }
 
@@ -708,7 +731,7 @@ abstract class TaskStoreConformanceTest {
         Collections.reverse(ids);
         assertThat(pages(null, Set.of(), 3)).isEqualTo(ids);
         assertThat(pages("bill", Set.of(), 2)).containsExactly(ids.get(1), ids.get(3), ids.get(5));
-        TaskRecord cancelled = change(find(ids.get(3)).cancel(store.now()));
+        TaskRecord cancelled = change(Transitions.cancel(find(ids.get(3)), store.now()));
         assertThat(pages(null, Set.of(TaskState.CANCELLED), 10)).containsExactly(cancelled.id());
         assertThat(pages(null, Set.of(TaskState.CANCELLED, TaskState.PENDING), 2))
                 .hasSize(7);
@@ -724,7 +747,7 @@ abstract class TaskStoreConformanceTest {
         List<TaskRecord> page = store.list(new TaskQuery(null, Set.of(), null, 2));
         TaskRecord last = page.get(1);
         assertThat(last).isEqualTo(all.get(2).summary());
-        change(all.get(2).cancel(store.now()));
+        change(Transitions.cancel(all.get(2), store.now()));
         assertThat(store.prune(store.now().plusSeconds(3600), 10)).isEqualTo(1);
         assertThat(store.list(new TaskQuery(null, Set.of(), TaskQuery.Position.of(last), 2)))
                 .containsExactly(all.get(1).summary(), all.get(0).summary());
@@ -733,7 +756,8 @@ abstract class TaskStoreConformanceTest {
     @Test
     void oldFinalTasksAreForgottenAndTheirKeysToo() {
         TaskRecord open = submit(task("mail").key("open").build(store));
-        TaskRecord done = change(submit(task("mail").key("done").build(store)).cancel(store.now()));
+        TaskRecord done =
+                change(Transitions.cancel(submit(task("mail").key("done").build(store)), store.now()));
         assertThat(store.prune(store.now().minusSeconds(60), 10)).isZero();
         assertThat(store.find(List.of(done.id()))).hasSize(1);
         eventually(() -> {
@@ -749,13 +773,12 @@ abstract class TaskStoreConformanceTest {
     void anUnresolvedFailureIsListedAndOutlivesItsRetentionUntilItIsDismissed() {
         Instant start = store.now().minusSeconds(60);
         List<TaskRecord> mails = IntStream.range(0, 3)
-                .mapToObj(i -> change(submit(task("mail").build(store)).expired(start.plusSeconds(i))))
+                .mapToObj(i -> change(Transitions.expired(submit(task("mail").build(store)), start.plusSeconds(i))))
                 .toList();
-        TaskRecord parked = change(submit(task("bill").build(store))
-                .leasedTo(new Lease("w.1", "n1"))
-                .parked(start, "bad arguments"));
-        TaskRecord last = change(submit(task("zip").build(store)).expired(start));
-        change(submit(task("mail").build(store)).cancel(start));
+        TaskRecord parked = change(Transitions.parked(
+                submit(task("bill").build(store)).leasedTo(new Lease("w.1", "n1")), start, "bad arguments"));
+        TaskRecord last = change(Transitions.expired(submit(task("zip").build(store)), start));
+        change(Transitions.cancel(submit(task("mail").build(store)), start));
         store.tidy();
 
         assertThat(store.failedRuns(2))
@@ -764,8 +787,8 @@ abstract class TaskStoreConformanceTest {
                         parked.id(), mails.get(0).id(), mails.get(1).id(), last.id());
         assertThat(store.prune(store.now(), 10)).isOne();
 
-        change(mails.get(0).dismissed());
-        change(parked.cancel(start));
+        change(Transitions.dismissed(mails.get(0)));
+        change(Transitions.cancel(parked, start));
         assertThat(store.failedRuns(10))
                 .containsExactlyInAnyOrder(FailedRun.of(mails.get(1)), FailedRun.of(mails.get(2)), FailedRun.of(last));
         assertThat(store.prune(store.now(), 10)).isEqualTo(2);
@@ -774,7 +797,7 @@ abstract class TaskStoreConformanceTest {
     @Test
     void pruningIsBounded() {
         for (int i = 0; i < 5; i++) {
-            change(submit(task("mail").build(store)).cancel(store.now()));
+            change(Transitions.cancel(submit(task("mail").build(store)), store.now()));
         }
         Instant later = store.now().plusSeconds(3600);
         assertThat(store.prune(later, 3)).isEqualTo(3);
@@ -965,8 +988,9 @@ abstract class TaskStoreConformanceTest {
                     id, "mail", SIGNATURE, "[]", past, "n1", null, Duration.ZERO, Duration.ofSeconds(1), 3));
             change(change(task.leasedTo(new Lease("w.1", "n2"))).started(past, 0, NodeLoss.RERUN));
         }
-        change(find("interrupted").interrupted(past, "stopped"));
-        change(find("failed").failed(past, new TaskFailure(TaskFailure.Kind.THREW, "no", null), Duration.ZERO));
+        change(Transitions.interrupted(find("interrupted"), past, "stopped"));
+        change(Transitions.failed(
+                find("failed"), past, new TaskFailure(TaskFailure.Kind.THREW, "no", null), Duration.ZERO));
 
         assertThat(find("failed").failures()).isOne();
         assertThat(store.outdated(10)).extracting(TaskRecord::id).containsExactly("failed");

@@ -26,6 +26,10 @@ import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeState;
 import org.hatask.internal.cluster.Orders;
+import org.hatask.spi.Lease;
+import org.hatask.spi.TaskFailure;
+import org.hatask.spi.TaskRecord;
+import org.hatask.spi.TaskStore;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -167,7 +171,7 @@ class TaskSupervisorTest {
                     store.now(),
                     Duration.ZERO);
             String id = onNodeLoss.name();
-            store.submit(List.of(TaskRecord.recurring(id, "task", "()void", always, store.now(), "a", id, 1)));
+            store.submit(List.of(Transitions.recurring(id, "task", "()void", always, store.now(), "a", id, 1)));
             change(task(id).leasedTo(new Lease(workerOf(OTHER), "b")));
             change(task(id).started(store.now(), 0, onNodeLoss));
         }
@@ -175,7 +179,7 @@ class TaskSupervisorTest {
 
     @Test
     void taskWhoseEndWasWrittenIsLeftAlone() {
-        TaskRecord done = change(running("t", 2).succeeded(store.now(), "1"));
+        TaskRecord done = change(Transitions.succeeded(running("t", 2), store.now(), "1"));
 
         die(OTHER);
 
@@ -185,7 +189,7 @@ class TaskSupervisorTest {
 
     @Test
     void taskWithWhichASecondNodeDiesIsLaidAside() {
-        change(running("t", 9).lost(store.now(), "another died", 2));
+        change(Transitions.lost(running("t", 9), store.now(), "another died", 2));
         change(task("t").leasedTo(new Lease(workerOf(OTHER), "b")));
         change(task("t").started(store.now(), 0, NodeLoss.RERUN));
 
@@ -291,7 +295,7 @@ class TaskSupervisorTest {
                         id, "task", "()void", "[]", store.now(), "a", null, Duration.ZERO, null, 1))
                 .toList());
         store.replace(store.find(ids).stream()
-                .map(task -> task.cancel(store.now().minus(before)))
+                .map(task -> Transitions.cancel(task, store.now().minus(before)))
                 .toList());
     }
 

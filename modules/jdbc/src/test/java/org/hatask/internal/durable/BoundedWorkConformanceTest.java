@@ -23,6 +23,11 @@ import org.hatask.TaskState;
 import org.hatask.Timing;
 import org.hatask.internal.jdbc.Database;
 import org.hatask.internal.jdbc.tasks.JdbcTaskStore;
+import org.hatask.spi.TaskAttempt;
+import org.hatask.spi.TaskCounts;
+import org.hatask.spi.TaskQuery;
+import org.hatask.spi.TaskRecord;
+import org.hatask.spi.TaskStore;
 import org.hatask.support.jdbc.DatabaseServer;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -103,7 +108,8 @@ abstract class BoundedWorkConformanceTest {
             Instant longAgo = Instant.ofEpochMilli(1);
             Recurrence never = Recurrence.beginning(
                     List.of(Timing.atRate(Duration.ofDays(1))), ZoneOffset.UTC, Misfire.SKIP, "[]", store.now(), null);
-            store.submit(List.of(TaskRecord.recurring("s", "mail", SIGNATURE, never, longAgo, "n1", Schedules.KEY, 1)));
+            store.submit(
+                    List.of(Transitions.recurring("s", "mail", SIGNATURE, never, longAgo, "n1", Schedules.KEY, 1)));
         });
         if (statistics == Statistics.WHILE_SMALL) {
             analyze();

@@ -17,6 +17,10 @@ import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.jdbc.ConnectionPool;
 import org.hatask.internal.jdbc.ConnectionSource;
 import org.hatask.internal.jdbc.tasks.JdbcTaskStore;
+import org.hatask.spi.Lease;
+import org.hatask.spi.StoreUnavailableException;
+import org.hatask.spi.TaskRecord;
+import org.hatask.spi.TaskStore;
 import org.hatask.support.Proof;
 import org.hatask.support.jdbc.DatabaseProxy;
 import org.hatask.support.jdbc.DatabaseServer;
@@ -66,7 +70,7 @@ abstract class DatabaseServerTaskStoreTest extends JdbcTaskStoreConformanceTest 
                             Duration.ofMinutes(1),
                             connection -> connection.inTransaction(same -> {
                                 connection.jdbc().createStatement().execute("UPDATE ha_task SET version = version + 1");
-                                return newest.replace(List.of(task.cancel(newest.now())));
+                                return newest.replace(List.of(Transitions.cancel(task, newest.now())));
                             })));
         }
 
@@ -93,7 +97,7 @@ abstract class DatabaseServerTaskStoreTest extends JdbcTaskStoreConformanceTest 
             try (ChangeWriter writer = new ChangeWriter(store, "ha-durable-writer")) {
                 CompletableFuture<Void> lost = relay.loseAnswerTo(lastRequestOfAChange(task));
                 CompletableFuture<ChangeWriter.Result> written =
-                        writer.change(held, record -> record.succeeded(newest.now(), "1"));
+                        writer.change(held, record -> Transitions.succeeded(record, newest.now(), "1"));
                 lost.get(30, TimeUnit.SECONDS);
                 assertThat(written.get(30, TimeUnit.SECONDS)).isEqualTo(ChangeWriter.Result.WRITTEN);
             }

@@ -26,6 +26,11 @@ import org.hatask.internal.jdbc.tasks.Encryption;
 import org.hatask.internal.jdbc.tasks.Encryption.Mode;
 import org.hatask.internal.jdbc.tasks.JdbcStoreSettings;
 import org.hatask.internal.jdbc.tasks.JdbcTaskStore;
+import org.hatask.spi.TaskAttempt;
+import org.hatask.spi.TaskFailure;
+import org.hatask.spi.TaskQuery;
+import org.hatask.spi.TaskRecord;
+import org.hatask.spi.TaskStore;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -115,16 +120,16 @@ abstract class EncryptedStoreConformanceTest extends TaskStoreConformanceTest {
         Instant now = to.now();
         TaskFailure failure = new TaskFailure(TaskFailure.Kind.THREW, SECRET + "€".repeat(500), SECRET.repeat(2000));
         List<TaskRecord> changed = List.of(
-                running.get(0).succeeded(now, "\"" + SECRET + "\""),
-                running.get(1).failed(now, failure, null),
-                running.get(2).reported("at " + SECRET, "\"" + SECRET + "\""));
+                Transitions.succeeded(running.get(0), now, "\"" + SECRET + "\""),
+                Transitions.failed(running.get(1), now, failure, null),
+                Transitions.reported(running.get(2), "at " + SECRET, "\"" + SECRET + "\""));
         assertThat(to.replace(changed)).containsOnly(true);
         to.tidy();
         Recurrence monthly = Recurrence.beginning(
                 List.of(Timing.atRate(Duration.ofDays(30))), ZoneOffset.UTC, Misfire.RUN_ONCE, ARGUMENTS, now, null);
         List<TaskRecord> all = new ArrayList<>(to.submit(List.of(
-                TaskRecord.recurring("s1", "bill", SIGNATURE, monthly, now, "n1", "one", 1),
-                TaskRecord.recurring("s2", "bill", SIGNATURE, monthly, now, "n1", "two", 1))));
+                Transitions.recurring("s1", "bill", SIGNATURE, monthly, now, "n1", "one", 1),
+                Transitions.recurring("s2", "bill", SIGNATURE, monthly, now, "n1", "two", 1))));
         all.addAll(to.submit(List.of(
                 task("bill").arguments(ARGUMENTS).delay(Duration.ofDays(30)).build(to))));
         changed.forEach(task -> all.add(task.withVersion(task.version() + 1)));
@@ -225,7 +230,7 @@ abstract class EncryptedStoreConformanceTest extends TaskStoreConformanceTest {
 
     @Test
     void waitingForAChangedResultFails() {
-        TaskRecord task = change(submitSecret(store).cancel(store.now()));
+        TaskRecord task = change(Transitions.cancel(submitSecret(store), store.now()));
         store.tidy();
         jdbc.update("UPDATE ha_task_history SET result = 'planted'");
         AtomicLong nanos = new AtomicLong();
@@ -297,7 +302,7 @@ abstract class EncryptedStoreConformanceTest extends TaskStoreConformanceTest {
         for (JdbcTaskStore other : List.of(open(Mode.OFF, KEY), store)) {
             for (List<JdbcTaskStore> pair : List.of(List.of(accepting, other), List.of(other, accepting))) {
                 TaskRecord task = submitSecret(pair.get(0));
-                TaskRecord ended = claim(pair.get(1)).get(0).succeeded(store.now(), "42");
+                TaskRecord ended = Transitions.succeeded(claim(pair.get(1)).get(0), store.now(), "42");
                 assertThat(pair.get(1).replace(List.of(ended))).containsExactly(true);
                 assertThat(pair.get(0).find(List.of(task.id())))
                         .containsExactly(ended.withVersion(ended.version() + 1));

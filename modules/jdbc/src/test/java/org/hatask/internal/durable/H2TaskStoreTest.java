@@ -9,6 +9,8 @@ import javax.sql.DataSource;
 import org.hatask.internal.jdbc.Database;
 import org.hatask.internal.jdbc.tasks.JdbcStoreSettings;
 import org.hatask.internal.jdbc.tasks.JdbcTaskStore;
+import org.hatask.spi.StoreUnavailableException;
+import org.hatask.spi.TaskRecord;
 import org.junit.jupiter.api.Test;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 

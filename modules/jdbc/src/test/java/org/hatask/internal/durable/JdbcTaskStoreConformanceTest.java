@@ -34,6 +34,14 @@ import org.hatask.internal.jdbc.Database;
 import org.hatask.internal.jdbc.tasks.JdbcStoreSettings;
 import org.hatask.internal.jdbc.tasks.JdbcTaskStore;
 import org.hatask.internal.jdbc.tasks.TaskTablesException;
+import org.hatask.spi.ClaimRequest;
+import org.hatask.spi.Lease;
+import org.hatask.spi.StoreUnavailableException;
+import org.hatask.spi.TaskCounts;
+import org.hatask.spi.TaskFailure;
+import org.hatask.spi.TaskQuery;
+import org.hatask.spi.TaskRecord;
+import org.hatask.spi.TaskStore;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -170,7 +178,7 @@ abstract class JdbcTaskStoreConformanceTest extends TaskStoreConformanceTest {
         TaskRecord keyed = submit(task("mail").key("k").build(newest));
         TaskRecord outdated = submit(task("mail").timeToLive(Duration.ZERO).build(newest));
         TaskRecord ended =
-                change(submit(task("mail").key("ended").build(newest)).cancel(newest.now()));
+                change(Transitions.cancel(submit(task("mail").key("ended").build(newest)), newest.now()));
         change(submit(task("mail").build(newest)).leasedTo(new Lease("gone.1", "n1")));
         newest.pause("mail");
         List<TaskRecord> before = newest.list(new TaskQuery(null, Set.of(), null, 10));
@@ -194,7 +202,7 @@ abstract class JdbcTaskStoreConformanceTest extends TaskStoreConformanceTest {
         assertThat(other.submit(List.of(sameKey))).extracting(TaskRecord::id).containsExactly(sameKey.id());
         List<TaskRecord> claimed = other.claim(request("w.2", ALL, 10));
         assertThat(claimed).extracting(TaskRecord::id).containsExactly(sameKey.id());
-        other.replace(List.of(claimed.get(0).givenBack(other.now()).cancel(other.now())));
+        other.replace(List.of(Transitions.cancel(Transitions.givenBack(claimed.get(0), other.now()), other.now())));
         other.tidy();
         Instant later = other.now().plusSeconds(60);
         assertThat(other.prune(later, 10)).isOne();
@@ -300,7 +308,8 @@ abstract class JdbcTaskStoreConformanceTest extends TaskStoreConformanceTest {
             TaskRecord leased = newest.find(List.of(task.id())).get(0);
             assertThat(leased.state()).isEqualTo(TaskState.LEASED);
             // Another thread, so another transaction: it would wait here for ever.
-            List<Boolean> cancelled = inOtherThread(() -> newest.replace(List.of(leased.cancel(newest.now()))));
+            List<Boolean> cancelled =
+                    inOtherThread(() -> newest.replace(List.of(Transitions.cancel(leased, newest.now()))));
             assertThat(cancelled).containsExactly(true);
             assertThat(newest.list(new TaskQuery(null, Set.of(TaskState.CANCELLED), null, 10)))
                     .hasSize(1);
@@ -424,7 +433,7 @@ abstract class JdbcTaskStoreConformanceTest extends TaskStoreConformanceTest {
             List<TaskRecord> claimed = store.claim(request("w.1", ALL, 10));
             assertThat(claimed).hasSize(3);
             assertThat(store.replace(claimed.stream()
-                            .map(task -> task.succeeded(store.now(), "1"))
+                            .map(task -> Transitions.succeeded(task, store.now(), "1"))
                             .toList()))
                     .containsExactly(true, true, true);
             store.tidy();
@@ -475,7 +484,8 @@ abstract class JdbcTaskStoreConformanceTest extends TaskStoreConformanceTest {
         register("w.1");
         TaskRecord running = change(change(submit(task("mail").build(newest)).leasedTo(new Lease("w.1", "n1")))
                 .started(newest.now(), 0, NodeLoss.RERUN));
-        assertThat(newest.replace(List.of(running.reported("half\0way", null)))).containsExactly(true);
+        assertThat(newest.replace(List.of(Transitions.reported(running, "half\0way", null))))
+                .containsExactly(true);
         assertThat(find(running.id()).progress()).isEqualTo("half way");
         assertThat(newest.find(List.of("\0"))).isEmpty();
     }
@@ -485,7 +495,8 @@ abstract class JdbcTaskStoreConformanceTest extends TaskStoreConformanceTest {
     @Test
     void whatHasEndedIsMovedToTheHistoryAndSeenThere() {
         TaskRecord open = submit(task("mail").key("open").build(newest));
-        TaskRecord done = change(submit(task("mail").key("done").build(newest)).cancel(newest.now()));
+        TaskRecord done =
+                change(Transitions.cancel(submit(task("mail").key("done").build(newest)), newest.now()));
         newest.tidy();
         assertThat(ids("ha_task")).containsExactly(open.id());
         assertThat(ids("ha_task_history")).containsExactly(done.id());
@@ -514,7 +525,7 @@ abstract class JdbcTaskStoreConformanceTest extends TaskStoreConformanceTest {
         List<TaskRecord> kept = newest.find(tasks.stream().map(TaskRecord::id).toList());
         assertThat(kept).hasSize(1203);
         assertThat(newest.replace(kept.subList(3, 1203).stream()
-                        .map(task -> task.cancel(newest.now()))
+                        .map(task -> Transitions.cancel(task, newest.now()))
                         .toList()))
                 .doesNotContain(false);
         newest.tidy();
@@ -551,11 +562,11 @@ abstract class JdbcTaskStoreConformanceTest extends TaskStoreConformanceTest {
         register("w.1");
         TaskRecord running = change(change(submit(task("mail").build(newest)).leasedTo(new Lease("w.1", "n1")))
                 .started(newest.now(), 0, NodeLoss.RERUN));
-        TaskRecord failed =
-                change(running.failed(newest.now(), new TaskFailure(TaskFailure.Kind.THREW, "no", null), null));
+        TaskRecord failed = change(
+                Transitions.failed(running, newest.now(), new TaskFailure(TaskFailure.Kind.THREW, "no", null), null));
         newest.tidy();
         assertThat(ids("ha_task_history")).containsExactly(failed.id());
-        TaskRecord retried = change(failed.retried(newest.now()));
+        TaskRecord retried = change(Transitions.retried(failed, newest.now()));
         assertThat(ids("ha_task_history")).isEmpty();
         assertThat(newest.claim(request("w.1", ALL, 10)))
                 .singleElement()
@@ -576,7 +587,7 @@ abstract class JdbcTaskStoreConformanceTest extends TaskStoreConformanceTest {
             for (int i = 0; i < rounds; i++) {
                 String key = "k" + i;
                 TaskRecord task = submit(task("mail").key(key).build(newest));
-                newest.replace(List.of(task.cancel(newest.now())));
+                newest.replace(List.of(Transitions.cancel(task, newest.now())));
                 for (int look = 0; look < 3; look++) {
                     assertThat(newest.find(List.of(task.id()))).hasSize(1);
                     assertThat(submit(task("mail").key(key).build(newest)).id()).isEqualTo(task.id());
@@ -643,7 +654,7 @@ abstract class JdbcTaskStoreConformanceTest extends TaskStoreConformanceTest {
                 List<TaskRecord> claimed = newest.claim(request("w.1", ALL, 3));
                 assertThat(claimed).hasSize(3);
                 assertThat(newest.replace(claimed.stream()
-                                .map(task -> task.succeeded(newest.now(), "1"))
+                                .map(task -> Transitions.succeeded(task, newest.now(), "1"))
                                 .toList()))
                         .containsOnly(true);
                 newest.tidy();
@@ -653,7 +664,7 @@ abstract class JdbcTaskStoreConformanceTest extends TaskStoreConformanceTest {
                                 claimed.stream().noneMatch(other -> other.id().equals(task.id())))
                         .toList();
                 assertThat(newest.replace(open.stream()
-                                .map(task -> task.cancel(newest.now()))
+                                .map(task -> Transitions.cancel(task, newest.now()))
                                 .toList()))
                         .containsOnly(true);
                 assertThat(newest.prune(newest.now().plusSeconds(60), 100)).isEqualTo(8);
@@ -673,8 +684,9 @@ abstract class JdbcTaskStoreConformanceTest extends TaskStoreConformanceTest {
         List<List<Boolean>> won = inParallel(6, i -> {
             List<TaskRecord> shuffled = new ArrayList<>(kept);
             Collections.shuffle(shuffled);
-            return newest.replace(
-                    shuffled.stream().map(task -> task.cancel(newest.now())).toList());
+            return newest.replace(shuffled.stream()
+                    .map(task -> Transitions.cancel(task, newest.now()))
+                    .toList());
         });
         assertThat(won.stream().flatMap(List::stream).filter(Boolean::booleanValue))
                 .hasSize(40);
@@ -705,7 +717,7 @@ abstract class JdbcTaskStoreConformanceTest extends TaskStoreConformanceTest {
                 List<TaskRecord> running = store.claim(new ClaimRequest(me, ALL, Duration.ZERO, 7, false));
                 running.forEach(task -> assertThat(started.add(task.id())).isTrue());
                 List<TaskRecord> done = running.stream()
-                        .map(task -> task.succeeded(store.now(), "1"))
+                        .map(task -> Transitions.succeeded(task, store.now(), "1"))
                         .toList();
                 assertThat(store.replace(done)).doesNotContain(false);
                 completed.addAndGet(done.size());
@@ -754,7 +766,7 @@ abstract class JdbcTaskStoreConformanceTest extends TaskStoreConformanceTest {
                         .at(newest.now().minusSeconds(60 - i))
                         .build(newest))
                 .toList());
-        TaskRecord ended = change(tasks.get(7).cancel(newest.now()));
+        TaskRecord ended = change(Transitions.cancel(tasks.get(7), newest.now()));
         newest.tidy();
         corrupt("ha_task", "attempts = '[{'", tasks.get(0));
         corrupt("ha_task", "failure = '{\"kind\":\"NONSENSE\"}'", tasks.get(1));
@@ -860,11 +872,14 @@ abstract class JdbcTaskStoreConformanceTest extends TaskStoreConformanceTest {
         newest.expire(newest.now().plusSeconds(60));
         Instant now = newest.now();
         assertThat(newest.replace(newest.abandoned(200).stream()
-                        .map(task -> task.state() == TaskState.LEASED ? task.givenBack(now) : task.lost(now, "lost", 3))
+                        .map(task -> task.state() == TaskState.LEASED
+                                ? Transitions.givenBack(task, now)
+                                : Transitions.lost(task, now, "lost", 3))
                         .toList()))
                 .containsOnly(true);
-        newest.replace(
-                newest.outdated(200).stream().map(task -> task.expired(now)).toList());
+        newest.replace(newest.outdated(200).stream()
+                .map(task -> Transitions.expired(task, now))
+                .toList());
         newest.tidy();
         assertThat(newest.prune(now.minusSeconds(60), 200)).isPositive();
         assertThat(newest.list(new TaskQuery(null, Set.of(), null, 200)))
@@ -876,7 +891,7 @@ abstract class JdbcTaskStoreConformanceTest extends TaskStoreConformanceTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void aRowWhoseIdIsInTheHistoryIsQuarantinedAndTheOthersFinish(boolean alreadyEnded) {
-        TaskRecord old = change(submit(task("mail").build(newest)).cancel(newest.now()));
+        TaskRecord old = change(Transitions.cancel(submit(task("mail").build(newest)), newest.now()));
         newest.tidy();
         TaskRecord planted = submit(task("mail").build(newest));
         TaskRecord honest = submit(task("mail").build(newest));
@@ -885,9 +900,10 @@ abstract class JdbcTaskStoreConformanceTest extends TaskStoreConformanceTest {
 
         if (alreadyEnded) {
             corrupt("ha_task", "state = 'CANCELLED', ended_at = 1", planted);
-            change(honest.cancel(newest.now()));
+            change(Transitions.cancel(honest, newest.now()));
         } else {
-            assertThat(newest.replace(List.of(planted.cancel(newest.now()), honest.cancel(newest.now()))))
+            assertThat(newest.replace(List.of(
+                            Transitions.cancel(planted, newest.now()), Transitions.cancel(honest, newest.now()))))
                     .endsWith(true);
         }
         newest.tidy();
@@ -935,13 +951,14 @@ abstract class JdbcTaskStoreConformanceTest extends TaskStoreConformanceTest {
             JdbcTaskStore hasty = open(own, settings(Duration.ofSeconds(1)));
             transaction.executeWithoutResult(status -> {
                 jdbc.queryForList("SELECT id FROM ha_task FOR UPDATE");
-                assertThatThrownBy(() -> inOtherThread(() -> hasty.replace(List.of(task.cancel(task.submittedAt())))))
+                assertThatThrownBy(() -> inOtherThread(
+                                () -> hasty.replace(List.of(Transitions.cancel(task, task.submittedAt())))))
                         .hasCauseInstanceOf(StoreUnavailableException.class)
                         .hasMessageContaining("ledger")
                         .hasMessageContaining("statement-timeout");
             });
         }
-        change(task.cancel(newest.now()));
+        change(Transitions.cancel(task, newest.now()));
     }
 
     @Test
@@ -957,7 +974,7 @@ abstract class JdbcTaskStoreConformanceTest extends TaskStoreConformanceTest {
                         store.reserved().claim(request("w.1", ALL, 1)).get(0);
 
                 assertThat(store.renew("w.1", LEASE)).isTrue();
-                assertThat(store.reserved().replace(List.of(claimed.succeeded(store.now(), "1"))))
+                assertThat(store.reserved().replace(List.of(Transitions.succeeded(claimed, store.now(), "1"))))
                         .containsExactly(true);
                 assertThat(taken.isValid(10)).isTrue();
             }

@@ -8,6 +8,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.hatask.internal.jdbc.tasks.JdbcStoreSettings;
 import org.hatask.internal.jdbc.tasks.JdbcTaskStore;
+import org.hatask.spi.ClaimRequest;
+import org.hatask.spi.Lease;
+import org.hatask.spi.TaskRecord;
 import org.hatask.support.jdbc.DatabaseServer;
 import org.springframework.core.io.ClassPathResource;
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -93,7 +96,7 @@ final class JdbcTaskStoreLoad {
             StoreLoad.changed(
                     store,
                     running.stream()
-                            .map(task -> task.succeeded(store.now(), "\"done\""))
+                            .map(task -> Transitions.succeeded(task, store.now(), "\"done\""))
                             .toList());
             done += running.size();
             running = store.claim(request);

@@ -9,6 +9,8 @@ import java.util.stream.IntStream;
 import javax.sql.DataSource;
 import org.hatask.internal.jdbc.Database;
 import org.hatask.internal.jdbc.tasks.JdbcTaskStore;
+import org.hatask.spi.StoreUnavailableException;
+import org.hatask.spi.TaskRecord;
 import org.hatask.support.Proof;
 import org.hatask.support.jdbc.DatabaseKind;
 import org.hatask.support.jdbc.DatabaseServer;
@@ -52,12 +54,13 @@ class MariaDbTaskStoreTest extends DatabaseServerTaskStoreTest {
             jdbc.execute("SET GLOBAL read_only = 1");
             try {
                 assertThatExceptionOfType(StoreUnavailableException.class)
-                        .isThrownBy(() -> store.replace(List.of(task.cancel(store.now()))))
+                        .isThrownBy(() -> store.replace(List.of(Transitions.cancel(task, store.now()))))
                         .withMessageContaining("read-only");
             } finally {
                 jdbc.execute("SET GLOBAL read_only = 0");
             }
-            assertThat(store.replace(List.of(task.cancel(store.now())))).containsExactly(true);
+            assertThat(store.replace(List.of(Transitions.cancel(task, store.now()))))
+                    .containsExactly(true);
         }
     }
 
@@ -72,7 +75,7 @@ class MariaDbTaskStoreTest extends DatabaseServerTaskStoreTest {
                     List.of(task("mail").key("k").build(store), task("mail").build(store)));
 
             List<TaskRecord> ended = store.claim(request("w.1", ALL, 10)).stream()
-                    .map(task -> task.succeeded(store.now(), "1"))
+                    .map(task -> Transitions.succeeded(task, store.now(), "1"))
                     .toList();
 
             assertThat(store.replace(ended)).containsExactly(true, true);
@@ -96,9 +99,10 @@ class MariaDbTaskStoreTest extends DatabaseServerTaskStoreTest {
             List<TaskRecord> kept = store.submit(IntStream.range(0, 4)
                     .mapToObj(i -> task("mail").key("k" + i).build(store))
                     .toList());
-            change(kept.get(2).cancel(store.now()));
-            assertThat(store.replace(
-                            kept.stream().map(task -> task.cancel(store.now())).toList()))
+            change(Transitions.cancel(kept.get(2), store.now()));
+            assertThat(store.replace(kept.stream()
+                            .map(task -> Transitions.cancel(task, store.now()))
+                            .toList()))
                     .containsExactly(true, true, false, true);
             assertThat(store.submit(List.of(
                             task("mail").key("k0").build(store),

@@ -17,6 +17,8 @@ import org.hatask.internal.jdbc.coordination.JdbcCoordinationSettings;
 import org.hatask.internal.jdbc.coordination.JdbcStore;
 import org.hatask.internal.jdbc.tasks.JdbcStoreSettings;
 import org.hatask.internal.jdbc.tasks.JdbcTaskStore;
+import org.hatask.spi.TaskRecord;
+import org.hatask.spi.TaskStore;
 import org.hatask.support.jdbc.DatabaseKind;
 import org.hatask.support.jdbc.DatabaseServer;
 import org.hatask.support.jdbc.NeedsDatabase;
@@ -84,7 +86,7 @@ class PgBouncerTest {
         AtomicInteger completed = new AtomicInteger();
         await().atMost(PATIENCE).pollInterval(Duration.ofMillis(1)).until(() -> {
             List<TaskRecord> ended = store.claim(request("w.1", ALL, 10)).stream()
-                    .map(task -> task.succeeded(store.now(), "1"))
+                    .map(task -> Transitions.succeeded(task, store.now(), "1"))
                     .toList();
             assertThat(store.replace(ended)).doesNotContain(false);
             store.tidy();

@@ -20,6 +20,10 @@ import org.hatask.TaskState;
 import org.hatask.internal.jdbc.Database;
 import org.hatask.internal.jdbc.tasks.JdbcStoreSettings;
 import org.hatask.internal.jdbc.tasks.JdbcTaskStore;
+import org.hatask.spi.Lease;
+import org.hatask.spi.StoreUnavailableException;
+import org.hatask.spi.TaskRecord;
+import org.hatask.spi.TaskStore;
 import org.hatask.support.jdbc.DatabaseKind;
 import org.hatask.support.jdbc.DatabaseProxy;
 import org.hatask.support.jdbc.DatabaseServer;
@@ -65,8 +69,9 @@ class PostgreSqlTaskStoreTest extends DatabaseServerTaskStoreTest {
                     .mapToObj(i -> task("mail").key("k" + i).build(store))
                     .toList());
             assertThat(pending(newest)).containsExactlyInAnyOrderElementsOf(kept);
-            assertThat(store.replace(
-                            kept.stream().map(task -> task.cancel(store.now())).toList()))
+            assertThat(store.replace(kept.stream()
+                            .map(task -> Transitions.cancel(task, store.now()))
+                            .toList()))
                     .containsOnly(true);
         }
     }
@@ -101,7 +106,7 @@ class PostgreSqlTaskStoreTest extends DatabaseServerTaskStoreTest {
                 .toList());
         jdbc.execute("ANALYZE ha_task");
         for (UnaryOperator<TaskRecord> step : List.<UnaryOperator<TaskRecord>>of(
-                task -> task.cancel(newest.now()), task -> task.leasedTo(new Lease("w.1", "n1")))) {
+                task -> Transitions.cancel(task, newest.now()), task -> task.leasedTo(new Lease("w.1", "n1")))) {
             TaskRecord task = newest.find(List.of(tasks.get(0).id())).get(0);
             ExecutorService thread = Executors.newSingleThreadExecutor();
             try (Connection other = pool.getConnection()) {
@@ -203,7 +208,7 @@ class PostgreSqlTaskStoreTest extends DatabaseServerTaskStoreTest {
                         TaskRecord claimed =
                                 reserved.claim(request("w.1", ALL, 1)).get(0);
                         return newest.renew("w.1", LEASE)
-                                && reserved.replace(List.of(claimed.succeeded(reserved.now(), "1")))
+                                && reserved.replace(List.of(Transitions.succeeded(claimed, reserved.now(), "1")))
                                         .get(0);
                     }))
                     .isTrue();

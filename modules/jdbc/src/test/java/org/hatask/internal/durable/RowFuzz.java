@@ -26,6 +26,9 @@ import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.Tasks;
 import org.hatask.internal.jdbc.tasks.JdbcTaskStore;
 import org.hatask.internal.tracing.PropagatedContext;
+import org.hatask.spi.ClaimRequest;
+import org.hatask.spi.TaskQuery;
+import org.hatask.spi.TaskRecord;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -137,7 +140,7 @@ class RowFuzz {
     private static void run(TaskRecord claimed) {
         Instant now = store.now();
         TaskRecord running = claimed.state() == TaskState.RUNNING ? claimed : claimed.started(now, 0, NodeLoss.RERUN);
-        store.replace(List.of(running.succeeded(now, "[1]")));
+        store.replace(List.of(Transitions.succeeded(running, now, "[1]")));
     }
 
     private static void decode(TaskRecord task) {

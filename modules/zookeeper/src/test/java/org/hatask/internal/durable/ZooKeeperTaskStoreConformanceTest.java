@@ -1,6 +1,7 @@
 package org.hatask.internal.durable;
 
 import org.hatask.internal.zookeeper.tasks.StoreScene;
+import org.hatask.spi.TaskStore;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 

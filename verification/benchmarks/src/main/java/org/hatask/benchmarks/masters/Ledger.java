@@ -4,7 +4,7 @@ import org.hatask.HaTask;
 import org.hatask.MasterKey;
 import org.hatask.Retry;
 import org.hatask.Role;
-import org.hatask.internal.jdbc.fence.JdbcFence;
+import org.hatask.spi.JdbcFence;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.stereotype.Component;
 import org.springframework.transaction.support.TransactionTemplate;

@@ -2,8 +2,8 @@ package org.hatask.campaign.app;
 
 import org.hatask.StaleEpochException;
 import org.hatask.campaign.app.NodeSettings.Mutation;
-import org.hatask.internal.jdbc.fence.FenceBlockedException;
-import org.hatask.internal.jdbc.fence.JdbcFence;
+import org.hatask.spi.FenceBlockedException;
+import org.hatask.spi.JdbcFence;
 import org.springframework.dao.DataAccessException;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.stereotype.Component;

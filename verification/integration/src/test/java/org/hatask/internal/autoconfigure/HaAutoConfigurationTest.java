@@ -19,13 +19,11 @@ import org.hatask.TestNodes;
 import org.hatask.internal.actuator.HaHealth;
 import org.hatask.internal.cluster.Coordination;
 import org.hatask.internal.cluster.Node;
-import org.hatask.internal.dispatch.CandidateRequest;
 import org.hatask.internal.dispatch.Dispatcher;
 import org.hatask.internal.dispatch.NodeChooser;
-import org.hatask.internal.dispatch.Strategies;
-import org.hatask.internal.dispatch.TaskLoadBalancer;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskRegistry;
+import org.hatask.spi.CandidateRequest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -41,6 +39,7 @@ import org.springframework.boot.availability.AvailabilityChangeEvent;
 import org.springframework.boot.availability.ReadinessState;
 import org.springframework.boot.diagnostics.FailureAnalysis;
 import org.springframework.boot.test.context.runner.WebApplicationContextRunner;
+import org.springframework.cloud.client.ServiceInstance;
 import org.springframework.cloud.client.loadbalancer.DefaultResponse;
 import org.springframework.cloud.commons.util.UtilAutoConfiguration;
 import org.springframework.cloud.loadbalancer.annotation.LoadBalancerClient;
@@ -234,14 +233,13 @@ class HaAutoConfigurationTest {
     /** The example of {@code docs/balancing.md}. */
     static class SomeOfIt {
         @Bean
-        ReactorServiceInstanceLoadBalancer choose(Strategies builtIn) {
-            TaskLoadBalancer ours = new TaskLoadBalancer(builtIn);
+        ReactorServiceInstanceLoadBalancer choose() {
             return request -> {
-                var context = (CandidateRequest.Context) request.getContext();
-                if (!context.taskName().equals("desk.master")) {
-                    return ours.choose(request);
-                }
-                return Mono.just(new DefaultResponse(context.candidates().get(0)));
+                var call = (CandidateRequest) request.getContext();
+                ServiceInstance chosen = call.taskName().equals("desk.master")
+                        ? call.candidates(ServiceInstance.class).get(0)
+                        : call.chooseBuiltIn(ServiceInstance.class);
+                return Mono.just(new DefaultResponse(chosen));
             };
         }
     }

@@ -10,10 +10,11 @@ import java.util.List;
 import java.util.function.UnaryOperator;
 import org.hatask.NodeLoss;
 import org.hatask.TaskState;
-import org.hatask.internal.durable.Lease;
-import org.hatask.internal.durable.TaskFailure;
 import org.hatask.internal.durable.TaskJson;
-import org.hatask.internal.durable.TaskRecord;
+import org.hatask.internal.durable.Transitions;
+import org.hatask.spi.Lease;
+import org.hatask.spi.TaskFailure;
+import org.hatask.spi.TaskRecord;
 import org.junit.jupiter.api.Tag;
 
 /** Whatever stands in a znode is understood or as good as nothing; and every step can be made from a task that is understood. */
@@ -72,25 +73,28 @@ class RecordsFuzz {
     private static List<UnaryOperator<TaskRecord>> steps(TaskState state) {
         return switch (state) {
             case PENDING, RETRY_WAIT ->
-                List.of(task -> task.leasedTo(LEASE), task -> task.expired(NOW), task -> task.cancel(NOW));
+                List.of(
+                        task -> task.leasedTo(LEASE),
+                        task -> Transitions.expired(task, NOW),
+                        task -> Transitions.cancel(task, NOW));
             case LEASED ->
                 List.of(
                         task -> task.started(NOW, 1, NodeLoss.RERUN),
-                        task -> task.givenBack(NOW),
-                        task -> task.cancel(NOW));
+                        task -> Transitions.givenBack(task, NOW),
+                        task -> Transitions.cancel(task, NOW));
             case RUNNING ->
                 List.of(
-                        task -> task.lost(NOW, "gone", 2),
-                        task -> task.interrupted(NOW, "stopped"),
-                        task -> task.givenBack(NOW),
-                        task -> task.failed(NOW, FAILURE, Duration.ofSeconds(1)),
-                        task -> task.succeeded(NOW, "1"),
-                        task -> task.parked(NOW, "unreadable"),
-                        task -> task.reported("half", "{}"),
-                        task -> task.cancelled(NOW),
-                        task -> task.cancel(NOW));
-            case FAILED -> List.of(task -> task.retried(NOW));
-            case PARKED -> List.of(task -> task.retried(NOW), task -> task.cancel(NOW));
+                        task -> Transitions.lost(task, NOW, "gone", 2),
+                        task -> Transitions.interrupted(task, NOW, "stopped"),
+                        task -> Transitions.givenBack(task, NOW),
+                        task -> Transitions.failed(task, NOW, FAILURE, Duration.ofSeconds(1)),
+                        task -> Transitions.succeeded(task, NOW, "1"),
+                        task -> Transitions.parked(task, NOW, "unreadable"),
+                        task -> Transitions.reported(task, "half", "{}"),
+                        task -> Transitions.cancelled(task, NOW),
+                        task -> Transitions.cancel(task, NOW));
+            case FAILED -> List.of(task -> Transitions.retried(task, NOW));
+            case PARKED -> List.of(task -> Transitions.retried(task, NOW), task -> Transitions.cancel(task, NOW));
             case SUCCEEDED, CANCELLED -> List.of();
         };
     }

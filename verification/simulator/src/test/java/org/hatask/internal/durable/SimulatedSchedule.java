@@ -21,6 +21,11 @@ import org.hatask.internal.coordination.Simulation;
 import org.hatask.internal.durable.FlakyStore.Line;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.Tasks;
+import org.hatask.spi.ClaimRequest;
+import org.hatask.spi.Lease;
+import org.hatask.spi.StoreUnavailableException;
+import org.hatask.spi.TaskRecord;
+import org.hatask.spi.TaskStore;
 import org.jspecify.annotations.Nullable;
 import org.springframework.scheduling.annotation.Scheduled;
 
@@ -110,15 +115,15 @@ public final class SimulatedSchedule {
     }
 
     private void begins(Worker worker, TaskRecord run) {
-        Instant planned = run.recurrence().next();
+        Instant planned = Recurrence.of(run).next();
         teller.accept(worker + " runs what was planned for " + planned);
-        if (run.runAttempt() > 1) {
+        if (TaskRuns.runAttempt(run) > 1) {
             if (onNodeLoss == NodeLoss.FAIL || !planned.equals(unfinished)) {
                 wrong.accept(worker + " repeats the run for " + planned);
             }
             return;
         }
-        long failed = run.recurrence().totals().failed();
+        long failed = Recurrence.of(run).totals().failed();
         if (unfinished != null && failed == failedRuns) {
             wrong.accept("the run for " + unfinished + " neither succeeded nor counts as failed");
         }
@@ -127,7 +132,7 @@ public final class SimulatedSchedule {
         if (expected != null && !planned.equals(expected)) {
             wrong.accept(worker + " runs what was planned for " + planned + ", when it was the turn of " + expected);
         }
-        expected = run.startedAt().truncatedTo(ChronoUnit.SECONDS).plusSeconds(1);
+        expected = TaskRuns.startedAt(run).truncatedTo(ChronoUnit.SECONDS).plusSeconds(1);
     }
 
     /** What a node does about durable tasks. */
@@ -189,8 +194,8 @@ public final class SimulatedSchedule {
             if (held == null) {
                 return;
             }
-            Instant now = held.startedAt().plusNanos(process.nanoTime() - begunNanos);
-            if (!lease.isHeldBy(held.lease().worker()) && held.mayRunElsewhere(now.plusSeconds(1))) {
+            Instant now = TaskRuns.startedAt(held).plusNanos(process.nanoTime() - begunNanos);
+            if (!lease.isHeldBy(held.lease().worker()) && TaskRuns.mayRunElsewhere(held, now.plusSeconds(1))) {
                 teller.accept(this + " stops its run");
                 run = null;
                 return;
@@ -200,7 +205,7 @@ public final class SimulatedSchedule {
             }
             workers.stream()
                     .filter(other -> other.process.isRunning() && other.run != null)
-                    .filter(other -> other.run.startedAt().isAfter(held.startedAt()))
+                    .filter(other -> TaskRuns.startedAt(other.run).isAfter(TaskRuns.startedAt(held)))
                     .forEach(other -> wrong.accept("the run of " + this + " goes on beside that of " + other));
         }
 
@@ -245,7 +250,7 @@ public final class SimulatedSchedule {
                 TaskStore its = line.store();
                 List<Boolean> written = its.replace(its.find(List.of(ended.id())).stream()
                         .filter(kept -> kept.isHeldBy(ended.lease().worker()) && kept.attempt() == ended.attempt())
-                        .map(kept -> kept.succeeded(store.now(), "null"))
+                        .map(kept -> Transitions.succeeded(kept, store.now(), "null"))
                         .toList());
                 if (written.contains(true)) {
                     unfinished = null;

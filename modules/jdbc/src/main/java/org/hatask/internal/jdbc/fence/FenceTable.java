@@ -10,6 +10,6 @@ final class FenceTable {
 
     /** Returns the script that creates the table. */
     static String ddl(Database database, String table) {
-        return new Schema("org/hatask/fence", JdbcFence.DEFAULT_TABLE, table).script(database);
+        return new Schema("org/hatask/fence", TableFence.DEFAULT_TABLE, table).script(database);
     }
 }

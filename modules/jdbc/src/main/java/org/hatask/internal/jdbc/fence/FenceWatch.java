@@ -22,6 +22,7 @@ import org.hatask.internal.jdbc.fence.LockState.Held;
 import org.hatask.internal.jdbc.fence.LockState.Writer;
 import org.hatask.internal.supervision.EngineThreads;
 import org.hatask.internal.supervision.GuardedScheduler;
+import org.hatask.spi.FenceBlockedException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -56,7 +57,7 @@ final class FenceWatch {
     /** H2 gives up after two seconds by default, and leaves the transaction intact. */
     private static final int H2_LOCK_TIMEOUT = 50200;
 
-    private static final Logger log = LoggerFactory.getLogger(JdbcFence.class);
+    private static final Logger log = LoggerFactory.getLogger(TableFence.class);
 
     private final ConnectionSource source;
     private final String table;

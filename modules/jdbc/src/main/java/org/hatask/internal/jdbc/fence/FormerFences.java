@@ -16,6 +16,7 @@ import org.hatask.internal.jdbc.ConnectionPool;
 import org.hatask.internal.jdbc.ConnectionSource;
 import org.hatask.internal.jdbc.OwnConnection;
 import org.hatask.internal.jdbc.fence.FenceWatch.Waiter;
+import org.hatask.spi.FenceBlockedException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -92,7 +93,7 @@ final class FormerFences {
         });
         for (Map.Entry<String, Long> row : rows.entrySet()) {
             long floor = row.getValue();
-            if (row.getKey().length() <= JdbcFence.MAX_NAME_LENGTH
+            if (row.getKey().length() <= TableFence.MAX_NAME_LENGTH
                     && committed.getOrDefault(row.getKey(), -1L) < floor) {
                 raiseRow(own, row.getKey(), floor, durable);
             }

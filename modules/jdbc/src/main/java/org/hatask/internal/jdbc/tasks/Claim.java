@@ -9,9 +9,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
-import org.hatask.internal.durable.ClaimRequest;
 import org.hatask.internal.durable.TaskJson;
-import org.hatask.internal.durable.TaskRecord;
+import org.hatask.spi.ClaimRequest;
+import org.hatask.spi.TaskRecord;
 
 /**
  * Gives tasks to one worker, and writes that it begins them. Whoever does so at the same time passes over the rows that this one

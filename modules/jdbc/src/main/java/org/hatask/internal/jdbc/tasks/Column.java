@@ -9,9 +9,10 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.function.IntFunction;
 import java.util.stream.Stream;
-import org.hatask.internal.durable.Lease;
+import org.hatask.internal.durable.Recurrence;
 import org.hatask.internal.durable.TaskJson;
-import org.hatask.internal.durable.TaskRecord;
+import org.hatask.spi.Lease;
+import org.hatask.spi.TaskRecord;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -53,7 +54,7 @@ record Column(String name, Kind kind, Function<TaskRecord, @Nullable Object> val
             text("checkpoint", TaskRecord::checkpoint),
             text("result", TaskRecord::result),
             text("failure", task -> TaskJson.writeFailure(task.failure())),
-            text("recurrence", task -> TaskJson.writeRecurrence(task.recurrence())),
+            text("recurrence", task -> TaskJson.writeRecurrence(Recurrence.ofNullable(task))),
             text(SealedColumns.UPDATE_KEY, task -> null),
             text("worker", task -> worker(task.lease())),
             text("node_id", task -> nodeId(task.lease())));

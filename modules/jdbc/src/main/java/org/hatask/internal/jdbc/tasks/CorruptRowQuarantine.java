@@ -7,7 +7,7 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.hatask.TaskStoreException;
 import org.hatask.internal.cluster.OneLine;
-import org.hatask.internal.durable.StoreUnavailableException;
+import org.hatask.spi.StoreUnavailableException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

@@ -10,9 +10,9 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.UnaryOperator;
 import org.hatask.TaskStoreException;
-import org.hatask.internal.durable.StoreUnavailableException;
-import org.hatask.internal.durable.TaskRecord;
 import org.hatask.internal.execute.DaemonThreads;
+import org.hatask.spi.StoreUnavailableException;
+import org.hatask.spi.TaskRecord;
 
 /**
  * Writes the tasks that many threads submit at the same time with one statement and one commit. Nobody waits for company, and nobody

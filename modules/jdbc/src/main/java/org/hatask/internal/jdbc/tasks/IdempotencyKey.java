@@ -6,8 +6,8 @@ import java.sql.SQLException;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import org.hatask.internal.durable.TaskRecord;
 import org.hatask.internal.jdbc.Database;
+import org.hatask.spi.TaskRecord;
 import org.jspecify.annotations.Nullable;
 
 /** An idempotency key with the name of its task. Ordered, since who locks several of them must do so in one order. */

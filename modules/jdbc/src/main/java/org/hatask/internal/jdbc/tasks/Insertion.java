@@ -10,8 +10,8 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
 import org.hatask.TaskStoreException;
-import org.hatask.internal.durable.TaskRecord;
 import org.hatask.internal.jdbc.Database;
+import org.hatask.spi.TaskRecord;
 
 /**
  * Writes new tasks, but for those whose idempotency key is known. Keys are in a table of their own, where they stay while their

@@ -5,7 +5,7 @@ import java.sql.SQLException;
 import java.sql.Types;
 import java.time.Instant;
 import java.util.stream.Stream;
-import org.hatask.internal.durable.TaskRecord;
+import org.hatask.spi.TaskRecord;
 import org.jspecify.annotations.Nullable;
 
 /** Sets the parameters of a statement one after the other. */

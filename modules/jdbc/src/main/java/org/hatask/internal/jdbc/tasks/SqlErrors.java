@@ -2,9 +2,9 @@ package org.hatask.internal.jdbc.tasks;
 
 import java.sql.SQLException;
 import org.hatask.TaskStoreException;
-import org.hatask.internal.durable.StoreUnavailableException;
 import org.hatask.internal.jdbc.Database;
 import org.hatask.internal.jdbc.SqlStates;
+import org.hatask.spi.StoreUnavailableException;
 import org.jspecify.annotations.Nullable;
 import org.springframework.dao.DataAccessException;
 import org.springframework.dao.DataIntegrityViolationException;

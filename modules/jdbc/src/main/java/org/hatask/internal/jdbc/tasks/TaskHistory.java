@@ -5,7 +5,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import org.hatask.TaskStoreException;
-import org.hatask.internal.durable.TaskRecord;
+import org.hatask.spi.TaskRecord;
 
 /** Moves tasks that have ended out of the way, back when somebody retries them, and deletes them in the end. */
 final class TaskHistory {

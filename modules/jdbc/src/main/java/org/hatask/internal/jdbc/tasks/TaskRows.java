@@ -13,10 +13,11 @@ import java.util.Set;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.hatask.TaskState;
-import org.hatask.internal.durable.Lease;
-import org.hatask.internal.durable.TaskAttempt;
+import org.hatask.internal.durable.Recurrence;
 import org.hatask.internal.durable.TaskJson;
-import org.hatask.internal.durable.TaskRecord;
+import org.hatask.spi.Lease;
+import org.hatask.spi.TaskAttempt;
+import org.hatask.spi.TaskRecord;
 import org.jspecify.annotations.Nullable;
 
 /** The rows that a statement returned: those that can be read, and those that cannot. For one thread. */
@@ -161,7 +162,9 @@ final class TaskRows {
                 failure == null ? null : require(TaskJson.readFailure(failure), "its failure"),
                 time(row, "ended_at"),
                 time(row, "failed_at"),
-                recurrence == null ? null : require(TaskJson.readRecurrence(recurrence), "when it is due again"));
+                recurrence == null
+                        ? null
+                        : require(TaskJson.readRecurrence(recurrence).map(Recurrence::stored), "when it is due again"));
     }
 
     private static List<TaskAttempt> attempts(String json) {

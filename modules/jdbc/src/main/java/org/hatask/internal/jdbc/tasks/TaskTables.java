@@ -13,8 +13,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.hatask.internal.durable.TaskCounts;
 import org.hatask.internal.jdbc.Database;
+import org.hatask.spi.TaskCounts;
 
 /**
  * The statements of one cluster for one table name in one database.

@@ -1,6 +1,6 @@
 package org.hatask.internal.jdbc.tasks;
 
-import org.hatask.internal.durable.StoreUnavailableException;
+import org.hatask.spi.StoreUnavailableException;
 import org.jspecify.annotations.Nullable;
 
 /** The tables of durable tasks are missing, or not what they must be, or the database cannot hold them. Nothing was done, and it may be tried again when they are mended. */

@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.IntStream;
 import org.hatask.TaskStoreException;
-import org.hatask.internal.durable.TaskRecord;
+import org.hatask.spi.TaskRecord;
 
 /** Puts records in the place of those that they were made from, many in one batch. */
 final class TaskUpdates {

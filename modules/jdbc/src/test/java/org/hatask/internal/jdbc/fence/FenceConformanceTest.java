@@ -22,6 +22,7 @@ import javax.sql.DataSource;
 import org.awaitility.Awaitility;
 import org.hatask.StaleEpochException;
 import org.hatask.internal.jdbc.Database;
+import org.hatask.spi.FenceTableException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -47,7 +48,7 @@ abstract class FenceConformanceTest {
     private DataSource dataSource;
     private JdbcTemplate jdbc;
     private TransactionTemplate transaction;
-    private JdbcFence fence;
+    private TableFence fence;
 
     /** Of the database that the class has started; waits for locks for longer than a busy machine makes it. */
     abstract DataSource dataSource();
@@ -207,7 +208,7 @@ abstract class FenceConformanceTest {
             List<Future<Boolean>> writers = new ArrayList<>();
             for (long epoch = 1; epoch <= 4; epoch++) {
                 long own = epoch;
-                JdbcFence node = newNode();
+                TableFence node = newNode();
                 writers.add(threads.submit(() -> {
                     together.await();
                     return passes(node, name, own);
@@ -298,7 +299,7 @@ abstract class FenceConformanceTest {
 
     @Test
     void aTransactionOverAnotherDataSourceDoesNotCount() {
-        JdbcFence elsewhere = new JdbcFence(dataSource(), "ha_fence", "desk");
+        TableFence elsewhere = new TableFence(dataSource(), "ha_fence", "desk");
         assertThatIllegalStateException()
                 .isThrownBy(() -> transaction.executeWithoutResult(status -> elsewhere.pass("desk", 1)))
                 .withMessageContaining("over its data source");
@@ -333,7 +334,7 @@ abstract class FenceConformanceTest {
 
     @Test
     void theTableIsMadeOnH2OnlyAndItsAbsenceShowsAtTheStartElsewhere() {
-        JdbcFence other = new JdbcFence(dataSource, "other_fence", "desk");
+        TableFence other = new TableFence(dataSource, "other_fence", "desk");
         jdbc.execute("DROP TABLE IF EXISTS other_fence");
         try {
             if (database() == Database.H2) {
@@ -464,21 +465,21 @@ abstract class FenceConformanceTest {
         return database() == Database.MYSQL && isolation == Connection.TRANSACTION_SERIALIZABLE;
     }
 
-    private JdbcFence newNode() {
+    private TableFence newNode() {
         // These tests decide when each writer ends. FrozenWriterConformanceTest covers writers that do not end.
-        return new JdbcFence(dataSource, "ha_fence", "desk", null, Duration.ofMinutes(1));
+        return new TableFence(dataSource, "ha_fence", "desk", null, Duration.ofMinutes(1));
     }
 
-    private void write(JdbcFence by, long epoch) {
+    private void write(TableFence by, long epoch) {
         transaction.executeWithoutResult(status -> writeInside(by, epoch));
     }
 
-    private void writeInside(JdbcFence by, long epoch) {
+    private void writeInside(TableFence by, long epoch) {
         by.pass("desk", epoch);
         insert(epoch);
     }
 
-    private boolean passes(JdbcFence by, String name, long epoch) {
+    private boolean passes(TableFence by, String name, long epoch) {
         try {
             transaction.executeWithoutResult(status -> by.pass(name, epoch));
             return true;
@@ -519,7 +520,7 @@ abstract class FenceConformanceTest {
     /** A transaction on a thread of its own that passes, reads, writes and then waits to be told how to end. */
     private final class Writer {
 
-        private final JdbcFence node;
+        private final TableFence node;
         private final long epoch;
         private final CountDownLatch passed = new CountDownLatch(1);
         private final CountDownLatch mayEnd = new CountDownLatch(1);
@@ -527,7 +528,7 @@ abstract class FenceConformanceTest {
         private volatile List<Long> seen = List.of();
         private Future<?> end;
 
-        Writer(JdbcFence node, long epoch) {
+        Writer(TableFence node, long epoch) {
             this.node = node;
             this.epoch = epoch;
         }

@@ -31,6 +31,7 @@ import org.hatask.StaleEpochException;
 import org.hatask.TaskContext;
 import org.hatask.internal.cluster.FenceFloors;
 import org.hatask.internal.jdbc.Database;
+import org.hatask.spi.FenceBlockedException;
 import org.hatask.support.Proof;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -56,7 +57,7 @@ abstract class FrozenWriterConformanceTest {
     private final ExecutorService threads = Executors.newCachedThreadPool();
     private final CompletableFuture<Void> thaw = new CompletableFuture<>();
     private final ListAppender<ILoggingEvent> log = new ListAppender<>();
-    private final Logger logger = (Logger) LoggerFactory.getLogger(JdbcFence.class);
+    private final Logger logger = (Logger) LoggerFactory.getLogger(TableFence.class);
     private final List<HikariDataSource> pools = new ArrayList<>();
 
     JdbcTemplate admin;
@@ -354,12 +355,12 @@ abstract class FrozenWriterConformanceTest {
     final class Node {
 
         final DataSource dataSource;
-        final JdbcFence fence;
+        final TableFence fence;
         final TransactionTemplate transaction;
 
         Node(DataSource dataSource) {
             this.dataSource = dataSource;
-            this.fence = new JdbcFence(dataSource, "ha_fence", "desk");
+            this.fence = new TableFence(dataSource, "ha_fence", "desk");
             this.transaction = new TransactionTemplate(new DataSourceTransactionManager(dataSource));
         }
 

@@ -11,6 +11,7 @@ import java.util.OptionalLong;
 import javax.sql.DataSource;
 import org.hatask.StaleEpochException;
 import org.hatask.TaskContext;
+import org.hatask.spi.JdbcFence;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -27,7 +28,7 @@ class JdbcFenceTest {
     private final JdbcTemplate jdbc = new JdbcTemplate(dataSource);
     private final TransactionTemplate transaction =
             new TransactionTemplate(new DataSourceTransactionManager(dataSource));
-    private final JdbcFence fence = new JdbcFence(dataSource, "ha_fence", "desk");
+    private final TableFence fence = new TableFence(dataSource, "ha_fence", "desk");
 
     @BeforeEach
     void emptyTable() {
@@ -106,7 +107,7 @@ class JdbcFenceTest {
 
     @Test
     void withoutAClusterOneMayWriteUntilTheFirstMasterOfOneHas() throws Exception {
-        JdbcFence alone = new JdbcFence(dataSource, "ha_fence", "desk", () -> 9);
+        TableFence alone = new TableFence(dataSource, "ha_fence", "desk", () -> 9);
         long epoch = transaction.execute(status -> alone.pass());
         assertThat(epoch).isEqualTo(JdbcFence.NO_CLUSTER);
         assertThat(callWith(new Context(OptionalLong.of(9), true), alone))
@@ -131,13 +132,13 @@ class JdbcFenceTest {
     @ParameterizedTest
     @ValueSource(strings = {"", "a b", "a;DROP TABLE b", "a.", "1a", "a'"})
     void aTableIsAPlainName(String table) {
-        assertThatIllegalArgumentException().isThrownBy(() -> new JdbcFence(dataSource, table, "desk"));
+        assertThatIllegalArgumentException().isThrownBy(() -> new TableFence(dataSource, table, "desk"));
     }
 
     @Test
     void aTableMayStandInASchemaOfItsOwn() throws Exception {
         jdbc.execute("CREATE SCHEMA IF NOT EXISTS ops");
-        JdbcFence elsewhere = new JdbcFence(dataSource, "ops.fences", "desk");
+        TableFence elsewhere = new TableFence(dataSource, "ops.fences", "desk");
         elsewhere.afterPropertiesSet();
         callWith(new Context(OptionalLong.of(3), true), elsewhere);
         assertThat(jdbc.queryForObject("SELECT epoch FROM ops.fences", Long.class))
@@ -146,11 +147,11 @@ class JdbcFenceTest {
 
     @Test
     void aDatabaseThatCannotBeReachedYetDoesNotEndTheStart() {
-        new JdbcFence(new DriverManagerDataSource("jdbc:h2:tcp://127.0.0.1:1/none"), "ha_fence", "desk")
+        new TableFence(new DriverManagerDataSource("jdbc:h2:tcp://127.0.0.1:1/none"), "ha_fence", "desk")
                 .afterPropertiesSet();
     }
 
-    private long callWith(TaskContext context, JdbcFence passed) throws Exception {
+    private long callWith(TaskContext context, TableFence passed) throws Exception {
         return TaskContext.callWith(context, () -> transaction.execute(status -> passed.pass()));
     }
 

@@ -48,7 +48,7 @@ class MariaDbFenceTest extends FenceConformanceTest {
     @Test
     void theSameEpochPassesAgainWhereTheDriverCountsOnlyChangedRows() {
         DataSource counting = server.dataSource("useAffectedRows=true");
-        JdbcFence node = new JdbcFence(counting, "ha_fence", "desk");
+        TableFence node = new TableFence(counting, "ha_fence", "desk");
         TransactionTemplate inTransaction = new TransactionTemplate(new DataSourceTransactionManager(counting));
         for (int i = 0; i < 3; i++) {
             inTransaction.executeWithoutResult(status -> node.pass("desk", 3));

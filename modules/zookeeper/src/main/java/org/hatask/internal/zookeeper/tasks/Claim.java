@@ -6,13 +6,14 @@ import java.util.Comparator;
 import java.util.List;
 import org.apache.zookeeper.KeeperException.Code;
 import org.apache.zookeeper.Op;
-import org.hatask.internal.durable.ClaimRequest;
-import org.hatask.internal.durable.TaskRecord;
+import org.hatask.internal.durable.ClaimTurns;
 import org.hatask.internal.zookeeper.Reply;
+import org.hatask.spi.ClaimRequest;
+import org.hatask.spi.TaskRecord;
 
 /**
  * Gives tasks to one worker, in one transaction. That is done only if the worker is registered, nothing was paused of which this node has
- * not heard, and nobody else has changed any of the tasks. Since workers come in {@linkplain ClaimRequest#turn turns} that is seldom; then
+ * not heard, and nobody else has changed any of the tasks. Since workers come in {@linkplain ClaimTurns#turn turns} that is seldom; then
  * this node soon knows what the other one took, and chooses anew. Belongs to its caller.
  */
 final class Claim {
@@ -98,7 +99,7 @@ final class Claim {
     private List<TaskRecord> choose() {
         Instant now = clock.now();
         List<Turn> next = mirror.wanted(request, now, LOOKED_AT).stream()
-                .map(task -> new Turn(task, request.turn(task)))
+                .map(task -> new Turn(task, ClaimTurns.turn(request, task)))
                 .sorted(Comparator.comparing(Turn::from))
                 .limit(request.atMost())
                 .toList();

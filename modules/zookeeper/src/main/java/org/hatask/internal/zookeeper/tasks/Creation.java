@@ -8,9 +8,9 @@ import java.util.concurrent.CompletableFuture;
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.KeeperException.Code;
 import org.apache.zookeeper.Op;
-import org.hatask.internal.durable.TaskRecord;
 import org.hatask.internal.zookeeper.Reply;
 import org.hatask.internal.zookeeper.ZooKeeperAccess;
+import org.hatask.spi.TaskRecord;
 
 /**
  * Brings new tasks into ZooKeeper, each together with its idempotency key, in transactions of many. A transaction is tried

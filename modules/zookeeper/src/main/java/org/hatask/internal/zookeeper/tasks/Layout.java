@@ -12,7 +12,7 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.zookeeper.common.PathUtils;
-import org.hatask.internal.durable.TaskRecord;
+import org.hatask.spi.TaskRecord;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -27,7 +27,7 @@ import org.apache.zookeeper.Watcher.Event.EventType;
 import org.apache.zookeeper.Watcher.Event.KeeperState;
 import org.apache.zookeeper.data.Stat;
 import org.hatask.internal.cluster.OneLine;
-import org.hatask.internal.durable.ClaimRequest;
+import org.hatask.internal.durable.ClaimTurns;
 import org.hatask.internal.supervision.GuardedScheduler;
 import org.hatask.internal.supervision.Heap;
 import org.hatask.internal.zookeeper.Reply;
@@ -49,7 +49,7 @@ final class MirrorKeeper implements AutoCloseable {
     /** For a worker that does not say how long its lease is. */
     private static final Duration UNKNOWN_LEASE = Duration.ofMinutes(1);
 
-    private static final Duration SOON = ClaimRequest.LAST_TURN.dividedBy(3);
+    private static final Duration SOON = ClaimTurns.LAST_TURN.dividedBy(3);
 
     private static final byte[] NOTHING = new byte[0];
 

@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.Optional;
 import org.hatask.internal.durable.Sealer;
 import org.hatask.internal.durable.TaskJson;
-import org.hatask.internal.durable.TaskRecord;
+import org.hatask.spi.TaskRecord;
 
 /**
  * Converts records to the content of znodes: JSON, sealed for the id of the task. Write access to ZooKeeper is enough to delete a

@@ -8,7 +8,7 @@ import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
 import org.hatask.internal.durable.TaskJson;
-import org.hatask.internal.durable.TaskRecord;
+import org.hatask.spi.TaskRecord;
 import org.junit.jupiter.api.Test;
 
 class SealedRecordsTest {

@@ -10,8 +10,8 @@ import org.apache.curator.framework.state.SessionConnectionStateErrorPolicy;
 import org.apache.curator.retry.BoundedExponentialBackoffRetry;
 import org.apache.curator.test.TestingServer;
 import org.apache.zookeeper.ZooDefs;
-import org.hatask.internal.durable.TaskStore;
 import org.hatask.internal.zookeeper.ZooKeeperAccess;
+import org.hatask.spi.TaskStore;
 import org.hatask.support.TestZooKeeper;
 
 /** A ZooKeeper server, and nodes of one cluster with a connection and a store each. */

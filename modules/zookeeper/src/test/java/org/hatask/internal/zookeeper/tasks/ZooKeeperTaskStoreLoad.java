@@ -8,11 +8,12 @@ import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.hatask.NodeLoss;
-import org.hatask.internal.durable.ClaimRequest;
-import org.hatask.internal.durable.Lease;
 import org.hatask.internal.durable.StoreLoad;
-import org.hatask.internal.durable.TaskRecord;
-import org.hatask.internal.durable.TaskStore;
+import org.hatask.internal.durable.Transitions;
+import org.hatask.spi.ClaimRequest;
+import org.hatask.spi.Lease;
+import org.hatask.spi.TaskRecord;
+import org.hatask.spi.TaskStore;
 
 /**
  * How many tasks a second go through the store, alone, without engine and tasks: one server and two nodes in this process, of
@@ -92,7 +93,7 @@ final class ZooKeeperTaskStoreLoad {
                 StoreLoad.changed(
                         node,
                         running.stream()
-                                .map(task -> task.succeeded(node.now(), "\"done\""))
+                                .map(task -> Transitions.succeeded(task, node.now(), "\"done\""))
                                 .toList());
                 left.addAndGet(-running.size());
             }

@@ -31,15 +31,16 @@ import org.apache.zookeeper.data.Id;
 import org.hatask.NodeLoss;
 import org.hatask.TaskState;
 import org.hatask.TaskStoreException;
-import org.hatask.internal.durable.ClaimRequest;
-import org.hatask.internal.durable.Lease;
-import org.hatask.internal.durable.StoreUnavailableException;
 import org.hatask.internal.durable.TaskJson;
-import org.hatask.internal.durable.TaskQuery;
-import org.hatask.internal.durable.TaskRecord;
-import org.hatask.internal.durable.TaskStore;
+import org.hatask.internal.durable.Transitions;
 import org.hatask.internal.zookeeper.ZooKeeperSettings;
 import org.hatask.internal.zookeeper.ZooKeeperStore;
+import org.hatask.spi.ClaimRequest;
+import org.hatask.spi.Lease;
+import org.hatask.spi.StoreUnavailableException;
+import org.hatask.spi.TaskQuery;
+import org.hatask.spi.TaskRecord;
+import org.hatask.spi.TaskStore;
 import org.hatask.support.zookeeper.ZooKeeperProxy;
 import org.hatask.support.zookeeper.ZooKeeperProxy.Lost;
 import org.hatask.support.zookeeper.ZooKeeperProxy.LostSession;
@@ -193,7 +194,7 @@ class ZooKeeperTaskStoreTest {
         submit(former, "bill", null);
         TaskRecord held = changed(former, submit(former, "mail", null).leasedTo(W1));
         TaskRecord lost = changed(former, submit(former, "mail", null).leasedTo(W2));
-        TaskRecord done = changed(former, submit(former, "mail", null).cancel(former.now()));
+        TaskRecord done = changed(former, Transitions.cancel(submit(former, "mail", null), former.now()));
         former.pause("bill");
         former.close();
         TaskStore next = node();
@@ -204,7 +205,8 @@ class ZooKeeperTaskStoreTest {
         assertThat(next.workers()).containsExactly(W1.worker());
         assertThat(next.paused()).containsExactly("bill");
         assertThat(submit(next, "mail", "k")).isEqualTo(due);
-        assertThat(changed(next, lost.givenBack(next.now())).state()).isEqualTo(TaskState.PENDING);
+        assertThat(changed(next, Transitions.givenBack(lost, next.now())).state())
+                .isEqualTo(TaskState.PENDING);
     }
 
     // ZooKeeper comes and goes
@@ -280,7 +282,7 @@ class ZooKeeperTaskStoreTest {
         CompletableFuture<List<Boolean>> answer =
                 CompletableFuture.supplyAsync(() -> store.replace(List.of(task.leasedTo(W1))));
         lost.get(30, TimeUnit.SECONDS);
-        TaskRecord cancelled = changed(other, task.cancel(other.now()));
+        TaskRecord cancelled = changed(other, Transitions.cancel(task, other.now()));
         way().comeBack();
         assertThat(answer.get(60, TimeUnit.SECONDS)).containsExactly(false);
         assertThat(store.find(List.of(task.id()))).containsExactly(cancelled);
@@ -292,11 +294,11 @@ class ZooKeeperTaskStoreTest {
         TaskStore store = scene.store(client, StoreScene.PATIENT);
         TaskStore other = node();
         TaskRecord changes = submit(store, "mail", null);
-        TaskRecord goes = changed(store, submit(store, "mail", null).cancel(store.now()));
+        TaskRecord goes = changed(store, Transitions.cancel(submit(store, "mail", null), store.now()));
         store.register(W1.worker(), LEASE);
         await().until(() -> other.find(List.of(goes.id())).contains(goes));
         way().stayAway();
-        TaskRecord cancelled = changed(other, changes.cancel(other.now()));
+        TaskRecord cancelled = changed(other, Transitions.cancel(changes, other.now()));
         other.prune(other.now().plusSeconds(60), 10);
         TaskRecord comes = submit(other, "mail", null);
         other.release(W1.worker());
@@ -449,12 +451,14 @@ class ZooKeeperTaskStoreTest {
                 assertThat(each.find(List.of(broken.id(), foreign.id(), "huge")))
                         .isEmpty();
                 assertThat(each.find(List.of("a/b", "..", "", "\u0000"))).isEmpty();
-                assertThat(each.replace(List.of(broken.cancel(each.now())))).containsExactly(false);
+                assertThat(each.replace(List.of(Transitions.cancel(broken, each.now()))))
+                        .containsExactly(false);
                 assertThatExceptionOfType(TaskStoreException.class)
                         .isThrownBy(() -> submit(each, "mail", "k"))
                         .withMessageContaining("cannot be read");
             }
-            assertThat(changed(store, good.cancel(store.now())).state()).isEqualTo(TaskState.CANCELLED);
+            assertThat(changed(store, Transitions.cancel(good, store.now())).state())
+                    .isEqualTo(TaskState.CANCELLED);
             scene.eye().setData().forPath(LAYOUT.task(broken.id()), RECORDS.write(broken));
             scene.eye().delete().forPath(LAYOUT.task("huge"));
             await().atMost(StoreScene.BOUND)
@@ -495,7 +499,8 @@ class ZooKeeperTaskStoreTest {
 
             assertThat(pending(next)).containsExactly(good);
             assertThat(next.counts().unreadable()).isEqualTo(1);
-            assertThat(changed(next, good.cancel(next.now())).state()).isEqualTo(TaskState.CANCELLED);
+            assertThat(changed(next, Transitions.cancel(good, next.now())).state())
+                    .isEqualTo(TaskState.CANCELLED);
         } finally {
             scene.eye().delete().forPath(LAYOUT.task("foreign"));
         }
@@ -527,7 +532,7 @@ class ZooKeeperTaskStoreTest {
                 store,
                 changed(store, store.submit(List.of(largest)).get(0).leasedTo(W1))
                         .started(store.now(), 0, NodeLoss.RERUN));
-        TaskRecord done = running.reported("€".repeat(200), null).succeeded(store.now(), "");
+        TaskRecord done = Transitions.succeeded(Transitions.reported(running, "€".repeat(200), null), store.now(), "");
 
         assertThat(store.fits(done)).isTrue();
         assertThat(changed(store, done).state()).isEqualTo(TaskState.SUCCEEDED);
@@ -594,7 +599,7 @@ class ZooKeeperTaskStoreTest {
                 .withMessageContaining("Task mail was not recorded")
                 .withMessageContaining("has 10 tasks that have not ended, and takes 10")
                 .withMessageContaining("ha.task-store.type=jdbc");
-        changed(store, tasks.get(0).cancel(store.now()));
+        changed(store, Transitions.cancel(tasks.get(0), store.now()));
         submit(store, "mail", null);
     }
 
@@ -606,7 +611,7 @@ class ZooKeeperTaskStoreTest {
                 .mapToObj(i -> task(store, "mail", "k" + i))
                 .toList());
         for (int i = 0; i < 8; i++) {
-            changed(store, tasks.get(i).cancel(store.now().plusSeconds(i)));
+            changed(store, Transitions.cancel(tasks.get(i), store.now().plusSeconds(i)));
         }
         assertThat(store.prune(store.now().minusSeconds(3600), 100)).isEqualTo(5);
         assertThat(store.find(tasks.stream().map(TaskRecord::id).toList()))
@@ -675,7 +680,7 @@ class ZooKeeperTaskStoreTest {
         for (int i = 0; i < 30; i++) {
             current = changed(store, current.leasedTo(W1));
             current = changed(store, current.started(store.now(), 0, NodeLoss.RERUN));
-            current = changed(store, current.interrupted(store.now(), "ü".repeat(500)));
+            current = changed(store, Transitions.interrupted(current, store.now(), "ü".repeat(500)));
         }
         assertThat(current.attempts()).hasSize(TaskRecord.MAX_ATTEMPTS_KEPT);
     }

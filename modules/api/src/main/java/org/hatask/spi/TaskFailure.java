@@ -1,7 +1,6 @@
-package org.hatask.internal.durable;
+package org.hatask.spi;
 
 import java.util.Objects;
-import org.hatask.internal.cluster.OneLine;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -9,13 +8,13 @@ import org.jspecify.annotations.Nullable;
  *
  * @param kind which kind of failure
  * @param message in words, for people
- * @param error what the method threw, as {@link org.hatask.internal.execute.ArgumentCodec#writeError} writes it; null for other kinds
+ * @param error what the method threw, serialized; null for other kinds
  */
 public record TaskFailure(
         Kind kind, String message, @Nullable String error) {
 
     /** Longest message that is kept. */
-    static final int MAX_MESSAGE = 500;
+    public static final int MAX_MESSAGE = 500;
 
     /** Kinds of failures. */
     public enum Kind {
@@ -35,6 +34,6 @@ public record TaskFailure(
 
     public TaskFailure {
         Objects.requireNonNull(kind);
-        message = OneLine.of(message, MAX_MESSAGE);
+        message = Values.oneLine(message, MAX_MESSAGE);
     }
 }

@@ -1,6 +1,4 @@
-package org.hatask.internal.durable;
-
-import org.hatask.internal.cluster.OneLine;
+package org.hatask.spi;
 
 /**
  * Who has a task in hand.
@@ -11,7 +9,7 @@ import org.hatask.internal.cluster.OneLine;
 public record Lease(String worker, String nodeId) {
 
     public Lease {
-        worker = OneLine.of(worker);
-        nodeId = OneLine.of(nodeId);
+        worker = Values.oneLine(worker);
+        nodeId = Values.oneLine(nodeId);
     }
 }

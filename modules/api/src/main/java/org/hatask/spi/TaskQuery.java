@@ -1,4 +1,4 @@
-package org.hatask.internal.durable;
+package org.hatask.spi;
 
 import java.time.Instant;
 import java.util.Set;
@@ -32,7 +32,7 @@ public record TaskQuery(
 
     /** Returns whether the task belongs in the list. A dormant schedule does not, because it is no pending work. */
     public boolean wants(TaskRecord candidate) {
-        return !(candidate.isDormant() && candidate.waitsForItsNextRun())
+        return !(candidate.hasDormantSignature() && candidate.waitsForItsNextRun())
                 && (task == null || task.equals(candidate.task()))
                 && (states.isEmpty() || states.contains(candidate.state()))
                 && (after == null || after.isBefore(candidate));
@@ -49,7 +49,7 @@ public record TaskQuery(
         private static final String BETWEEN = "~";
 
         public Position {
-            submittedAt = Times.kept(submittedAt);
+            submittedAt = Values.time(submittedAt);
         }
 
         public static Position of(TaskRecord task) {

@@ -1,4 +1,4 @@
-package org.hatask.internal.durable;
+package org.hatask.spi;
 
 import java.time.Duration;
 import java.util.Collections;

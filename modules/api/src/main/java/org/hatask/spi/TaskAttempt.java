@@ -1,9 +1,8 @@
-package org.hatask.internal.durable;
+package org.hatask.spi;
 
 import java.time.Instant;
 import java.util.Objects;
 import org.hatask.NodeLoss;
-import org.hatask.internal.cluster.OneLine;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,27 +47,25 @@ public record TaskAttempt(
     }
 
     public TaskAttempt {
-        nodeId = OneLine.of(nodeId);
-        error = error == null ? null : OneLine.of(error);
+        nodeId = Values.oneLine(nodeId);
+        error = error == null ? null : Values.oneLine(error);
         Objects.requireNonNull(onNodeLoss);
-        startedAt = Times.kept(startedAt);
-        endedAt = endedAt == null ? null : Times.kept(endedAt);
+        startedAt = Values.time(startedAt);
+        endedAt = endedAt == null ? null : Values.time(endedAt);
     }
 
-    static TaskAttempt begun(int number, String nodeId, long epoch, Instant now, NodeLoss onNodeLoss) {
+    /** Creates an attempt that has just started. */
+    public static TaskAttempt begun(int number, String nodeId, long epoch, Instant now, NodeLoss onNodeLoss) {
         return new TaskAttempt(number, nodeId, epoch, now, null, null, null, onNodeLoss, false);
     }
 
-    TaskAttempt ended(Instant now, End how, @Nullable String words) {
-        return new TaskAttempt(number, nodeId, epoch, startedAt, now, how, words, onNodeLoss, excused);
-    }
-
-    TaskAttempt asExcused() {
-        return new TaskAttempt(number, nodeId, epoch, startedAt, endedAt, end, error, onNodeLoss, true);
+    /** Returns this attempt with an outcome, and with an error message unless that is null. */
+    public TaskAttempt ended(Instant now, End how, @Nullable String message) {
+        return new TaskAttempt(number, nodeId, epoch, startedAt, now, how, message, onNodeLoss, excused);
     }
 
     /** Returns whether the attempt was interrupted or lost, and so has no outcome of its own. */
-    boolean wasCutShort() {
+    public boolean wasCutShort() {
         return end == End.INTERRUPTED || end == End.LOST;
     }
 }

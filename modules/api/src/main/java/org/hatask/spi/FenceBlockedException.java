@@ -1,4 +1,4 @@
-package org.hatask.internal.jdbc.fence;
+package org.hatask.spi;
 
 import org.hatask.HaException;
 import org.jspecify.annotations.Nullable;

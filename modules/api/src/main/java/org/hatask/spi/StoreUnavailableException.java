@@ -1,4 +1,4 @@
-package org.hatask.internal.durable;
+package org.hatask.spi;
 
 import org.hatask.TaskStoreException;
 import org.jspecify.annotations.Nullable;

@@ -1,4 +1,4 @@
-package org.hatask.internal.durable;
+package org.hatask.spi;
 
 import java.time.Duration;
 import java.time.Instant;
@@ -6,7 +6,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import org.hatask.NodeLoss;
-import org.hatask.internal.dispatch.Rendezvous;
 
 /**
  * What a worker wants to begin.
@@ -20,9 +19,6 @@ import org.hatask.internal.dispatch.Rendezvous;
  */
 public record ClaimRequest(
         Lease holder, Map<String, Claimable> tasks, Duration leaveToOthers, int atMost, boolean inAdvance) {
-
-    /** By then it is everybody's turn to take a task that is due. */
-    public static final Duration LAST_TURN = Duration.ofMillis(300);
 
     public ClaimRequest {
         tasks = Map.copyOf(tasks);
@@ -52,22 +48,6 @@ public record ClaimRequest(
                 && !(mine
                         && !wanted.others().isEmpty()
                         && task.dueAt().plus(leaveToOthers).isAfter(now));
-    }
-
-    /**
-     * From when on the worker may take the task, so that nodes do not race for the same ones. A hash of its id says who is first: with many
-     * tasks, each node is first for its part. The others follow one after the other, should those before them have no place for it.
-     *
-     * @param task one that it {@link #wants}
-     */
-    public Instant turn(TaskRecord task) {
-        Set<String> others = wanted(task).others();
-        long hash = Rendezvous.hash(task.id());
-        long own = Rendezvous.number(hash, holder.nodeId());
-        long before = others.stream()
-                .filter(node -> !node.equals(task.lastNode()) && Rendezvous.number(hash, node) > own)
-                .count();
-        return task.dueAt().plus(LAST_TURN.multipliedBy(before).dividedBy(Math.max(1, others.size())));
     }
 
     /**

@@ -1,4 +1,4 @@
-package org.hatask.internal.durable;
+package org.hatask.spi;
 
 import java.time.Duration;
 import java.time.Instant;
@@ -110,7 +110,7 @@ public interface TaskStore extends AutoCloseable {
     /**
      * Gives tasks that are due and not paused to the worker, those due longest first. As far as {@link ClaimRequest#give} begins their
      * attempts, the store may do so in the same write: that is up to it, task by task. Where workers that ask at the same time would come
-     * in each other's way, it lets them in by {@linkplain ClaimRequest#turn turns}.
+     * in each other's way, it lets them in by turns.
      *
      * @return them, RUNNING or LEASED; none when the worker is not registered
      */

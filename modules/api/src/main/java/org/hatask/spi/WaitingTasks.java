@@ -1,10 +1,9 @@
-package org.hatask.internal.durable;
+package org.hatask.spi;
 
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.hatask.internal.cluster.OneLine;
 
 /**
  * Tasks of one kind that wait for a node.
@@ -17,8 +16,8 @@ public record WaitingTasks(String task, String signature, long count) {
 
     /** Cleans name and signature, which a store reads without reading the whole record. */
     public WaitingTasks {
-        task = OneLine.of(task);
-        signature = OneLine.of(signature);
+        task = Values.oneLine(task);
+        signature = Values.oneLine(signature);
     }
 
     /** Counts those among them that wait, for stores that have them in memory. */

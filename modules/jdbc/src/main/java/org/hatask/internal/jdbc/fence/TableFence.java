@@ -17,6 +17,9 @@ import org.hatask.internal.jdbc.Database;
 import org.hatask.internal.jdbc.SqlStates;
 import org.hatask.internal.jdbc.TableName;
 import org.hatask.internal.jdbc.fence.FenceWatch.Waiter;
+import org.hatask.spi.FenceBlockedException;
+import org.hatask.spi.FenceTableException;
+import org.hatask.spi.JdbcFence;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -27,43 +30,16 @@ import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
-/**
- * Keeps masters of the past out of a database. A table holds, by name, the highest epoch that ever wrote. Whoever writes as
- * master first passes the fence, in the same transaction: one guarded statement raises the row to its epoch and so locks it
- * until the commit. Writers of one fence therefore queue, and one with an older epoch is refused however late it wakes up.
- *
- * <pre>{@code
- * @Transactional
- * public void book(Trade trade) {
- *     fence.pass();               // first of all
- *     trades.insert(trade);
- * }
- * }</pre>
- *
- * <p>Call it before the transaction reads anything: at repeatable read, MySQL would otherwise go on showing what stood there
- * before the queue. A transaction that was refused cannot be committed, even when it catches the exception.
- *
- * <p>Thread-safe. Works with every transaction manager of Spring that binds its connection to the {@link DataSource}: for
- * JDBC, for JPA, for JTA.
- *
- * <p>A caller waits for a writer of this node as long as the database and the transaction's timeout allow. The transaction of a
- * former master is ended after the caller has waited for half a second. If any other transaction keeps the lock for a second, callers
- * fail with {@link FenceBlockedException}, so that they do not occupy the connection pool. Durable tasks keep waiting.
- */
-public class JdbcFence implements InitializingBean {
+/** Implements the fence with one row per name. One guarded statement raises the epoch of the row and locks the row until the commit. */
+public final class TableFence implements JdbcFence, InitializingBean {
 
     /** Name of the table, unless configured. */
     public static final String DEFAULT_TABLE = "ha_fence";
 
-    /**
-     * The epoch of a node that is a cluster of its own ({@code ha.enabled=false}): it may write until the first master of another has.
-     */
-    public static final long NO_CLUSTER = 0;
-
     /** As wide as the column. */
     static final int MAX_NAME_LENGTH = 100;
 
-    private static final Logger log = LoggerFactory.getLogger(JdbcFence.class);
+    private static final Logger log = LoggerFactory.getLogger(TableFence.class);
 
     private final DataSource dataSource;
     private final JdbcTemplate jdbc;
@@ -86,7 +62,7 @@ public class JdbcFence implements InitializingBean {
      * @param table name of the table, with its schema where it needs one
      * @param defaultName name of the fence that {@link #pass()} passes: the cluster's
      */
-    public JdbcFence(DataSource dataSource, String table, String defaultName) {
+    public TableFence(DataSource dataSource, String table, String defaultName) {
         this(dataSource, table, defaultName, null);
     }
 
@@ -98,12 +74,12 @@ public class JdbcFence implements InitializingBean {
      * @param alone for a node that is a cluster of its own, whose tasks write for the epoch {@link #NO_CLUSTER}, as does what runs outside
      *     of a task: gives the epoch that they see. Null for the nodes of other clusters
      */
-    public JdbcFence(DataSource dataSource, String table, String defaultName, @Nullable LongSupplier alone) {
+    public TableFence(DataSource dataSource, String table, String defaultName, @Nullable LongSupplier alone) {
         this(dataSource, table, defaultName, alone, FenceWatch.TICK);
     }
 
     /** Lets tests change the speed of the {@link FenceWatch}. */
-    JdbcFence(DataSource dataSource, String table, String defaultName, @Nullable LongSupplier alone, Duration tick) {
+    TableFence(DataSource dataSource, String table, String defaultName, @Nullable LongSupplier alone, Duration tick) {
         if (!TableName.isPlain(table)) {
             throw new IllegalArgumentException(
                     "The fence's table is '" + table + "' but must be " + TableName.EXPECTED + ".");
@@ -118,27 +94,12 @@ public class JdbcFence implements InitializingBean {
         this.formerFences = new FormerFences(source, table, watch);
     }
 
-    /**
-     * Passes the fence of the master for whom this thread executes a task, in the transaction that it is in: the cluster's, or for a
-     * task with a group that of its part of the group.
-     *
-     * @return the epoch
-     * @throws StaleEpochException when a newer master has written, or this node's mastership is over; rolls back
-     * @throws FenceBlockedException when another transaction keeps the fence locked and cannot be ended; rolls back
-     * @throws IllegalStateException outside of a transaction over this data source, outside of a task, or in a task that is
-     *     not for the master
-     * @throws FenceTableException when there is no such table
-     */
+    @Override
     public long pass() {
         return pass(defaultName);
     }
 
-    /**
-     * As {@link #pass()}, with a fence of its own for data that nobody else writes. Its writers queue by themselves.
-     *
-     * @param name of the fence, up to 100 characters. Each is a row that stays, so take a few fixed ones. In a task with a group
-     *     the partition is appended, and counts for the length
-     */
+    @Override
     public long pass(String name) {
         long epoch = currentEpoch();
         // The epochs of two partitions say nothing of each other.
@@ -147,12 +108,7 @@ public class JdbcFence implements InitializingBean {
         return epoch;
     }
 
-    /**
-     * As {@link #pass()}, for work that is not done by a task's own thread.
-     *
-     * @param name of the fence, up to 100 characters
-     * @param epoch under which the write was decided, zero or more
-     */
+    @Override
     public void pass(String name, long epoch) {
         requireName(name);
         if (epoch < 0) {

@@ -1,0 +1,78 @@
+package org.hatask.spi;
+
+import javax.sql.DataSource;
+import org.hatask.StaleEpochException;
+
+/**
+ * Prevents a former master from writing to a database. A table holds the highest epoch that has written, for each fence name. A
+ * transaction passes the fence before it writes, which locks that row until the commit. Writers of one fence therefore queue, and a
+ * writer with an older epoch is rejected, however long its process was paused.
+ *
+ * <pre>{@code
+ * @Transactional
+ * public void book(Trade trade) {
+ *     fence.pass();               // before anything else
+ *     trades.insert(trade);
+ * }
+ * }</pre>
+ *
+ * <p>Pass the fence before the transaction reads anything. Otherwise MySQL at repeatable read shows the data from before the wait. A
+ * rejected transaction cannot commit, even if the caller catches the exception.
+ *
+ * <p>Inject the bean of this type, or use the {@link Factory} for another data source. A fence is thread-safe. It works with every
+ * Spring transaction manager that binds its connection to the {@link DataSource}: JDBC, JPA and JTA.
+ *
+ * <p>A caller waits for a writer of this node as long as the database and the transaction's timeout allow. The transaction of a
+ * former master is ended after the caller has waited for half a second. If any other transaction keeps the lock for a second, callers
+ * fail with {@link FenceBlockedException}, so that they do not occupy the connection pool. Durable tasks keep waiting.
+ */
+public interface JdbcFence {
+
+    /** The epoch of a node with {@code ha.enabled=false}. Such a node may write until the master of a real cluster has written. */
+    long NO_CLUSTER = 0;
+
+    /**
+     * Passes the default fence with the epoch of the task that runs on this thread, in the current transaction. A task with a group
+     * passes the fence of its partition.
+     *
+     * @return the epoch
+     * @throws StaleEpochException if a newer master has written, or this node is no longer the master; the transaction rolls back
+     * @throws FenceBlockedException if another transaction keeps the fence locked and cannot be ended; the transaction rolls back
+     * @throws IllegalStateException outside of a transaction on this data source, outside of a task, or in a task without an epoch
+     * @throws FenceTableException if the table is missing or has the wrong columns
+     */
+    long pass();
+
+    /**
+     * Passes a named fence, as {@link #pass()} does. Writers of different fences do not wait for each other.
+     *
+     * @param name 1 to 100 characters, including the partition that is appended in a task with a group. Each name is a permanent
+     *     row, so use a few fixed names
+     * @return the epoch
+     * @throws IllegalArgumentException if the name is blank or too long
+     */
+    long pass(String name);
+
+    /**
+     * Passes a named fence with the given epoch, as {@link #pass()} does. Use this outside of the thread of a task.
+     *
+     * @param name 1 to 100 characters
+     * @param epoch the epoch under which the write was decided, zero or more
+     * @throws IllegalArgumentException if the name is blank or too long, or the epoch is negative
+     */
+    void pass(String name, long epoch);
+
+    /** Creates fences for other data sources. A bean of this type exists if Spring JDBC is on the class path. Thread-safe. */
+    interface Factory {
+
+        /**
+         * Creates a fence. Return it from a {@code @Bean} method, so that its table is checked at startup, or created on H2.
+         *
+         * @param dataSource the data source of the transactions that pass the fence
+         * @param table the name of the table, with its schema if it needs one
+         * @param defaultName the name of the fence for {@link JdbcFence#pass()}; clusters that share a table need different names
+         * @throws IllegalArgumentException if the table is not a plain SQL name, or the default name is blank or too long
+         */
+        JdbcFence create(DataSource dataSource, String table, String defaultName);
+    }
+}

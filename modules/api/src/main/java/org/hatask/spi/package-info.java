@@ -1,0 +1,9 @@
+/**
+ * Contains the extension points of HA Task: {@link org.hatask.spi.JdbcFence} for fenced writes, {@link org.hatask.spi.TaskStore} for a
+ * custom store of durable tasks, and {@link org.hatask.spi.CandidateRequest} for a custom balancing strategy. All records are
+ * immutable. A value is null only where it is marked {@code @Nullable}.
+ */
+@NullMarked
+package org.hatask.spi;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,35 @@
+package org.hatask.internal.durable;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Objects;
+import java.util.Set;
+import org.hatask.internal.dispatch.Rendezvous;
+import org.hatask.spi.ClaimRequest;
+import org.hatask.spi.TaskRecord;
+
+/** Staggers the claims of several nodes, for a store in which concurrent claims of one task conflict. */
+public final class ClaimTurns {
+
+    /** The delay after which every node may claim a task that is due. */
+    public static final Duration LAST_TURN = Duration.ofMillis(300);
+
+    private ClaimTurns() {}
+
+    /**
+     * Returns the time from which the worker may claim the task. A hash of the task id orders the nodes, so each node is first for an
+     * equal part of the tasks. The other nodes follow one by one, in case the nodes before them have no free slot.
+     *
+     * @param task a task that the request {@linkplain ClaimRequest#wants wants}
+     */
+    public static Instant turn(ClaimRequest request, TaskRecord task) {
+        Set<String> others =
+                Objects.requireNonNull(request.tasks().get(task.task())).others();
+        long hash = Rendezvous.hash(task.id());
+        long own = Rendezvous.number(hash, request.holder().nodeId());
+        long before = others.stream()
+                .filter(node -> !node.equals(task.lastNode()) && Rendezvous.number(hash, node) > own)
+                .count();
+        return task.dueAt().plus(LAST_TURN.multipliedBy(before).dividedBy(Math.max(1, others.size())));
+    }
+}

@@ -1,0 +1,100 @@
+package org.hatask.internal.durable;
+
+import java.time.Instant;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import org.hatask.NodeLoss;
+import org.hatask.TaskState;
+import org.hatask.internal.execute.ScheduledTimes;
+import org.hatask.spi.TaskAttempt;
+import org.hatask.spi.TaskRecord;
+import org.jspecify.annotations.Nullable;
+
+/** Describes the current run of a stored task. A schedule has one run for each planned time, and any other task has a single run. */
+public final class TaskRuns {
+
+    private static final char RUN = '@';
+
+    private TaskRuns() {}
+
+    /** When the last attempt began; when it was submitted, before the first. */
+    static Instant startedAt(TaskRecord task) {
+        TaskAttempt last = lastAttempt(task);
+        return last == null ? task.submittedAt() : last.startedAt();
+    }
+
+    /** The id as the task sees it: that of a schedule's run, the same for all of its attempts, and another one for the next run. */
+    public static String runId(TaskRecord task) {
+        if (task.recurrence() == null) {
+            return task.id();
+        }
+        return task.id()
+                + RUN
+                + (Recurrence.of(task).outOfTurn()
+                        ? "ordered-" + (task.attemptsBefore() + 1)
+                        : Recurrence.of(task).next());
+    }
+
+    /** Returns the planned time of the current run, if this is a schedule or a task that Spring's scheduler has submitted. */
+    static Optional<Instant> scheduledTime(TaskRecord task) {
+        if (task.recurrence() != null) {
+            return Optional.of(Recurrence.of(task).scheduledTime());
+        }
+        return task.key() != null && task.key().startsWith(Schedules.KEY + RUN)
+                ? ScheduledTimes.in(task.key())
+                : Optional.empty();
+    }
+
+    /** The id of the task that a {@link #runId} is of. */
+    public static String idOf(String runId) {
+        int end = runId.indexOf(RUN);
+        return end < 0 ? runId : runId.substring(0, end);
+    }
+
+    /** Number of the last attempt as the task sees it: of a schedule, in this run. */
+    public static int runAttempt(TaskRecord task) {
+        return task.recurrence() == null ? task.attempt() : task.attempt() - task.attemptsBefore();
+    }
+
+    /** Returns whether the task starts again if its last attempt is interrupted or lost. */
+    static boolean rerunsOnNodeLoss(TaskRecord task) {
+        TaskAttempt last = lastAttempt(task);
+        return last != null && last.onNodeLoss() == NodeLoss.RERUN;
+    }
+
+    /** Whether others may have begun it anew by this time, where they take the attempt under way for lost. */
+    static boolean mayRunElsewhere(TaskRecord task, Instant now) {
+        return rerunsOnNodeLoss(task)
+                || task.recurrence() != null && Recurrence.of(task).isDueAgain(now);
+    }
+
+    /** Returns whether a run of the schedule was claimed or started by an operator, and has not finished. */
+    static boolean isInRun(TaskRecord task) {
+        return task.recurrence() != null
+                && (task.state() != TaskState.PENDING
+                        || task.attempt() > task.attemptsBefore()
+                        || Recurrence.of(task).outOfTurn());
+    }
+
+    /** Returns the message of the failure or, after a retry, of the last attempt that has one; null if there is none. */
+    @Nullable
+    static String lastError(TaskRecord task) {
+        return task.failure() != null
+                ? task.failure().message()
+                : task.attempts().stream()
+                        .map(TaskAttempt::error)
+                        .filter(Objects::nonNull)
+                        .reduce((earlier, later) -> later)
+                        .orElse(null);
+    }
+
+    static boolean isDormantSignature(String signature) {
+        return signature.startsWith(TaskRecord.DORMANT_PREFIX);
+    }
+
+    static @Nullable TaskAttempt lastAttempt(TaskRecord task) {
+        List<TaskAttempt> attempts = task.attempts();
+        return attempts.isEmpty() ? null : attempts.get(attempts.size() - 1);
+    }
+}
