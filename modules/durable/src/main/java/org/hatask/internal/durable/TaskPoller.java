@@ -71,7 +71,7 @@ final class TaskPoller {
         if (worker == null) {
             return false;
         }
-        hasBacklog = true; // Set first, so that a slot that becomes slots during the claim wakes the poller.
+        hasBacklog = true; // Set first, so that a slot that becomes free during the claim wakes the poller.
         claimedTasks.takeFreedSlots();
         Map<String, ClaimRequest.Claimable> executable =
                 executable(parts.cluster().view());

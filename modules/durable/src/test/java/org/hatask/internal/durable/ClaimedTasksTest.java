@@ -1,0 +1,73 @@
+package org.hatask.internal.durable;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
+import static org.mockito.Mockito.mock;
+import static org.mockito.Mockito.when;
+
+import java.util.List;
+import org.hatask.internal.execute.TaskDefinition;
+import org.hatask.internal.execute.TaskExecutor;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+class ClaimedTasksTest {
+
+    private final TaskExecutor executor = mock();
+    private final TaskDefinition mail = mock();
+    private final ClaimedTasks tasks = new ClaimedTasks(1, name -> false, executor);
+    private final ClaimedTask first = new ClaimedTask("w.1", mail, mock(), 0);
+    private final ClaimedTask second = new ClaimedTask("w.1", mail, mock(), 0);
+
+    @BeforeEach
+    void claimTwoTasksForOneSlot() {
+        when(mail.name()).thenReturn("mail");
+        when(executor.room("mail")).thenReturn(10);
+        tasks.add(first);
+        tasks.add(second);
+        assertThat(tasks.assignSlot()).isSameAs(first);
+    }
+
+    @Test
+    void aSlotIsFreeBeforeTheLastChangeIsWritten() {
+        assertThat(tasks.assignSlot()).isNull();
+
+        tasks.finish(first);
+
+        assertThat(tasks.assignSlot()).isSameAs(second);
+        assertThat(tasks.all()).containsExactly(first, second);
+    }
+
+    @Test
+    void finishingATaskTwiceThrowsAndFreesNoSecondSlot() {
+        tasks.finish(first);
+        tasks.assignSlot();
+
+        assertThatIllegalStateException().isThrownBy(() -> tasks.finish(first));
+        assertThat(tasks.capacity(List.of("mail"))).containsEntry("mail", 0);
+    }
+
+    @Test
+    void anAttemptWhoseOutcomeWasNotWrittenIsRememberedUntilItIsReconciled() {
+        tasks.start(first, mock());
+        tasks.finish(first);
+        tasks.remove(first, false);
+
+        assertThat(tasks.all()).containsExactly(second);
+        assertThat(tasks.unrecorded()).containsExactly(first);
+        tasks.reconciled(first);
+        assertThat(tasks.unrecorded()).isEmpty();
+    }
+
+    @Test
+    void closingPreventsStartsAndEndsWithTheLastChange() {
+        assertThat(tasks.close()).containsExactly(second);
+        assertThat(tasks.start(first, mock())).isFalse();
+
+        tasks.remove(second, true);
+        tasks.finish(first);
+        assertThat(tasks.whenEmpty()).isNotDone();
+        tasks.remove(first, true);
+        assertThat(tasks.whenEmpty()).isDone();
+    }
+}
