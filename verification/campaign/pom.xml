@@ -35,7 +35,7 @@
       <artifactId>postgresql</artifactId>
       <scope>runtime</scope>
     </dependency>
-    <!-- Starts the PostgreSQL that the nodes coordinate by, and needs only this of what it brings. -->
+    <!-- The launchers and the proxy, without the test libraries. -->
     <dependency>
       <groupId>org.hatask</groupId>
       <artifactId>test-support</artifactId>
@@ -45,10 +45,6 @@
           <artifactId>*</artifactId>
         </exclusion>
       </exclusions>
-    </dependency>
-    <dependency>
-      <groupId>org.awaitility</groupId>
-      <artifactId>awaitility</artifactId>
     </dependency>
 
     <dependency>

@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- What tests of several modules start or call: databases, browsers, certificates, broken networks. Not published. -->
+<!-- Shared test infrastructure: launchers for JVMs, ZooKeeper and databases, a TCP proxy, a browser and certificates. Not published. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance" xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 https://maven.apache.org/xsd/maven-4.0.0.xsd">
   <modelVersion>4.0.0</modelVersion>
 
@@ -10,7 +10,7 @@
   </parent>
 
   <artifactId>test-support</artifactId>
-  <name>HA Task: tools of the tests</name>
+  <name>HA Task: test support</name>
 
   <dependencies>
     <dependency>
@@ -45,10 +45,34 @@
       <groupId>org.jspecify</groupId>
       <artifactId>jspecify</artifactId>
     </dependency>
-    <!-- Judges in a real browser whether everybody can use the console. -->
+    <!-- Checks the console's accessibility in a real browser. -->
     <dependency>
       <groupId>com.deque.html.axe-core</groupId>
       <artifactId>selenium</artifactId>
     </dependency>
   </dependencies>
+
+  <build>
+    <plugins>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-jar-plugin</artifactId>
+        <executions>
+          <!-- For modules that need the launchers but must keep their own logging and JUnit configuration. -->
+          <execution>
+            <id>unconfigured</id>
+            <goals>
+              <goal>jar</goal>
+            </goals>
+            <configuration>
+              <classifier>unconfigured</classifier>
+              <includes>
+                <include>org/**</include>
+              </includes>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+    </plugins>
+  </build>
 </project>

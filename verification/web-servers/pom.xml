@@ -53,5 +53,19 @@
       <artifactId>curator-test</artifactId>
       <scope>test</scope>
     </dependency>
+    <!-- The launchers, without libraries that would reach the class path of the nodes. -->
+    <dependency>
+      <groupId>org.hatask</groupId>
+      <artifactId>test-support</artifactId>
+      <version>${project.version}</version>
+      <classifier>unconfigured</classifier>
+      <scope>test</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
   </dependencies>
 </project>

@@ -69,6 +69,20 @@
       <version>0.1.0-SNAPSHOT</version>
       <scope>test</scope>
     </dependency>
+    <!-- Not part of a user's setup: starts processes for the tests. The exclusion keeps dependencyConvergence unaffected. -->
+    <dependency>
+      <groupId>org.hatask</groupId>
+      <artifactId>test-support</artifactId>
+      <version>0.1.0-SNAPSHOT</version>
+      <classifier>unconfigured</classifier>
+      <scope>test</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
     <!-- Restarts the application in a process of the tests. -->
     <dependency>
       <groupId>org.springframework.boot</groupId>

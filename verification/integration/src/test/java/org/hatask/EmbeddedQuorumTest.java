@@ -18,7 +18,7 @@ import org.apache.zookeeper.KeeperException.NoAuthException;
 import org.apache.zookeeper.ZooDefs;
 import org.apache.zookeeper.ZooKeeper;
 import org.hatask.support.Proof;
-import org.hatask.support.TestZooKeeper;
+import org.hatask.support.process.FreePorts;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -51,7 +51,7 @@ class EmbeddedQuorumTest {
                 .findFirst()
                 .orElse(null);
         assumeThat(host).as("an address other than loopback").isNotNull();
-        ports = TestZooKeeper.freePorts(3);
+        ports = FreePorts.several(3);
     }
 
     @Test

@@ -22,7 +22,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import org.hatask.support.Proof;
-import org.hatask.support.TestZooKeeper;
+import org.hatask.support.process.FreePorts;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -107,9 +107,7 @@ class EndpointOfDevelopersTest {
         return TestNodes.application(application)
                 .web(type)
                 .properties(
-                        "ha.zookeeper.embedded.port="
-                                + TestZooKeeper.freePorts(1).get(0),
-                        "ha.zookeeper.embedded.data-dir=" + directory)
+                        "ha.zookeeper.embedded.port=" + FreePorts.one(), "ha.zookeeper.embedded.data-dir=" + directory)
                 .properties(properties)
                 .run();
     }

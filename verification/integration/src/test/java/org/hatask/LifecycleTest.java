@@ -21,7 +21,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.hatask.internal.cluster.Membership;
 import org.hatask.internal.link.LinkTransport;
 import org.hatask.support.Proof;
-import org.hatask.support.TestZooKeeper;
+import org.hatask.support.process.FreePorts;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
 import org.junit.jupiter.api.AfterEach;
@@ -341,7 +341,7 @@ class LifecycleTest {
     @Proof
     @Test
     void withAnEmbeddedEnsembleEveryNodeHostsAPeer(@TempDir Path directory) throws Exception {
-        List<Integer> ports = TestZooKeeper.freePorts(9);
+        List<Integer> ports = FreePorts.several(9);
         List<String> peers = new ArrayList<>();
         for (int i = 0; i < 3; i++) {
             peers.add("n" + (i + 1) + "@127.0.0.1:" + ports.get(3 * i) + ":" + ports.get(3 * i + 1) + ":"

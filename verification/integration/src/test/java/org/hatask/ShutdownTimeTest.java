@@ -12,12 +12,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.apache.curator.test.TestingServer;
 import org.hatask.support.Proof;
 import org.hatask.support.TestZooKeeper;
+import org.hatask.support.process.JavaProcess;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -100,18 +100,13 @@ class ShutdownTimeTest {
     void theProcessExitsWithinThirtySeconds(boolean zooKeeperAnswers, @TempDir Path directory) throws Exception {
         Path log = directory.resolve("node.log");
         try (TestingServer zooKeeper = TestZooKeeper.start(200)) {
-            Process process = new ProcessBuilder(
-                            Path.of(System.getProperty("java.home"), "bin", "java")
-                                    .toString(),
-                            "-XX:TieredStopAtLevel=1",
-                            "-cp",
-                            System.getProperty("java.class.path"),
-                            Application.class.getName(),
+            JavaProcess process = JavaProcess.mainClass(Application.class.getName())
+                    .options("-XX:TieredStopAtLevel=1")
+                    .arguments(
                             "--" + TestNodes.KEY,
                             "--logging.level.org.hatask=INFO",
                             "--ha.zookeeper.connect-string=" + zooKeeper.getConnectString())
-                    .redirectErrorStream(true)
-                    .redirectOutput(log.toFile())
+                    .logFile(log)
                     .start();
             try {
                 Matcher port = await().atMost(Duration.ofMinutes(2))
@@ -132,15 +127,15 @@ class ShutdownTimeTest {
                 // Accepts connections and never answers.
                 try (ServerSocket silent = new ServerSocket(zooKeeperAnswers ? 0 : zooKeeper.getPort())) {
                     assertThat(silent.isBound()).isTrue();
-                    process.destroy();
+                    process.terminate();
 
-                    assertThat(process.waitFor(30, TimeUnit.SECONDS))
+                    assertThat(process.waitFor(Duration.ofSeconds(30)))
                             .as(Files.readString(log))
                             .isTrue();
                 }
                 assertThat(stored.join().statusCode()).isEqualTo(500);
             } finally {
-                process.destroyForcibly();
+                process.kill();
                 System.out.println(Files.readString(log));
             }
         }

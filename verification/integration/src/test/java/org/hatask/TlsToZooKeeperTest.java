@@ -3,7 +3,7 @@ package org.hatask;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import java.net.InetSocketAddress;
+import java.io.File;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
@@ -63,15 +63,13 @@ class TlsToZooKeeperTest {
                 "zookeeper.ssl.trustStore.password",
                 TestCertificates.PASSWORD);
         properties.forEach(System::setProperty);
-        port = TestZooKeeper.freePorts(1).get(0);
         System.setProperty(ServerCnxnFactory.ZOOKEEPER_SERVER_CNXN_FACTORY, NettyServerCnxnFactory.class.getName());
         // What the servers' own main class does where a secure port is configured.
         System.setProperty(X509, X509AuthenticationProvider.class.getName());
         ProviderRegistry.addOrUpdateProvider(X509);
-        server = ServerCnxnFactory.createFactory();
-        server.configure(new InetSocketAddress("127.0.0.1", port), 60, -1, true);
-        server.startup(new ZooKeeperServer(
-                directory.resolve("data").toFile(), directory.resolve("data").toFile(), 200));
+        File data = directory.resolve("data").toFile();
+        server = TestZooKeeper.start(new ZooKeeperServer(data, data, 200), true);
+        port = server.getLocalPort();
     }
 
     @AfterEach

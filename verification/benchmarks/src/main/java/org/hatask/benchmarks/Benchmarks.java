@@ -7,9 +7,9 @@ import org.hatask.benchmarks.calls.MixedBenchmark;
 import org.hatask.benchmarks.calls.NodeDeathBenchmark;
 import org.hatask.benchmarks.calls.TakeoverBenchmark;
 import org.hatask.benchmarks.durable.DurableBenchmark;
+import org.hatask.benchmarks.growth.CountingZooKeeper;
 import org.hatask.benchmarks.growth.GrowthBenchmark;
 import org.hatask.benchmarks.growth.Nodes;
-import org.hatask.benchmarks.growth.ZooKeeperProcess;
 import org.hatask.benchmarks.local.LocalBenchmark;
 import org.hatask.benchmarks.masters.LedgerNode;
 import org.hatask.benchmarks.masters.MastersBenchmark;
@@ -17,6 +17,9 @@ import org.hatask.benchmarks.starter.StarterBenchmark;
 
 /** The first argument is the question. */
 public final class Benchmarks {
+
+    /** The tick of ZooKeeper's sample configuration, unless the system property {@code tick} is set. */
+    public static final int ZOOKEEPER_TICK_MILLIS = Integer.getInteger("tick", 2000);
 
     private static final String USAGE = """
             usage: verification/benchmarks/run <question> [--<option>=<value> …]
@@ -52,7 +55,7 @@ public final class Benchmarks {
                 case "member" -> Member.run(rest);
                 case "ledger-node" -> LedgerNode.serve(rest[0], rest[1], rest[2]);
                 case "nodes" -> Nodes.serve(Integer.parseInt(rest[0]));
-                case "zookeeper" -> ZooKeeperProcess.serve();
+                case "zookeeper" -> CountingZooKeeper.serve();
                 default -> throw new IllegalArgumentException("'" + question + "' is none of the questions.");
             }
         } catch (IllegalArgumentException e) {

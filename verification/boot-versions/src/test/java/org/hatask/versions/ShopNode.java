@@ -13,7 +13,7 @@ import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import org.hatask.support.TestZooKeeper;
+import org.hatask.support.process.FreePorts;
 import org.hatask.support.process.JavaProcess;
 
 /** A node of the application, in a process that can be exchanged for one on another Spring Boot. One thread starts and ends it. */
@@ -31,7 +31,7 @@ final class ShopNode implements AutoCloseable {
 
     ShopNode(String id, Path directory, String zooKeeper) throws IOException {
         this.id = id;
-        this.port = TestZooKeeper.freePorts(1).get(0);
+        this.port = FreePorts.one();
         this.directory = Files.createDirectories(directory);
         this.zooKeeper = zooKeeper;
     }

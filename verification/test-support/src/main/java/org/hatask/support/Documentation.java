@@ -11,7 +11,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** What readers get, and the samples that they copy. */
+/** Reads the project's documentation pages and their code samples. */
 public final class Documentation {
 
     public static final Path ROOT = root();
@@ -19,13 +19,13 @@ public final class Documentation {
     private static final Pattern FENCE = Pattern.compile("^( *)```(\\w*)$");
 
     /**
-     * A fenced block.
+     * A fenced code block.
      *
-     * @param line of the fence above it
+     * @param line the line number of the opening fence
      */
     public record Sample(Path page, int line, String language, String text) {
 
-        /** Where a line of it is, as an IDE opens it. */
+        /** Returns the location of a line of the sample as {@code file:line}. */
         public String at(long lineOfSample) {
             return ROOT.relativize(page) + ":" + (line + lineOfSample);
         }
@@ -77,7 +77,7 @@ public final class Documentation {
         return samples;
     }
 
-    /** The names of all classes of tests. */
+    /** Returns the simple names of all classes in test source folders. */
     public static Set<String> tests() throws IOException {
         Set<String> tests = new TreeSet<>();
         try (Stream<Path> modules = Files.walk(ROOT, 3)) {

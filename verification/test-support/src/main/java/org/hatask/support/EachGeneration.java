@@ -8,8 +8,8 @@ import java.lang.annotation.Target;
 import org.junit.jupiter.api.Tag;
 
 /**
- * Shows what the generations of Spring Boot call or do differently, and is run with each by {@code mvn verify}. All other tests
- * that they have in common are run with the older one by {@code mvn verify -Pproof}.
+ * Marks a test of behaviour that differs between Spring Boot 3 and 4. {@code mvn verify} runs such a test with both
+ * generations. The other integration tests run with Spring Boot 3 only in {@code mvn verify -Pproof}.
  */
 @Tag("each-generation")
 @Documented

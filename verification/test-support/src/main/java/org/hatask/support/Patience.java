@@ -6,8 +6,8 @@ import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
 /**
- * Lets every test wait long for what must come: Awaitility's own ten seconds are short on a machine that does much else. Found
- * by the service loader, for all tests.
+ * Raises Awaitility's default timeout, because ten seconds are too short on a loaded machine. JUnit finds this extension
+ * through the service loader and applies it to all tests.
  */
 public final class Patience implements BeforeAllCallback {
 

@@ -8,8 +8,8 @@ import java.lang.annotation.Target;
 import org.junit.jupiter.api.Tag;
 
 /**
- * Not run by {@code mvn verify} but by {@code mvn verify -Pproof}: shows by much time, chance, load or by other versions what a
- * quicker test shows of one case.
+ * Marks a slow test (long-running, randomized, under load, or against other versions) that only {@code mvn verify -Pproof}
+ * runs.
  */
 @Tag("proof")
 @Documented

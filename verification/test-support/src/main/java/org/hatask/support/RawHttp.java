@@ -3,12 +3,12 @@ package org.hatask.support;
 import java.io.IOException;
 import java.io.InputStream;
 
-/** HTTP byte by byte, for tests that look at what really is on the line. */
+/** Reads HTTP from a socket, for tests that check the exact bytes. */
 public final class RawHttp {
 
     private RawHttp() {}
 
-    /** The first line and the headers, with the empty line; what there is of them when the stream ends before. */
+    /** Reads the start line and the headers, including the empty line. Returns a partial result if the stream ends earlier. */
     public static String head(InputStream in) throws IOException {
         StringBuilder head = new StringBuilder();
         while (head.indexOf("\r\n\r\n") < 0) {

@@ -14,19 +14,19 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 
-/** Authorities and what they issue, made by the JDK's keytool as an administrator would. */
+/** Creates certificate authorities, certificates and key stores with the JDK's keytool. */
 public final class TestCertificates {
 
     public static final String PASSWORD = "changeit";
 
-    /** Else the JDK spends more time on keeping these stores safe than a node on its start. */
-    private static final List<String> QUICK = List.of(
+    /** With the default iteration counts, opening a key store takes longer than starting a node. */
+    private static final List<String> ITERATION_COUNTS = List.of(
             "keystore.pkcs12.keyPbeIterationCount",
             "keystore.pkcs12.certPbeIterationCount",
             "keystore.pkcs12.macIterationCount");
 
     static {
-        QUICK.forEach(count -> System.setProperty(count, "1"));
+        ITERATION_COUNTS.forEach(count -> System.setProperty(count, "1"));
     }
 
     private final Path directory;
@@ -76,7 +76,7 @@ public final class TestCertificates {
                 all.toString(),
                 "-storepass",
                 PASSWORD));
-        QUICK.forEach(count -> command.add("-J-D" + count + "=1"));
+        ITERATION_COUNTS.forEach(count -> command.add("-J-D" + count + "=1"));
         command.addAll(List.of(options));
         Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
         String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
@@ -85,14 +85,14 @@ public final class TestCertificates {
         }
     }
 
-    /** A store with this key and its chain. */
+    /** Writes a key store with the named key and its chain, and returns its path. */
     public String keyStore(String name) throws Exception {
         KeyStore one = empty();
         one.setKeyEntry(name, key(name), PASSWORD.toCharArray(), all().getCertificateChain(name));
         return save(one, name + "-key.p12");
     }
 
-    /** A store that trusts these. */
+    /** Writes a trust store with the named certificates, and returns its path. */
     public String trustStore(String... names) throws Exception {
         KeyStore trust = empty();
         for (String name : names) {

@@ -25,8 +25,8 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
-import org.apache.curator.test.InstanceSpec;
 import org.apache.curator.test.TestingServer;
+import org.hatask.support.TestZooKeeper;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
@@ -62,7 +62,7 @@ class EveryServerTest {
 
     @BeforeAll
     static void startOneOfEachKind(@TempDir Path directory) throws Exception {
-        zooKeeper = new TestingServer(new InstanceSpec(null, 0, -1, -1, true, -1, 500, -1), true);
+        zooKeeper = TestZooKeeper.start(500);
         keyStore = keyStore(directory);
         trustStore = trustStore(keyStore);
         for (Kind kind : Kind.values()) {

@@ -8,13 +8,13 @@ import java.io.Writer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.security.SecureRandom;
-import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import org.hatask.support.process.JavaProcess;
 
 /** A node as a process of its own. */
 final class NodeProcess implements AutoCloseable {
@@ -28,7 +28,7 @@ final class NodeProcess implements AutoCloseable {
     private static final long START_SECONDS = 300;
 
     private final Kind kind;
-    private final Process process;
+    private final JavaProcess process;
     private final Writer orders;
     private final BlockingQueue<String> answers = new LinkedBlockingQueue<>();
     private final List<String> ended = new CopyOnWriteArrayList<>();
@@ -41,37 +41,32 @@ final class NodeProcess implements AutoCloseable {
      */
     NodeProcess(Kind kind, boolean secure, String zooKeeper, Path keyStore, Path trustStore) throws IOException {
         this.kind = kind;
-        List<String> command = new ArrayList<>(List.of(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-XX:TieredStopAtLevel=1",
-                "-XX:+UseSerialGC",
-                "-XX:MetaspaceSize=128m",
-                "-Xmx256m",
-                // What a killed one leaves behind is not left in the machine's.
-                "-Djava.io.tmpdir=" + System.getProperty("java.io.tmpdir"),
-                "-Djavax.net.ssl.trustStore=" + trustStore,
-                "-Djavax.net.ssl.trustStorePassword=" + EveryServerTest.PASSWORD,
-                "-cp",
-                kind.classPath(),
-                NodeApplication.class.getName(),
-                "--server.port=0",
-                "--spring.application.name=servers",
-                "--spring.main.banner-mode=off",
-                "--ha.node.id=" + kind.id(),
-                "--ha.security.key=" + KEY,
-                "--ha.console.enabled=true",
-                // Else a node whose code is cold may get no calls for half a minute.
-                "--ha.failure-detection.slow-after=30s",
-                // How long a call waits for somebody where nobody is left, which is waited for once.
-                "--ha.election.wait=7s",
-                "--ha.zookeeper.connect-string=" + zooKeeper));
+        JavaProcess.Builder jvm = JavaProcess.mainClass(NodeApplication.class.getName())
+                .name(kind.id())
+                .classPath(kind.classPath())
+                .lightweight()
+                .options(
+                        "-Djavax.net.ssl.trustStore=" + trustStore,
+                        "-Djavax.net.ssl.trustStorePassword=" + EveryServerTest.PASSWORD)
+                .arguments(
+                        "--server.port=0",
+                        "--spring.application.name=servers",
+                        "--spring.main.banner-mode=off",
+                        "--ha.node.id=" + kind.id(),
+                        "--ha.security.key=" + KEY,
+                        "--ha.console.enabled=true",
+                        // Else a node whose code is cold may get no calls for half a minute.
+                        "--ha.failure-detection.slow-after=30s",
+                        // How long a call waits for somebody where nobody is left, which is waited for once.
+                        "--ha.election.wait=7s",
+                        "--ha.zookeeper.connect-string=" + zooKeeper);
         if (secure) {
-            command.addAll(List.of(
+            jvm.arguments(
                     "--server.ssl.key-store=" + keyStore,
-                    "--server.ssl.key-store-password=" + EveryServerTest.PASSWORD));
+                    "--server.ssl.key-store-password=" + EveryServerTest.PASSWORD);
         }
-        this.process = new ProcessBuilder(command).redirectErrorStream(true).start();
-        this.orders = new OutputStreamWriter(process.getOutputStream(), StandardCharsets.UTF_8);
+        this.process = jvm.start();
+        this.orders = new OutputStreamWriter(process.process().getOutputStream(), StandardCharsets.UTF_8);
         Thread reader = new Thread(this::read, "output of " + kind);
         reader.setDaemon(true);
         reader.start();
@@ -79,7 +74,7 @@ final class NodeProcess implements AutoCloseable {
 
     private void read() {
         try (BufferedReader out =
-                new BufferedReader(new InputStreamReader(process.getInputStream(), StandardCharsets.UTF_8))) {
+                new BufferedReader(new InputStreamReader(process.process().getInputStream(), StandardCharsets.UTF_8))) {
             for (String line = out.readLine(); line != null; line = out.readLine()) {
                 if (line.startsWith(NodeApplication.ANSWER + "call ended: ")) {
                     ended.add(line.substring((NodeApplication.ANSWER + "call ended: ").length()));
@@ -121,12 +116,12 @@ final class NodeProcess implements AutoCloseable {
         return log;
     }
 
-    void kill() throws InterruptedException {
-        process.destroyForcibly().waitFor();
+    void kill() {
+        process.kill();
     }
 
     @Override
-    public void close() throws InterruptedException {
+    public void close() {
         kill();
     }
 }

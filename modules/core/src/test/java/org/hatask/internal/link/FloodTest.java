@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.hatask.internal.cluster.NodeBuilder.aNode;
 
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,6 +18,7 @@ import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.Refusal;
 import org.hatask.internal.execute.Tasks;
 import org.hatask.support.Proof;
+import org.hatask.support.process.JavaProcess;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -39,22 +39,16 @@ class FloodTest {
     private final List<LinkTransport> transports = new ArrayList<>();
     private final List<Thread> senders = new ArrayList<>();
     private final Queue<CompletableFuture<Outcome>> outcomes = new ConcurrentLinkedQueue<>();
-    private Process process;
+    private JavaProcess process;
     private Node small;
 
     @BeforeEach
     void start() throws Exception {
-        process = new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "-Xmx256m",
-                        "-Djava.io.tmpdir=" + System.getProperty("java.io.tmpdir"),
-                        "-XX:+ExitOnOutOfMemoryError",
-                        "-cp",
-                        System.getProperty("java.class.path"),
-                        SmallNode.class.getName())
-                .redirectError(ProcessBuilder.Redirect.INHERIT)
+        process = JavaProcess.mainClass(SmallNode.class.getName())
+                .options("-Xmx256m", "-XX:+ExitOnOutOfMemoryError")
+                .inheritErrors()
                 .start();
-        String[] said = process.inputReader().readLine().split(" ");
+        String[] said = process.process().inputReader().readLine().split(" ");
         small = aNode("small", said[1])
                 .at("http://localhost:" + said[0] + "/app")
                 .build();
@@ -63,10 +57,7 @@ class FloodTest {
     @AfterEach
     void stop() throws Exception {
         transports.forEach(LinkTransport::close);
-        process.getOutputStream().close();
-        if (!process.waitFor(20, TimeUnit.SECONDS)) {
-            process.destroyForcibly().waitFor();
-        }
+        process.stopByClosingInput(Duration.ofSeconds(20));
     }
 
     private LinkTransport caller(String id) {

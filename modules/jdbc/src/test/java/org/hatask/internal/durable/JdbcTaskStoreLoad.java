@@ -1,6 +1,7 @@
 package org.hatask.internal.durable;
 
 import com.zaxxer.hikari.HikariDataSource;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -38,7 +39,8 @@ final class JdbcTaskStoreLoad {
         int tasks = arguments.length > 0 ? Integer.parseInt(arguments[0]) : 20_000;
         int threads = arguments.length > 1 ? Integer.parseInt(arguments[1]) : 4;
         boolean durable = arguments.length > 2 && Boolean.parseBoolean(arguments[2]);
-        try (DatabaseServer server = DatabaseServer.postgreSql(durable);
+        try (DatabaseServer server =
+                        durable ? DatabaseServer.durablePostgreSql(Path.of("/tmp")) : DatabaseServer.postgreSql();
                 HikariDataSource pool = new HikariDataSource()) {
             pool.setDataSource(server.dataSource(""));
             pool.setMaximumPoolSize(threads + 1);

@@ -29,7 +29,7 @@ import org.apache.zookeeper.ZooKeeper;
 import org.hatask.internal.coordination.Store;
 import org.hatask.internal.coordination.StoreSession;
 import org.hatask.support.Proof;
-import org.hatask.support.TestZooKeeper;
+import org.hatask.support.process.FreePorts;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -52,7 +52,7 @@ class ClientPortStrangersTest {
     private static final byte[] NEXT_KEY = "the next key of the cluster".getBytes(US_ASCII);
 
     private final List<AutoCloseable> opened = new ArrayList<>();
-    private final List<Integer> ports = TestZooKeeper.freePorts(3);
+    private final List<Integer> ports = FreePorts.several(3);
     private final String address = "127.0.0.1:" + ports.get(0);
 
     @TempDir

@@ -21,8 +21,8 @@ import org.hatask.internal.coordination.Paths;
 import org.hatask.internal.coordination.Records;
 import org.hatask.internal.coordination.StoreElection;
 import org.hatask.support.Proof;
-import org.hatask.support.TestZooKeeper;
 import org.hatask.support.net.TcpProxy;
+import org.hatask.support.process.FreePorts;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -58,7 +58,7 @@ class CutOffServerTest {
 
     @BeforeEach
     void startServers() throws Exception {
-        List<Integer> ports = TestZooKeeper.freePorts(SERVERS * 3 + 1);
+        List<Integer> ports = FreePorts.several(SERVERS * 3 + 1);
         for (int i = 0; i < SERVERS; i++) {
             clientPorts.add(ports.get(3 * i));
             waysToLeader.add(i == LEADER ? null : open(new TcpProxy(ports.get(3 * LEADER + 1))));

@@ -19,7 +19,7 @@ import org.apache.zookeeper.KeeperException.Code;
 import org.apache.zookeeper.Op;
 import org.apache.zookeeper.ZooDefs;
 import org.hatask.internal.cluster.Coordination;
-import org.hatask.support.TestZooKeeper;
+import org.hatask.support.process.FreePorts;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -46,7 +46,7 @@ class EmbeddedServersTest {
 
     @Test
     void theDevelopmentServerIsHostedByOneAndTakenOverByAnotherWithItsDataAndSessions() throws Exception {
-        int port = TestZooKeeper.freePorts(1).get(0);
+        int port = FreePorts.one();
         DevelopmentServer first = open(new DevelopmentServer(port, directory, TestNode.TICK, LOGIN));
         DevelopmentServer second = open(new DevelopmentServer(port, directory, TestNode.TICK, LOGIN));
         first.start();
@@ -77,8 +77,7 @@ class EmbeddedServersTest {
     @Test
     void aPortTakenByAnotherProgramMakesThisNodeAClient() throws Exception {
         DevelopmentServer server;
-        try (ServerSocket other =
-                new ServerSocket(TestZooKeeper.freePorts(1).get(0), 1, InetAddress.getByName("127.0.0.1"))) {
+        try (ServerSocket other = new ServerSocket(FreePorts.one(), 1, InetAddress.getByName("127.0.0.1"))) {
             server = open(new DevelopmentServer(other.getLocalPort(), directory, TestNode.TICK, LOGIN));
             server.start();
             await().during(Duration.ofSeconds(1)).atMost(LONG).until(() -> !server.isHosting());
@@ -89,7 +88,7 @@ class EmbeddedServersTest {
     @Test
     void otherUsersOfTheMachineCannotReadTheServersFiles() throws Exception {
         Path home = directory.resolve("home");
-        int port = TestZooKeeper.freePorts(1).get(0);
+        int port = FreePorts.one();
         DevelopmentServer server = open(new DevelopmentServer(port, home, TestNode.TICK, LOGIN));
         server.start();
         await().atMost(LONG).until(server::isHosting);
@@ -180,7 +179,7 @@ class EmbeddedServersTest {
     }
 
     private EnsembleSettings ensemble() throws IOException {
-        List<Integer> ports = TestZooKeeper.freePorts(9);
+        List<Integer> ports = FreePorts.several(9);
         List<String> texts = new ArrayList<>();
         for (int i = 0; i < 3; i++) {
             texts.add("n" + (i + 1) + "@127.0.0.1:" + ports.get(3 * i) + ":" + ports.get(3 * i + 1) + ":"

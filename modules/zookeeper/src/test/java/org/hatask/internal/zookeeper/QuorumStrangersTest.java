@@ -26,7 +26,7 @@ import org.apache.zookeeper.ZooDefs;
 import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.server.NIOServerCnxnFactory;
 import org.apache.zookeeper.server.quorum.auth.SaslQuorumAuthServer;
-import org.hatask.support.TestZooKeeper;
+import org.hatask.support.process.FreePorts;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -53,7 +53,7 @@ class QuorumStrangersTest {
     Path directory;
 
     QuorumStrangersTest() throws IOException {
-        ports = TestZooKeeper.freePorts(12);
+        ports = FreePorts.several(12);
         // Two of three are a quorum.
         ensemble = EnsembleSettings.parse(List.of(peer("n1", 0), peer("n2", 3), peer("n3", 9)), false);
     }

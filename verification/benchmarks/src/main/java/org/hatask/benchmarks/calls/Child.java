@@ -3,28 +3,26 @@ package org.hatask.benchmarks.calls;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.PrintWriter;
-import java.lang.ProcessBuilder.Redirect;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import org.hatask.benchmarks.Benchmarks;
+import org.hatask.support.process.JavaProcess;
 
 /** Another process of this benchmark, which is told something by lines and answers so. */
 public final class Child implements AutoCloseable {
 
     private static final Duration PATIENCE = Duration.ofSeconds(20);
 
-    private final Process process;
+    private final JavaProcess process;
     private final BufferedReader from;
     private final PrintWriter to;
 
-    private Child(Process process) {
+    private Child(JavaProcess process) {
         this.process = process;
-        this.from = process.inputReader(StandardCharsets.UTF_8);
-        this.to = new PrintWriter(process.outputWriter(StandardCharsets.UTF_8), true);
+        this.from = process.process().inputReader(StandardCharsets.UTF_8);
+        this.to = new PrintWriter(process.process().outputWriter(StandardCharsets.UTF_8), true);
     }
 
     static Child start(Contenders contender, Place place, List<String> moreJavaOptions) throws IOException {
@@ -41,15 +39,12 @@ public final class Child implements AutoCloseable {
     }
 
     private static Child start(String classPath, List<String> javaOptions, String... arguments) throws IOException {
-        List<String> command = new ArrayList<>();
-        command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-        command.addAll(javaOptions);
-        command.add("-Djava.io.tmpdir=" + System.getProperty("java.io.tmpdir"));
-        command.addAll(List.of("-cp", classPath));
-        command.add(Benchmarks.class.getName());
-        command.addAll(List.of(arguments));
-        return new Child(
-                new ProcessBuilder(command).redirectError(Redirect.INHERIT).start());
+        return new Child(JavaProcess.mainClass(Benchmarks.class.getName())
+                .classPath(classPath)
+                .options(javaOptions)
+                .arguments(arguments)
+                .inheritErrors()
+                .start());
     }
 
     /** Waits until it is ready. */
@@ -73,34 +68,34 @@ public final class Child implements AutoCloseable {
             }
         }
         throw new IllegalStateException("Process " + process.pid() + " has ended: "
-                + process.info().commandLine().orElse(""));
+                + process.process().info().commandLine().orElse(""));
     }
 
     /** Processor time since it started. */
     public Duration cpu() {
-        return process.info().totalCpuDuration().orElse(Duration.ZERO);
+        return process.process().info().totalCpuDuration().orElse(Duration.ZERO);
     }
 
-    /** Stops it for a while, or lets it go on. */
-    void signal(String name) throws IOException, InterruptedException {
-        new ProcessBuilder("kill", "-" + name, "" + process.pid())
-                .inheritIO()
-                .start()
-                .waitFor();
+    void pause() {
+        process.pause();
     }
 
-    /** As {@code kill -9} does. */
+    void resume() {
+        process.resume();
+    }
+
+    /** Sends SIGKILL and returns at once, so that the caller can time the failover from this moment. */
     public void kill() {
-        process.destroyForcibly();
+        process.process().destroyForcibly();
     }
 
-    /** Lets it end by itself, unless that takes too long. */
+    /** Lets the process exit by itself, and kills it after a timeout. */
     @Override
     public void close() throws Exception {
         to.close();
-        if (!process.waitFor(PATIENCE.toMillis(), TimeUnit.MILLISECONDS)) {
+        if (!process.waitFor(PATIENCE)) {
             System.err.println("Process " + process.pid() + " does not end by itself");
-            process.destroyForcibly().waitFor();
+            process.kill();
         }
     }
 }

@@ -113,7 +113,7 @@ public final class TakeoverBenchmark {
         long ended = System.nanoTime();
         switch (end) {
             case KILLED -> master.kill();
-            case FROZEN -> master.signal("STOP");
+            case FROZEN -> master.pause();
             case STOPPED -> master.close();
         }
         Timeline seen = Timeline.parse(caller.answer());
@@ -122,7 +122,7 @@ public final class TakeoverBenchmark {
         System.out.printf(Locale.ROOT, "  %-14s %-16s %5d ms, %d failed%n", name, end.title, gap, seen.failures());
         gaps.add(name, end.title, gap);
         if (end == End.FROZEN) {
-            master.signal("CONT");
+            master.resume();
         } else {
             team.replace(index);
         }

@@ -6,7 +6,10 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
-import org.hatask.benchmarks.PostgreSql;
+import org.apache.curator.test.TestingServer;
+import org.hatask.benchmarks.Benchmarks;
+import org.hatask.support.TestZooKeeper;
+import org.hatask.support.process.FreePorts;
 
 /** The processes of one contender: servers, and a caller that is started after them. Its ZooKeeper is in this process. */
 final class Team implements AutoCloseable {
@@ -21,18 +24,18 @@ final class Team implements AutoCloseable {
     private final Contenders contender;
     private final List<Child> children = new ArrayList<>();
     private final List<Integer> ports = new ArrayList<>();
-    private final ZooKeeper zooKeeper = ZooKeeper.start();
+    private final TestingServer zooKeeper = TestZooKeeper.start(Benchmarks.ZOOKEEPER_TICK_MILLIS);
     private final List<String> javaOptions;
     private int left = SERVERS;
 
     /**
      * @param javaOptions of all its processes, beside those of the contender
      */
-    Team(Contenders contender, List<String> javaOptions) throws IOException, InterruptedException {
+    Team(Contenders contender, List<String> javaOptions) throws Exception {
         this.contender = contender;
         this.javaOptions = javaOptions;
         for (int i = 0; i <= SERVERS; i++) {
-            ports.add(PostgreSql.freePort());
+            ports.add(FreePorts.one());
         }
     }
 
@@ -60,7 +63,7 @@ final class Team implements AutoCloseable {
     }
 
     private Child process(int index) throws IOException {
-        return Child.start(contender, new Place(index, ports, zooKeeper.port()), javaOptions);
+        return Child.start(contender, new Place(index, ports, zooKeeper.getPort()), javaOptions);
     }
 
     Child server(int index) {

@@ -1,6 +1,5 @@
 package org.hatask.benchmarks.calls;
 
-import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
@@ -10,7 +9,7 @@ final class Teams implements Iterable<Team>, AutoCloseable {
 
     private final List<Team> teams = new ArrayList<>();
 
-    Team start(Contenders contender, List<String> javaOptions) throws IOException, InterruptedException {
+    Team start(Contenders contender, List<String> javaOptions) throws Exception {
         Team team = new Team(contender, javaOptions);
         teams.add(team);
         team.start();

@@ -10,8 +10,8 @@ import org.hatask.HaTask;
 import org.hatask.HaTasks;
 import org.hatask.Retry;
 import org.hatask.TaskState;
-import org.hatask.benchmarks.PostgreSql;
 import org.hatask.internal.durable.TaskManager;
+import org.hatask.support.process.FreePorts;
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.autoconfigure.jdbc.DataSourceAutoConfiguration;
@@ -57,7 +57,7 @@ final class HaTaskNode implements Contender {
                 "server.port=0",
                 "server.address=127.0.0.1",
                 "ha.node.id=benchmark",
-                "ha.zookeeper.embedded.port=" + PostgreSql.freePort(),
+                "ha.zookeeper.embedded.port=" + FreePorts.one(),
                 "ha.zookeeper.embedded.data-dir=" + zooKeeperData,
                 "ha.durable.concurrency=" + threads,
                 "ha.executor.threads=" + threads,

@@ -11,8 +11,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.hatask.benchmarks.Arguments;
 import org.hatask.benchmarks.Rounds;
+import org.hatask.benchmarks.growth.CountingZooKeeper.Counters;
 import org.hatask.benchmarks.growth.Nodes.Size;
-import org.hatask.benchmarks.growth.ZooKeeperProcess.Counters;
 
 /**
  * Clusters of several sizes, one after the other, each with a ZooKeeper server of its own. Most nodes are in one process; some
@@ -210,7 +210,7 @@ public final class GrowthBenchmark {
     private static final class Cluster implements AutoCloseable {
 
         private final int size;
-        private final ZooKeeperProcess zooKeeper;
+        private final CountingZooKeeper zooKeeper;
         private final Nodes together;
 
         /** Nodes in a process of their own, by id. */
@@ -223,7 +223,7 @@ public final class GrowthBenchmark {
 
         Cluster(int size, String maxHeap) throws IOException {
             this.size = size;
-            this.zooKeeper = ZooKeeperProcess.start();
+            this.zooKeeper = CountingZooKeeper.start();
             this.together = Nodes.start(zooKeeper.port(), maxHeap);
         }
 

@@ -10,7 +10,7 @@ import java.util.concurrent.CompletableFuture;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.hatask.HaCluster;
 import org.hatask.HaTask;
-import org.hatask.benchmarks.PostgreSql;
+import org.hatask.support.process.FreePorts;
 import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.Level;
 import org.openjdk.jmh.annotations.Scope;
@@ -89,7 +89,7 @@ public class LocalCalls {
                         "server.address=127.0.0.1",
                         "ha.node.id=benchmark",
                         "ha.dispatch.warn-of-changed-arguments=false",
-                        "ha.zookeeper.embedded.port=" + PostgreSql.freePort(),
+                        "ha.zookeeper.embedded.port=" + FreePorts.one(),
                         "ha.zookeeper.embedded.data-dir=" + zooKeeperData)
                 .run();
         desk = context.getBean(Desk.class);

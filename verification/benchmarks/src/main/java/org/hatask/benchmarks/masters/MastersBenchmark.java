@@ -10,11 +10,13 @@ import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
+import org.apache.curator.test.TestingServer;
 import org.hatask.benchmarks.Arguments;
+import org.hatask.benchmarks.Benchmarks;
 import org.hatask.benchmarks.PostgreSql;
 import org.hatask.benchmarks.Rounds;
 import org.hatask.benchmarks.calls.Child;
-import org.hatask.benchmarks.calls.ZooKeeper;
+import org.hatask.support.TestZooKeeper;
 import org.springframework.core.io.ByteArrayResource;
 import org.springframework.core.io.ClassPathResource;
 import org.springframework.jdbc.datasource.init.ResourceDatabasePopulator;
@@ -43,7 +45,7 @@ public final class MastersBenchmark implements AutoCloseable {
     private final int callers;
     private final int millis;
     private final int warmUpMillis;
-    private final ZooKeeper zooKeeper = ZooKeeper.start();
+    private final TestingServer zooKeeper = TestZooKeeper.start(Benchmarks.ZOOKEEPER_TICK_MILLIS);
     private final PostgreSql server = PostgreSql.start();
     private final HikariDataSource database = server.newDatabase(1);
     private final List<Child> nodes = new ArrayList<>();
@@ -89,7 +91,7 @@ public final class MastersBenchmark implements AutoCloseable {
                 "ledger-node",
                 "node-" + index,
                 database.getJdbcUrl(),
-                Integer.toString(zooKeeper.port()));
+                Integer.toString(zooKeeper.getPort()));
         nodes.add(index, node);
         node.await();
         long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);

@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.hatask.support.process.JavaProcess;
 
 /** An application in a process of its own, looked at from outside. */
 final class RunningApplication implements AutoCloseable {
@@ -26,29 +27,26 @@ final class RunningApplication implements AutoCloseable {
     /** Whatever a start leaves to later has happened after it, and threads that only the start needed have ended. */
     private static final int SETTLE_MILLIS = 13_000;
 
-    private final Process process;
+    private final JavaProcess process;
     private final long startNanos;
 
-    private RunningApplication(Process process, long startNanos) {
+    private RunningApplication(JavaProcess process, long startNanos) {
         this.process = process;
         this.startNanos = startNanos;
     }
 
-    static RunningApplication start(Iterable<String> command) throws IOException {
-        ProcessBuilder builder = new ProcessBuilder();
-        command.forEach(builder.command()::add);
+    static RunningApplication start(JavaProcess.Builder jvm) {
         long now = System.nanoTime();
-        return new RunningApplication(
-                builder.redirectError(ProcessBuilder.Redirect.INHERIT).start(), now);
+        return new RunningApplication(jvm.inheritErrors().start(), now);
     }
 
     /** In the order of the columns. */
     double[] measure() throws Exception {
-        BufferedReader output = process.inputReader(StandardCharsets.UTF_8);
+        BufferedReader output = process.process().inputReader(StandardCharsets.UTF_8);
         String port = await(output, PORT);
         double startedSeconds = Double.parseDouble(await(output, STARTED));
         long answered = firstAnswer(Integer.parseInt(port)) - startNanos;
-        Duration cpu = process.info().totalCpuDuration().orElse(Duration.ZERO);
+        Duration cpu = process.process().info().totalCpuDuration().orElse(Duration.ZERO);
         Thread.sleep(SETTLE_MILLIS);
         jcmd("GC.run");
         jcmd("GC.run");
@@ -121,10 +119,7 @@ final class RunningApplication implements AutoCloseable {
     }
 
     @Override
-    public void close() throws InterruptedException {
-        process.destroy();
-        if (!process.waitFor(PATIENCE_NANOS, TimeUnit.NANOSECONDS)) {
-            process.destroyForcibly().waitFor();
-        }
+    public void close() {
+        process.stop(Duration.ofNanos(PATIENCE_NANOS));
     }
 }

@@ -15,7 +15,8 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.hatask.benchmarks.Arguments;
 import org.hatask.benchmarks.Rounds;
-import org.hatask.benchmarks.growth.ZooKeeperProcess;
+import org.hatask.benchmarks.growth.CountingZooKeeper;
+import org.hatask.support.process.JavaProcess;
 
 /**
  * A plain web application, the same with Actuator, and the same with the starter, which brings Actuator. Each start is a process
@@ -41,8 +42,7 @@ public final class StarterBenchmark {
 
     /** What the starter brings beside it. */
     private static final Set<String> OF_STARTER = Set.of(
-            "ha-engine",
-            "ha-spring-boot",
+            "ha-",
             "evictor",
             "spring-context-support",
             "spring-cloud",
@@ -68,6 +68,8 @@ public final class StarterBenchmark {
 
     /** What other benchmarks need. */
     private static final Set<String> OF_OTHERS = Set.of(
+            "test-support",
+            "curator-test",
             "HikariCP",
             "spring-jdbc",
             "spring-tx",
@@ -109,16 +111,16 @@ public final class StarterBenchmark {
         Path classes = Files.createTempDirectory("ha-benchmark-classes-");
         extract(classes, PlainApplication.class, "PlainApplication$Greeter");
         extract(classes, TaskApplication.class, "TaskApplication$Greeter", "TaskApplication$Desk");
-        try (ZooKeeperProcess zooKeeper = ZooKeeperProcess.start()) {
-            Map<String, List<String>> commands = new LinkedHashMap<>();
+        try (CountingZooKeeper zooKeeper = CountingZooKeeper.start()) {
+            Map<String, JavaProcess.Builder> commands = new LinkedHashMap<>();
             commands.put(
                     "plain", command(classes, PlainApplication.class, List.of(OF_ACTUATOR, OF_STARTER, OF_OTHERS)));
             commands.put(ACTUATOR, command(classes, PlainApplication.class, List.of(OF_STARTER, OF_OTHERS)));
-            List<String> withStarter = command(classes, TaskApplication.class, List.of(OF_OTHERS));
-            withStarter.add("--ha.zookeeper.connect-string=127.0.0.1:" + zooKeeper.port());
+            JavaProcess.Builder withStarter = command(classes, TaskApplication.class, List.of(OF_OTHERS));
+            withStarter.arguments("--ha.zookeeper.connect-string=127.0.0.1:" + zooKeeper.port());
             commands.put(STARTER, withStarter);
             for (int round = 0; round <= number; round++) {
-                for (Map.Entry<String, List<String>> each : commands.entrySet()) {
+                for (Map.Entry<String, JavaProcess.Builder> each : commands.entrySet()) {
                     measure(round, each.getKey(), each.getValue());
                 }
             }
@@ -137,7 +139,7 @@ public final class StarterBenchmark {
     }
 
     /** The first round only brings all files into the machine's memory. */
-    private void measure(int round, String name, List<String> command) throws Exception {
+    private void measure(int round, String name, JavaProcess.Builder command) throws Exception {
         try (RunningApplication application = RunningApplication.start(command)) {
             double[] figures = application.measure();
             StringBuilder line = new StringBuilder(round == 0 ? "  before the first round, " : "  ").append(name);
@@ -164,18 +166,15 @@ public final class StarterBenchmark {
         }
     }
 
-    private List<String> command(Path classes, Class<?> main, List<Set<String>> without) throws IOException {
-        List<String> command = new ArrayList<>();
-        command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-        command.addAll(javaOptions);
-        command.add("-Djava.io.tmpdir=" + System.getProperty("java.io.tmpdir"));
-        command.addAll(List.of("-cp", classPath(classes, without), main.getName()));
-        command.addAll(List.of(
-                "--server.port=0",
-                "--server.address=127.0.0.1",
-                "--spring.application.name=benchmark",
-                "--spring.main.banner-mode=off"));
-        return command;
+    private JavaProcess.Builder command(Path classes, Class<?> main, List<Set<String>> without) throws IOException {
+        return JavaProcess.mainClass(main.getName())
+                .classPath(classPath(classes, without))
+                .options(javaOptions)
+                .arguments(
+                        "--server.port=0",
+                        "--server.address=127.0.0.1",
+                        "--spring.application.name=benchmark",
+                        "--spring.main.banner-mode=off");
     }
 
     private static String classPath(Path classes, List<Set<String>> without) throws IOException {

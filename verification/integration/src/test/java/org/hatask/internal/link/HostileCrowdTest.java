@@ -7,7 +7,6 @@ import com.sun.management.OperatingSystemMXBean;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.management.ManagementFactory;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,6 +24,7 @@ import org.hatask.TestNodes;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.Node;
 import org.hatask.support.Proof;
+import org.hatask.support.process.JavaProcess;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -133,7 +133,7 @@ class HostileCrowdTest {
     void idleConnectionsAreRefusedOrClosedAndHonestCallersGoOn() throws Exception {
         double before = throughput(UNDISTURBED);
         long heap = usedHeap();
-        Process crowd = strangers("idle", CONNECTIONS, 0);
+        JavaProcess crowd = strangers("idle", CONNECTIONS, 0);
         try {
             CompletableFuture<String> open = line(crowd);
             assertThat(highestUndecidedUntil(open::isDone)).isLessThanOrEqualTo(HONEST);
@@ -144,7 +144,7 @@ class HostileCrowdTest {
                     throughput(MEASURED));
             await().until(() -> attacked.undecided() == 0);
         } finally {
-            end(crowd);
+            crowd.stopByClosingInput(Duration.ofSeconds(20));
         }
     }
 
@@ -186,50 +186,38 @@ class HostileCrowdTest {
 
     /** How many there were. */
     private String badHandshakes(int count) throws Exception {
-        Process crowd = strangers("handshakes", count, RATE);
+        JavaProcess crowd = strangers("handshakes", count, RATE);
         try {
             CompletableFuture<String> made = line(crowd);
             highest = Math.max(highest, highestUndecidedUntil(made::isDone));
             return made.join();
         } finally {
-            end(crowd);
+            crowd.stopByClosingInput(Duration.ofSeconds(20));
         }
     }
 
-    private static Process strangers(String what, int count, int rate) throws IOException {
-        return new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "-Xmx256m",
-                        "-XX:TieredStopAtLevel=1",
-                        "-XX:+UseSerialGC",
-                        "-cp",
-                        System.getProperty("java.class.path"),
-                        Strangers.class.getName(),
+    private static JavaProcess strangers(String what, int count, int rate) throws IOException {
+        return JavaProcess.mainClass(Strangers.class.getName())
+                .lightweight()
+                .arguments(
                         what,
                         target.uri().toString(),
                         target.id(),
                         target.incarnation(),
                         String.valueOf(count),
                         String.valueOf(rate))
-                .redirectError(ProcessBuilder.Redirect.INHERIT)
+                .inheritErrors()
                 .start();
     }
 
-    private static CompletableFuture<String> line(Process process) {
+    private static CompletableFuture<String> line(JavaProcess process) {
         return CompletableFuture.supplyAsync(() -> {
             try {
-                return String.valueOf(process.inputReader().readLine());
+                return String.valueOf(process.process().inputReader().readLine());
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             }
         });
-    }
-
-    private static void end(Process process) throws Exception {
-        process.getOutputStream().close();
-        if (!process.waitFor(20, TimeUnit.SECONDS)) {
-            process.destroyForcibly().waitFor();
-        }
     }
 
     private static int highestUndecidedUntil(BooleanSupplier over) {

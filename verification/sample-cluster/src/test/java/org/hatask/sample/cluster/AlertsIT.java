@@ -17,8 +17,8 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.hatask.support.Polling;
 import org.hatask.support.Proof;
-import org.hatask.support.TestZooKeeper;
 import org.hatask.support.console.Browser;
+import org.hatask.support.process.FreePorts;
 import org.hatask.trouble.TroubleNode;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -56,7 +56,7 @@ class AlertsIT extends ProcessTest {
         awaitAgreement();
         n1 = cluster.node("n1");
         n2 = cluster.node("n2");
-        List<Integer> ports = TestZooKeeper.freePorts(2);
+        List<Integer> ports = FreePorts.several(2);
         NodeProcess stray = open(nodeOfAnotherCluster(ports.get(0)));
         prometheus = open(new Prometheus(
                 directory.resolve("prometheus"),

@@ -9,15 +9,15 @@ import java.util.ArrayList;
 import java.util.List;
 import org.springframework.core.io.ClassPathResource;
 
-/** Judges whether everybody can use a page: by WCAG 2.2, levels A and AA, and good practice. */
+/** Checks the accessibility of a page with axe-core: WCAG 2.2 levels A and AA, and best practices. */
 public final class Axe {
 
     private static final String SCRIPT = script();
 
     private Axe() {}
 
-    /** Nothing may be serious or critical, of what a machine can find. */
-    public static void judge(Browser browser, String what) {
+    /** Fails if axe-core reports a serious or critical violation, and prints the other violations. */
+    public static void judge(Browser browser, String pageName) {
         if (!browser.evaluate("'axe' in window").asBoolean()) {
             browser.evaluate(SCRIPT + "; true");
         }
@@ -30,10 +30,10 @@ public final class Axe {
             if (List.of("serious", "critical").contains(rule.path("impact").asText())) {
                 serious.add(rule.toString());
             } else {
-                System.out.println(what + ": " + rule);
+                System.out.println(pageName + ": " + rule);
             }
         });
-        assertThat(serious).as(what).isEmpty();
+        assertThat(serious).as(pageName).isEmpty();
     }
 
     private static String script() {

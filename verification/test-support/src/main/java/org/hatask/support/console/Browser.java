@@ -29,12 +29,12 @@ import org.awaitility.core.ConditionTimeoutException;
 import org.springframework.util.FileSystemUtils;
 
 /**
- * A Chromium of this machine without a window, with one page, steered over a pair of pipes by its own protocol. It ends when the
- * pipes do, so with this process however that ends.
+ * A headless Chromium with one page, controlled through the DevTools protocol over a pair of pipes. Chromium exits when the
+ * pipes close, so it never outlives this JVM.
  */
 public final class Browser implements AutoCloseable {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final ObjectMapper JSON = new ObjectMapper();
 
     /** Chromium reads from descriptor 3 and writes to 4; a child of this process has only the first three. */
@@ -65,7 +65,10 @@ public final class Browser implements AutoCloseable {
         List.of("Page.enable", "Runtime.enable", "Log.enable").forEach(method -> command(method, Map.of()));
     }
 
-    /** Where the build must tell the truth, a test without it is not skipped but fails. */
+    /**
+     * Returns whether Chromium is installed. Always true in CI, so that a missing browser fails the tests instead of
+     * skipping them.
+     */
     public static boolean isThere() {
         return "true".equals(System.getenv("CI")) || find().isPresent();
     }
@@ -89,7 +92,7 @@ public final class Browser implements AutoCloseable {
                         "--hide-scrollbars",
                         "--disable-dev-shm-usage",
                         "--disable-background-networking",
-                        // Builds run as root, for whom there is no sandbox; the only pages are the test's own.
+                        // Chromium has no sandbox for root, and it loads only the test's own pages.
                         "--no-sandbox")
                 .redirectError(ProcessBuilder.Redirect.DISCARD)
                 .start();
@@ -104,13 +107,13 @@ public final class Browser implements AutoCloseable {
                 .findFirst();
     }
 
-    /** Loads a page and waits until it is there. */
+    /** Loads a page and waits until it is complete. */
     public void open(String uri) {
         command("Page.navigate", Map.of("url", uri));
         awaitTrue("document.readyState === 'complete' && location.href !== 'about:blank'");
     }
 
-    /** The value of an expression on the page, waited for where it is a promise. */
+    /** Evaluates an expression on the page, and waits for the result if it is a promise. */
     public JsonNode evaluate(String expression) {
         JsonNode answer = command(
                 "Runtime.evaluate", Map.of("expression", expression, "awaitPromise", true, "returnByValue", true));
@@ -124,21 +127,22 @@ public final class Browser implements AutoCloseable {
         try {
             await().pollDelay(Duration.ofMillis(20))
                     .pollInterval(Duration.ofMillis(50))
-                    .atMost(PATIENCE)
+                    .atMost(TIMEOUT)
                     .until(() -> evaluate("Boolean(" + expression + ")").asBoolean());
         } catch (ConditionTimeoutException e) {
-            throw new AssertionError("not so within " + PATIENCE + ": " + expression + " on\n" + text("body"), e);
+            throw new AssertionError(
+                    "Still false after " + TIMEOUT.toSeconds() + "s: " + expression + " on\n" + text("body"), e);
         }
     }
 
-    /** Waits until a person sees all of these in an element. */
+    /** Waits until the visible text of an element contains all parts. */
     public void awaitText(String selector, String... parts) {
         await().untilAsserted(() -> assertThat(text(selector))
                 .as(() -> selector + " on\n" + text("body"))
                 .contains(parts));
     }
 
-    /** The text that a person sees of an element; empty where it is not there. */
+    /** Returns the visible text of an element, or an empty string if the element does not exist. */
     public String text(String selector) {
         return evaluate("document.querySelector(" + quoted(selector) + ")?.innerText ?? ''")
                 .asText();
@@ -148,19 +152,19 @@ public final class Browser implements AutoCloseable {
         return JSON.valueToTree(text).toString();
     }
 
-    /** As soon as it is there. */
+    /** Waits until the element exists, and clicks it. */
     public void click(String selector) {
         awaitTrue("(found => (found?.click(), found))(document.querySelector(" + quoted(selector) + "))");
     }
 
-    /** Sends a form and waits for the next page: what is asked while one goes and the other comes may fail. */
+    /** Submits a form and waits for the next page, because expressions can fail during the navigation. */
     public void submit(String selector) {
         int before = loads.get();
         evaluate("document.querySelector(" + quoted(selector) + ").submit()");
         await().until(() -> loads.get() > before);
     }
 
-    /** A key, as the keyboard sends it, such as {@code Tab} or {@code Enter}. */
+    /** Presses and releases {@code Tab}, {@code Enter} or {@code Escape}. */
     public void press(String key) {
         int code = Map.of("Tab", 9, "Enter", 13, "Escape", 27).get(key);
         String text = key.equals("Enter") ? "\r" : "";
@@ -187,7 +191,7 @@ public final class Browser implements AutoCloseable {
         command("Emulation.setEmulatedMedia", Map.of("features", List.of(scheme)));
     }
 
-    /** A picture of the whole page. */
+    /** Saves a screenshot of the whole page. */
     public void screenshot(Path file) throws IOException {
         JsonNode size = command("Page.getLayoutMetrics", Map.of()).path("cssContentSize");
         Map<String, Object> clip = Map.of(
@@ -208,7 +212,7 @@ public final class Browser implements AutoCloseable {
         Files.write(file, Base64.getDecoder().decode(picture.path("data").asText()));
     }
 
-    /** What the browser found wrong with pages since the start: errors of scripts, what a policy forbade, what did not load. */
+    /** Returns the errors since the start: script errors, policy violations and failed requests. */
     public List<String> complaints() {
         return List.copyOf(complaints);
     }
@@ -231,13 +235,13 @@ public final class Browser implements AutoCloseable {
                 requests.write(0);
                 requests.flush();
             }
-            JsonNode message = answer.get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+            JsonNode message = answer.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
             if (message.has("error")) {
                 throw new AssertionError(method + " failed: " + message.path("error"));
             }
             return message.path("result");
         } catch (Exception e) {
-            throw new AssertionError("Chromium does not answer to " + method, e);
+            throw new AssertionError("Chromium did not respond to " + method, e);
         }
     }
 
@@ -256,9 +260,9 @@ public final class Browser implements AutoCloseable {
                 }
             }
         } catch (IOException e) {
-            // It has ended, and so has everything that waits for it.
+            // Chromium has exited; the pending requests fail below.
         }
-        answers.values().forEach(answer -> answer.completeExceptionally(new IOException("Chromium has ended")));
+        answers.values().forEach(answer -> answer.completeExceptionally(new IOException("Chromium has exited")));
     }
 
     private void received(JsonNode message) {

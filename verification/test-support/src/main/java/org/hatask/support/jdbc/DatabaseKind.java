@@ -10,46 +10,49 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Database servers that tests start, from the binaries of this machine. */
+/** The database servers that tests can start from locally installed binaries. */
 public enum DatabaseKind {
     POSTGRESQL("postgres", "On Debian: apt-get install --no-install-recommends postgresql"),
     MARIADB("mariadbd", "On Debian: apt-get install --no-install-recommends mariadb-server"),
     /** Started in front of a PostgreSQL server by {@link DatabaseServer#pgBouncer}. */
     PGBOUNCER("pgbouncer", "On Debian: apt-get install --no-install-recommends pgbouncer"),
-    /** Debian has none. */
+    /** Debian has no package for MySQL. */
     MYSQL(
             "mysqld",
             "Unpack MySQL's own archive as /usr/local/mysql, or install it there from conda-forge, as .ci/install does");
 
-    private static final Path OF_DEBIAN_POSTGRESQL = Path.of("/usr/lib/postgresql");
+    private static final Path DEBIAN_POSTGRESQL = Path.of("/usr/lib/postgresql");
 
     private final String server;
-    private final String cure;
+    private final String installHint;
 
-    DatabaseKind(String server, String cure) {
+    DatabaseKind(String server, String installHint) {
         this.server = server;
-        this.cure = cure;
+        this.installHint = installHint;
     }
 
-    /** Where the build must tell the truth, a test without its server is not skipped but fails. */
+    /**
+     * Returns whether tests for this server run. In CI a missing server, except MySQL, fails the tests instead of skipping
+     * them.
+     */
     boolean isExpected() {
         return find(server).isPresent() || this != MYSQL && "true".equals(System.getenv("CI"));
     }
 
-    String isMissing() {
-        return "There is no " + server + " on this machine. " + cure;
+    String missingMessage() {
+        return "There is no " + server + " on this machine. " + installHint;
     }
 
     Path server() {
         return binary(server);
     }
 
-    /** One of those that come with the server. */
+    /** Finds a program that is installed with the server. */
     Path binary(String name) {
-        return find(name).orElseThrow(() -> new AssertionError(isMissing()));
+        return find(name).orElseThrow(() -> new AssertionError(missingMessage()));
     }
 
-    /** On the path, and where Debian and MySQL have it. A link to another server does not count. */
+    /** Searches the PATH and the default locations of Debian and MySQL. Ignores links to a program with another name. */
     private static Optional<Path> find(String binary) {
         List<Path> places = new ArrayList<>();
         for (String place : System.getenv("PATH").split(":")) {
@@ -57,8 +60,8 @@ public enum DatabaseKind {
         }
         places.add(Path.of("/usr/sbin"));
         places.add(Path.of("/usr/local/mysql/bin"));
-        if (Files.isDirectory(OF_DEBIAN_POSTGRESQL)) {
-            try (Stream<Path> versions = Files.list(OF_DEBIAN_POSTGRESQL)) {
+        if (Files.isDirectory(DEBIAN_POSTGRESQL)) {
+            try (Stream<Path> versions = Files.list(DEBIAN_POSTGRESQL)) {
                 versions.sorted(Comparator.reverseOrder())
                         .map(path -> path.resolve("bin"))
                         .forEach(places::add);

@@ -1,13 +1,12 @@
 package org.hatask.support.jdbc;
 
-import static org.awaitility.Awaitility.await;
-
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -15,27 +14,29 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
+import org.hatask.support.Waiting;
 import org.hatask.support.process.FreePorts;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.jdbc.datasource.SimpleDriverDataSource;
 import org.springframework.util.FileSystemUtils;
 
 /**
- * A database server of a test's own, from the binaries of this machine: a child process with its data in a new directory,
- * on a free port of the loopback address. It ends with the test, and with this process however that ends.
+ * A database server in a child process, started from locally installed binaries, with a new data directory and a free
+ * loopback port. The server never outlives this JVM.
  */
 public final class DatabaseServer implements AutoCloseable {
 
-    private static final Duration START = Duration.ofSeconds(90);
+    private static final Duration START_TIMEOUT = Duration.ofSeconds(90);
 
-    /** Beside another build MySQL has taken more than 90 s to make its data directory. */
-    private static final Duration INITIALIZATION = Duration.ofMinutes(5);
+    /** On a loaded machine, MySQL has taken more than 90 s to create its data directory. */
+    private static final Duration INITIALIZATION_TIMEOUT = Duration.ofMinutes(5);
 
     /**
-     * Ends the server, and removes its data, when its own standard input ends: this process holds the other end. With every line
-     * from there it starts the server again, which was killed. A signal to all processes of a terminal is no reason to leave before
-     * that is done.
+     * A shell script that runs the server. Each line on standard input restarts the killed server. When standard input
+     * closes, which includes the exit of this JVM, the script stops the server and deletes its data. It ignores Ctrl-C in
+     * order to finish that cleanup.
      */
-    private static final String LEASH = """
+    private static final String SUPERVISOR_SCRIPT = """
             trap : HUP INT TERM
             signal=$1; shift
             "$@" </dev/null & server=$!
@@ -48,9 +49,12 @@ public final class DatabaseServer implements AutoCloseable {
             rm -rf "$PWD"
             """;
 
-    /** Servers refuse to run as root, or should; "nobody" has this number everywhere. */
+    /** Database servers refuse to run as root. 65534 is the id of the user "nobody". */
     private static final List<String> AS_NOBODY =
             List.of("setpriv", "--reuid=65534", "--regid=65534", "--clear-groups", "--");
+
+    /** Not below the build directory, which the server's user may be unable to enter. */
+    private static final Path DEFAULT_PARENT = Path.of("/tmp");
 
     private final Path directory;
     private final String url;
@@ -73,17 +77,25 @@ public final class DatabaseServer implements AutoCloseable {
         };
     }
 
-    /** Fast, since nothing has to outlive a crash of the machine. */
+    /** Starts a PostgreSQL server without fsync, because no test data has to survive a crash of the machine. */
     public static DatabaseServer postgreSql() throws Exception {
-        return postgreSql(false);
+        return postgreSql(DEFAULT_PARENT, false);
     }
 
-    /** @param durable whether a commit waits for the disk */
-    public static DatabaseServer postgreSql(boolean durable) throws Exception {
+    /**
+     * Starts a PostgreSQL server whose commits wait for the disk, for measurements.
+     *
+     * @param parent of the data directory; must be accessible to the user "nobody" if this JVM runs as root
+     */
+    public static DatabaseServer durablePostgreSql(Path parent) throws Exception {
+        return postgreSql(parent, true);
+    }
+
+    private static DatabaseServer postgreSql(Path parent, boolean durable) throws Exception {
         Path server = DatabaseKind.POSTGRESQL.server();
-        Path directory = newDirectory();
+        Path directory = newDirectory(parent);
         Path data = directory.resolve("data");
-        runToItsEnd(
+        runToCompletion(
                 directory,
                 server.resolveSibling("initdb").toString(),
                 "--pgdata=" + data,
@@ -119,7 +131,7 @@ public final class DatabaseServer implements AutoCloseable {
      */
     public DatabaseServer pgBouncer(int sessions) throws Exception {
         Path program = DatabaseKind.PGBOUNCER.server();
-        Path directory = newDirectory();
+        Path directory = newDirectory(DEFAULT_PARENT);
         int port = FreePorts.one();
         Path configuration =
                 Files.writeString(directory.resolve("pgbouncer.ini"), """
@@ -143,9 +155,9 @@ public final class DatabaseServer implements AutoCloseable {
     private static DatabaseServer mariaDb() throws Exception {
         Path server = DatabaseKind.MARIADB.server();
         Path installer = DatabaseKind.MARIADB.binary("mariadb-install-db");
-        Path directory = newDirectory();
+        Path directory = newDirectory(DEFAULT_PARENT);
         Path data = directory.resolve("data");
-        runToItsEnd(
+        runToCompletion(
                 directory,
                 installer.toString(),
                 "--no-defaults",
@@ -166,14 +178,14 @@ public final class DatabaseServer implements AutoCloseable {
                 "--innodb-log-file-size=8M",
                 "--innodb-flush-log-at-trx-commit=0",
                 "--skip-name-resolve");
-        // The name of the superuser, here as in every MariaDB.
+        // "root" is MariaDB's superuser, not the system user.
         return new DatabaseServer(directory, "jdbc:mariadb://127.0.0.1:" + port + "/mysql", "root", process)
                 .awaitStart();
     }
 
     private static DatabaseServer mySql() throws Exception {
         Path server = DatabaseKind.MYSQL.server();
-        Path directory = newDirectory();
+        Path directory = newDirectory(DEFAULT_PARENT);
         List<String> options = List.of(
                 server.toString(),
                 "--no-defaults",
@@ -181,15 +193,15 @@ public final class DatabaseServer implements AutoCloseable {
                 "--innodb-redo-log-capacity=8M",
                 "--innodb-flush-log-at-trx-commit=0",
                 "--disable-log-bin",
-                // Tests make their tables anew: with these that takes a quarter of the time.
+                // Tests recreate their tables, which is four times faster with these options.
                 "--innodb-flush-method=nosync",
                 "--innodb-doublewrite=OFF",
                 "--innodb-file-per-table=OFF",
                 "--performance-schema=OFF",
-                // Without certificates it talks in clear, so that a relay can read what passes.
+                // Without certificates the traffic is unencrypted, so that DatabaseProxy can read it.
                 "--auto-generate-certs=OFF");
         Path first = Files.writeString(directory.resolve("first.sql"), "CREATE DATABASE test;");
-        runToItsEnd(directory, with(options, "--initialize-insecure", "--init-file=" + first));
+        runToCompletion(directory, with(options, "--initialize-insecure", "--init-file=" + first));
         int port = FreePorts.one();
         Process process = start(
                 directory,
@@ -211,76 +223,83 @@ public final class DatabaseServer implements AutoCloseable {
         return url;
     }
 
-    /** Who may do everything, without a password. */
+    /** Returns the name of the superuser, which has no password. */
     public String user() {
         return user;
     }
 
-    /**
-     * @param parameters for the driver, as they stand after the question mark of its URL
-     */
+    /** @param parameters the query string of the JDBC URL, without the question mark */
     public DataSource dataSource(String parameters) {
         return new DriverManagerDataSource(url + (parameters.isEmpty() ? "" : "?" + parameters), user, "");
     }
 
-    /** On the loopback address. */
+    /** Returns the port on the loopback interface. */
     public int port() {
         return URI.create(url.substring("jdbc:".length())).getPort();
     }
 
-    /** From now on it neither answers nor refuses, until this is closed: as a machine that hangs. */
+    /** Returns the CPU time of the server's processes that are still alive. */
+    public Duration cpuTime() {
+        return process.descendants()
+                .map(each -> each.info().totalCpuDuration().orElse(Duration.ZERO))
+                .reduce(Duration.ZERO, Duration::plus);
+    }
+
+    /** Pauses all processes of the server until the result is closed. Requests hang, as on a frozen machine. */
     public AutoCloseable freeze() throws Exception {
-        List<String> servers = stop();
+        List<String> servers = pauseAll();
         return () -> signal("CONT", servers);
     }
 
-    /** Ends all its processes at once, as a machine that fails. What it has written stays. */
+    /** Kills all processes of the server at once. The data directory is kept. */
     public void kill() throws Exception {
-        signal("KILL", stop());
+        signal("KILL", pauseAll());
     }
 
-    /** After {@link #kill}: with the same data, at the same address. Returns before it answers. */
+    /** Restarts the server after {@link #kill}, with the same data and port. Returns before the server accepts connections. */
     public void restart() throws IOException {
-        OutputStream leash = process.getOutputStream();
-        leash.write('\n');
-        leash.flush();
+        OutputStream supervisor = process.getOutputStream();
+        supervisor.write('\n');
+        supervisor.flush();
     }
 
-    /** The first process before the others, which it has started: then none begins, or is gone for good, meanwhile. */
-    private List<String> stop() throws Exception {
-        stop(process.children());
-        return stop(process.descendants());
+    /** Pauses the main process first, so that it cannot start or reap a child while the children are paused. */
+    private List<String> pauseAll() throws Exception {
+        pause(process.children());
+        return pause(process.descendants());
     }
 
-    private static List<String> stop(Stream<ProcessHandle> processes) throws Exception {
+    private static List<String> pause(Stream<ProcessHandle> processes) throws Exception {
         List<String> servers = processes.map(child -> "" + child.pid()).toList();
         signal("STOP", servers);
-        // The signal is on its way only: until a thread of the server has its turn to stop, it goes on answering.
-        await().atMost(START).until(() -> servers.stream().allMatch(DatabaseServer::isStopped));
+        // Signals are asynchronous: a server thread keeps responding until it has been stopped.
+        if (!Waiting.until(START_TIMEOUT, () -> servers.stream().allMatch(DatabaseServer::isStopped))) {
+            throw new IllegalStateException("The database processes " + servers + " did not stop");
+        }
         return servers;
     }
 
     private static boolean isStopped(String server) {
         try (Stream<Path> threads = Files.list(Path.of("/proc", server, "task"))) {
-            // Z: it has ended.
+            // T: stopped. Z: exited.
             return threads.allMatch(thread -> "TZ".contains(stateOf(thread)));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
-    /** The letter after the name, which is in parentheses and may have any in it. */
+    /** Returns the state letter, which follows the thread name. The name is in parentheses and may contain parentheses. */
     private static String stateOf(Path thread) {
         try {
             String stat = Files.readString(thread.resolve("stat"));
             int name = stat.lastIndexOf(')');
             return stat.substring(name + 2, name + 3);
         } catch (IOException e) {
-            return "Z"; // It has ended since it was listed.
+            return "Z"; // The thread has exited since it was listed.
         }
     }
 
-    /** Those that have ended meanwhile do not matter. */
+    /** Sends a signal, and ignores processes that have exited. */
     private static void signal(String name, List<String> servers) throws Exception {
         if (servers.isEmpty()) {
             throw new IllegalStateException("the database has no processes");
@@ -301,19 +320,21 @@ public final class DatabaseServer implements AutoCloseable {
     }
 
     private DatabaseServer awaitStart() throws Exception {
-        try {
-            await().atMost(START).until(this::answers);
-            return this;
-        } catch (RuntimeException e) {
+        if (!Waiting.until(START_TIMEOUT, this::acceptsConnections)) {
             String log = Files.readString(directory.resolve("log"));
             close();
-            throw new IllegalStateException("The server does not start:\n" + log, e);
+            throw new IllegalStateException("The database server did not start:\n" + log);
         }
+        return this;
     }
 
-    private boolean answers() {
+    private boolean acceptsConnections() {
         try {
-            dataSource("").getConnection().close();
+            // DriverManager.getConnection would go on to try all other drivers, and Ignite's driver then throws an
+            // Error.
+            new SimpleDriverDataSource(DriverManager.getDriver(url), url, user, "")
+                    .getConnection()
+                    .close();
             return true;
         } catch (SQLException e) {
             return false;
@@ -321,15 +342,15 @@ public final class DatabaseServer implements AutoCloseable {
     }
 
     private static Process start(Path directory, String signal, String... server) throws IOException {
-        List<String> command = new ArrayList<>(List.of("sh", "-c", LEASH, "sh", signal));
+        List<String> command = new ArrayList<>(List.of("sh", "-c", SUPERVISOR_SCRIPT, "sh", signal));
         command.addAll(List.of(server));
         return builder(directory, command).start();
     }
 
-    private static void runToItsEnd(Path directory, String... command) throws Exception {
+    private static void runToCompletion(Path directory, String... command) throws Exception {
         Process process = builder(directory, List.of(command)).start();
         process.getOutputStream().close();
-        if (!process.waitFor(INITIALIZATION.toSeconds(), TimeUnit.SECONDS) || process.exitValue() != 0) {
+        if (!process.waitFor(INITIALIZATION_TIMEOUT.toSeconds(), TimeUnit.SECONDS) || process.exitValue() != 0) {
             process.destroyForcibly().waitFor();
             String log = Files.readString(directory.resolve("log"));
             FileSystemUtils.deleteRecursively(directory);
@@ -341,7 +362,7 @@ public final class DatabaseServer implements AutoCloseable {
         List<String> all = new ArrayList<>(isRoot() ? AS_NOBODY : List.of());
         all.addAll(command);
         ProcessBuilder builder = new ProcessBuilder(all);
-        // A MariaDB or MySQL that starts deletes all temporary tables that it finds there, also those of other servers.
+        // At startup, MariaDB and MySQL delete all temporary tables in TMPDIR, including those of other servers.
         builder.environment().put("TMPDIR", directory.toString());
         return builder.directory(directory.toFile())
                 .redirectErrorStream(true)
@@ -349,9 +370,8 @@ public final class DatabaseServer implements AutoCloseable {
                         directory.resolve("log").toFile()));
     }
 
-    /** Not below the build's directory, which another user may be unable to enter. */
-    private static Path newDirectory() throws Exception {
-        Path directory = Files.createTempDirectory(Path.of("/tmp"), "ha-database-");
+    private static Path newDirectory(Path parent) throws Exception {
+        Path directory = Files.createTempDirectory(parent, "ha-database-");
         if (isRoot()) {
             Files.setAttribute(directory, "unix:uid", 65534);
         }

@@ -8,8 +8,8 @@ import java.lang.annotation.Target;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * What needs a database server, and is skipped on a machine that has none. Constructors of test classes get it as a
- * {@link DatabaseServer}: one of each kind for all classes, until the last has ended.
+ * Marks tests that need a database server, and skips them if the server is not installed. The constructor of a test class
+ * can take the {@link DatabaseServer}. All classes share one server of each kind.
  */
 @Inherited
 @Target({ElementType.TYPE, ElementType.METHOD})

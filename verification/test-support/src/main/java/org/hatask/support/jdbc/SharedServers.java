@@ -27,8 +27,8 @@ final class SharedServers implements ExecutionCondition, ParameterResolver {
         return AnnotationSupport.findAnnotation(context.getElement(), NeedsDatabase.class)
                 .map(NeedsDatabase::value)
                 .filter(kind -> !kind.isExpected())
-                .map(kind -> ConditionEvaluationResult.disabled(kind.isMissing()))
-                .orElse(ConditionEvaluationResult.enabled("every server is there"));
+                .map(kind -> ConditionEvaluationResult.disabled(kind.missingMessage()))
+                .orElse(ConditionEvaluationResult.enabled("The database server is installed"));
     }
 
     @Override

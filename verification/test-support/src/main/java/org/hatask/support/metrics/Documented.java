@@ -15,7 +15,7 @@ import java.util.regex.Pattern;
 import org.hatask.support.Documentation;
 import org.yaml.snakeyaml.Yaml;
 
-/** What the documentation says of meters: its page, the dashboard and the alert rules. */
+/** Reads the meters that the documentation uses: in the metrics page, the dashboard and the alert rules. */
 public final class Documented {
 
     private static final Path DOCS = Documentation.ROOT.resolve("docs");
@@ -31,13 +31,13 @@ public final class Documented {
     private Documented() {}
 
     /**
-     * A metric as an expression asks for it.
+     * A metric selector in a PromQL expression.
      *
-     * @param labels those that the process gives it, not Prometheus, with the values that are asked for
+     * @param labels the label matchers, without the labels that Prometheus adds
      */
     public record Selector(String name, Map<String, String> labels) {}
 
-    /** All expressions of the alert rules. */
+    /** Returns the expressions of the alert rules. */
     public static List<String> alertExpressions() throws IOException {
         List<String> expressions = new ArrayList<>();
         Map<String, List<Map<String, List<Map<String, String>>>>> rules = new Yaml().load(Files.readString(ALERTS));
@@ -45,7 +45,7 @@ public final class Documented {
         return expressions;
     }
 
-    /** All expressions of the dashboard, those of its variables included. */
+    /** Returns the expressions of the dashboard, including those of its variables. */
     public static List<String> dashboardExpressions() throws IOException {
         JsonNode dashboard = new ObjectMapper().readTree(Files.readString(DASHBOARD));
         List<String> expressions = new ArrayList<>(dashboard.findValuesAsText("expr"));
@@ -69,7 +69,7 @@ public final class Documented {
         return selectors;
     }
 
-    /** The meters of the page's table. */
+    /** Returns the meter names in the table of the metrics page. */
     public static Set<String> meters() throws IOException {
         Set<String> meters = new TreeSet<>();
         METER.matcher(Files.readString(PAGE)).results().forEach(match -> meters.add(match.group(1)));

@@ -15,7 +15,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** What Prometheus gets from a node. */
+/** The samples that a node exposes to Prometheus. */
 public record Scrape(List<Sample> samples) {
 
     private static final HttpClient HTTP = HttpClient.newHttpClient();
@@ -24,7 +24,7 @@ public record Scrape(List<Sample> samples) {
 
     public record Sample(String name, Map<String, String> labels, double value) {}
 
-    /** Asks the node that listens on this port. */
+    /** Scrapes the node that listens on the given loopback port. */
     public static Scrape of(int port) {
         try {
             HttpResponse<String> response = HTTP.send(
@@ -43,7 +43,7 @@ public record Scrape(List<Sample> samples) {
         }
     }
 
-    /** Of what a registry has written. */
+    /** Parses the Prometheus text format. */
     public static Scrape parse(String text) {
         List<Sample> samples = new ArrayList<>();
         for (String line : text.split("\n")) {
@@ -64,7 +64,7 @@ public record Scrape(List<Sample> samples) {
         return samples.stream().map(Sample::name).collect(Collectors.toSet());
     }
 
-    /** The samples of this name that have these labels, such as {@code state="up"}, among others. */
+    /** Returns the samples that have the name and at least the given labels, each written as {@code state=up}. */
     public List<Sample> all(String name, String... labels) {
         List<Sample> found = new ArrayList<>();
         for (Sample sample : samples) {
@@ -80,7 +80,7 @@ public record Scrape(List<Sample> samples) {
         return found;
     }
 
-    /** Their sum; 0 where there is none. */
+    /** Returns the sum of the matching samples, or 0 if there are none. */
     public double sum(String name, String... labels) {
         return all(name, labels).stream().mapToDouble(Sample::value).sum();
     }

@@ -8,10 +8,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
- * TCP ports that stay free for who binds them later, or again after a restart. They are below those that the system hands out
- * by itself, and this JVM holds the UDP port of the same number until it ends: so the tests in other JVMs leave them alone.
+ * Finds TCP ports that stay free until the caller binds them, also across a restart of the server. The ports are below the
+ * ephemeral range, and this JVM holds the UDP port with the same number until it exits, so that tests in other JVMs skip them.
  */
 public final class FreePorts {
 
@@ -23,13 +24,17 @@ public final class FreePorts {
         return inARow(1);
     }
 
-    /** Returns the first of them. */
+    public static List<Integer> several(int count) {
+        return Stream.generate(FreePorts::one).limit(count).toList();
+    }
+
+    /** Reserves consecutive ports and returns the first. */
     public static synchronized int inARow(int count) {
         return ThreadLocalRandom.current()
                 .ints(1000, 15_000, 32_000)
                 .filter(first -> IntStream.range(first, first + count).allMatch(FreePorts::reserve))
                 .findFirst()
-                .orElseThrow(() -> new IllegalStateException("there are no " + count + " free ports in a row"));
+                .orElseThrow(() -> new IllegalStateException("Found no " + count + " consecutive free ports"));
     }
 
     /** Returns whether a server is listening on this TCP port of the loopback interface. */

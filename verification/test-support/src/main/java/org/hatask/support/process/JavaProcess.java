@@ -167,6 +167,16 @@ public final class JavaProcess implements AutoCloseable {
         return exited;
     }
 
+    /** Closes standard input, and sends SIGKILL after the timeout. Returns whether the process exited without SIGKILL. */
+    public boolean stopByClosingInput(Duration timeout) throws IOException {
+        try {
+            process().getOutputStream().close();
+            return waitFor(timeout);
+        } finally {
+            kill();
+        }
+    }
+
     /** Sends SIGKILL and waits for the exit. Does nothing if the process is not alive. */
     public synchronized void kill() {
         if (isAlive()) {

@@ -28,18 +28,18 @@ import org.springframework.asm.SpringAsmInfo;
 import org.springframework.asm.Type;
 
 /**
- * Finds what compiled classes need and a class path lacks, as the JVM would only when it comes to the very line. Nothing is loaded:
- * all classes are read as files.
+ * Finds the classes and members that compiled classes refer to but a class path lacks. The JVM would report these only when
+ * it executes the reference. Reads the class files without loading them.
  */
 public final class Linkage implements AutoCloseable {
 
     private static final int ASM = SpringAsmInfo.ASM_VERSION;
 
-    /** A class of the class path. Members are their names with their types, and whether they are static. */
-    private record Known(@Nullable String parent, List<String> interfaces, Set<String> members) {}
+    /** A class on the class path. Each member is encoded with its name, its descriptor and whether it is static. */
+    private record ClassInfo(@Nullable String parent, List<String> interfaces, Set<String> members) {}
 
     private final URLClassLoader classPath;
-    private final Map<String, @Nullable Known> known = new HashMap<>();
+    private final Map<String, @Nullable ClassInfo> known = new HashMap<>();
     private final Set<String> missing = new TreeSet<>();
 
     private Linkage(List<Path> classPath) throws IOException {
@@ -51,9 +51,9 @@ public final class Linkage implements AutoCloseable {
     }
 
     /**
-     * Every class and member that our own classes name in vain, each with a class that does.
+     * Returns the unresolved references of HA Task's classes, each with a class that contains the reference.
      *
-     * @param classPath as a JVM takes it, with our modules as Maven has built them
+     * @param classPath in the JVM's format, including HA Task's modules as built by Maven
      */
     public static Set<String> missing(String classPath) throws IOException {
         List<Path> all = Stream.of(classPath.strip().split(File.pathSeparator))
@@ -77,11 +77,11 @@ public final class Linkage implements AutoCloseable {
         }
     }
 
-    /** The engine, the auto-configuration, and the module for a generation of Spring Boot; starters have no classes. */
+    /** Matches the published modules, in the reactor or in a repository, except the starters, which have no classes. */
     private static boolean isOurs(Path library) {
-        return library.toString()
-                .matches(
-                        ".*[/\\\\](ha-engine|ha-spring-boot-autoconfigure|ha-spring-boot\\d)[/\\\\](.*[/\\\\]classes|.*\\.jar)");
+        String path = library.toString().replace('\\', '/');
+        return !path.matches(".*-starter(/target/classes|[^/]*\\.jar)")
+                && path.matches(".*/((modules/[^/]+|ha-spring-boot-autoconfigure)/target/classes|ha-[^/]+\\.jar)");
     }
 
     private void readAll(Path root) throws IOException {
@@ -93,7 +93,7 @@ public final class Linkage implements AutoCloseable {
             throw new IllegalArgumentException("no classes in " + root);
         }
         for (Path file : classes) {
-            new ClassReader(Files.readAllBytes(file)).accept(new Names(), ClassReader.SKIP_DEBUG);
+            new ClassReader(Files.readAllBytes(file)).accept(new ReferenceChecker(), ClassReader.SKIP_DEBUG);
         }
     }
 
@@ -102,14 +102,14 @@ public final class Linkage implements AutoCloseable {
         classPath.close();
     }
 
-    private @Nullable Known find(String name) {
+    private @Nullable ClassInfo find(String name) {
         if (!known.containsKey(name)) {
             known.put(name, read(name));
         }
         return known.get(name);
     }
 
-    private @Nullable Known read(String name) {
+    private @Nullable ClassInfo read(String name) {
         try (InputStream in = classPath.getResourceAsStream(name + ".class")) {
             if (in == null) {
                 return null;
@@ -141,7 +141,7 @@ public final class Linkage implements AutoCloseable {
                         }
                     },
                     ClassReader.SKIP_CODE | ClassReader.SKIP_DEBUG);
-            return new Known(reader.getSuperName(), List.of(reader.getInterfaces()), members);
+            return new ClassInfo(reader.getSuperName(), List.of(reader.getInterfaces()), members);
         } catch (IOException e) {
             throw new UncheckedIOException(name, e);
         }
@@ -151,21 +151,21 @@ public final class Linkage implements AutoCloseable {
         return (isStatic ? "static " : "") + name + " " + type;
     }
 
-    /** Also when a class above it is missing, which is said of that class. */
+    /** Returns whether the member resolves. Also true if a superclass is missing, which is reported separately. */
     private boolean has(String owner, String member) {
-        Known type = find(owner);
+        ClassInfo type = find(owner);
         return type == null
                 || type.members().contains(member)
                 || (type.parent() != null && has(type.parent(), member))
                 || type.interfaces().stream().anyMatch(each -> find(each) != null && has(each, member));
     }
 
-    /** Goes through one class and notes what it names in vain. */
-    private final class Names extends ClassVisitor {
+    /** Visits one class and records its unresolved references. */
+    private final class ReferenceChecker extends ClassVisitor {
 
         private String self = "";
 
-        Names() {
+        ReferenceChecker() {
             super(ASM);
         }
 
@@ -250,7 +250,7 @@ public final class Linkage implements AutoCloseable {
                     }
                 }
                 default -> {
-                    // Every class path has the primitive ones.
+                    // Primitive types always resolve.
                 }
             }
         }
@@ -258,7 +258,7 @@ public final class Linkage implements AutoCloseable {
         private void need(String owner, String name, String type, boolean isStatic) {
             needType(Type.getObjectType(owner));
             needType(Type.getType(type));
-            // Those of arrays are Object's, and a method handle takes whatever it is called with.
+            // Arrays have only the members of Object, and the methods of MethodHandle accept any signature.
             if (!owner.startsWith("[")
                     && !owner.equals("java/lang/invoke/MethodHandle")
                     && !has(owner, member(name, type, isStatic))) {

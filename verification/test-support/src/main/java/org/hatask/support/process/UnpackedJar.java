@@ -3,28 +3,27 @@ package org.hatask.support.process;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
+import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import org.springframework.util.DigestUtils;
 import org.springframework.util.FileSystemUtils;
 
 /**
- * An application's fat jar, unpacked and with an archive of its classes. Tests with processes start nodes by the dozen, and from
- * here each needs two thirds of the processor's time.
+ * Unpacks an application's fat jar and creates a class data sharing archive for it. A node starts from there with two thirds
+ * of the CPU time, which matters for tests that start dozens of nodes.
  */
 public final class UnpackedJar {
 
-    private static final long PATIENCE_SECONDS = 120;
+    private static final Duration TIMEOUT = Duration.ofSeconds(120);
 
     private UnpackedJar() {}
 
     /**
-     * Unpacks the jar in the property {@code <name>.jar}, once, and sets {@code <name>.unpacked} to the directory, in which there
-     * are {@code <name of the jar>} and {@code classes.jsa}. Does nothing where there is no jar.
+     * Unpacks the jar named by the system property {@code <name>.jar}, once, and sets {@code <name>.unpacked} to the
+     * resulting directory. Does nothing if the property is not set.
      *
-     * @param mainClass of a node, which is started for the archive and ends when it has begun
-     * @param arguments of that node
+     * @param mainClass of a node, which is started once to record the loaded classes
+     * @param arguments additional arguments for that node
      */
     public static synchronized void prepare(String name, String mainClass, String... arguments)
             throws IOException, InterruptedException {
@@ -33,7 +32,7 @@ public final class UnpackedJar {
             return;
         }
         Path directory = Path.of(jar).resolveSibling("unpacked");
-        // The same sources give the same jar, so what an earlier build has made may still be good.
+        // The build is reproducible, so the result of an earlier build may still be valid.
         Path stamp = directory.resolve("made-of");
         String source =
                 DigestUtils.md5DigestAsHex(Files.readAllBytes(Path.of(jar))) + " " + Runtime.version() + " " + jar;
@@ -45,43 +44,32 @@ public final class UnpackedJar {
         System.setProperty(name + ".unpacked", directory.toString());
     }
 
-    private static void unpack(String jar, Path directory, String mainClass, String... arguments)
-            throws IOException, InterruptedException {
-        run("-Djarmode=tools", "-jar", jar, "extract", "--force", "--destination", directory.toString());
-        List<String> node = new ArrayList<>(List.of(
-                "-XX:+UseSerialGC",
-                "-XX:ArchiveClassesAtExit=" + directory.resolve("classes.jsa"),
-                "-Dspring.context.exit=onRefresh",
-                "-cp",
-                directory.resolve(Path.of(jar).getFileName()).toString(),
-                mainClass,
-                "--ha.cluster=archive",
-                "--ha.node.id=archive",
-                "--ha.zookeeper.embedded.port=" + FreePorts.one(),
-                "--ha.zookeeper.embedded.data-dir=" + directory.resolve("zookeeper"),
-                "--server.port=0",
-                "--spring.datasource.url=jdbc:h2:mem:archive"));
-        node.addAll(List.of(arguments));
-        run(node.toArray(String[]::new));
+    private static void unpack(String jar, Path directory, String mainClass, String... arguments) throws IOException {
+        run(JavaProcess.jar(Path.of(jar))
+                .options("-Djarmode=tools")
+                .arguments("extract", "--force", "--destination", directory.toString()));
+        run(JavaProcess.mainClass(mainClass)
+                .classPath(List.of(directory.resolve(Path.of(jar).getFileName())))
+                .options(
+                        "-XX:ArchiveClassesAtExit=" + directory.resolve("classes.jsa"),
+                        "-Dspring.context.exit=onRefresh")
+                .arguments(
+                        "--ha.cluster=archive",
+                        "--ha.node.id=archive",
+                        "--ha.zookeeper.embedded.port=" + FreePorts.one(),
+                        "--ha.zookeeper.embedded.data-dir=" + directory.resolve("zookeeper"),
+                        "--server.port=0",
+                        "--spring.datasource.url=jdbc:h2:mem:archive")
+                .arguments(arguments));
     }
 
-    private static void run(String... arguments) throws IOException, InterruptedException {
-        List<String> command = new ArrayList<>();
-        command.add(ProcessHandle.current().info().command().orElse("java"));
-        command.add("-XX:TieredStopAtLevel=1");
-        command.add("-Djava.io.tmpdir=" + System.getProperty("java.io.tmpdir"));
-        command.addAll(List.of(arguments));
+    private static void run(JavaProcess.Builder jvm) throws IOException {
         Path log = Files.createTempFile("unpack", ".log");
-        Process process = new ProcessBuilder(command)
-                .redirectErrorStream(true)
-                .redirectOutput(log.toFile())
-                .start();
-        try {
-            if (!process.waitFor(PATIENCE_SECONDS, TimeUnit.SECONDS) || process.exitValue() != 0) {
-                throw new IllegalStateException(command + " failed: " + Files.readString(log));
+        try (JavaProcess process = jvm.lightweight().logFile(log).start()) {
+            if (process.awaitExit(TIMEOUT) != 0) {
+                throw new IllegalStateException(process.name() + " failed: " + process.log());
             }
         } finally {
-            process.destroyForcibly();
             Files.delete(log);
         }
     }

@@ -4,8 +4,6 @@ import java.io.BufferedReader;
 import java.io.File;
 import java.io.IOException;
 import java.io.InputStreamReader;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.util.ArrayList;
@@ -23,23 +21,24 @@ import org.apache.zookeeper.server.ServerMetrics;
 import org.apache.zookeeper.server.ZooKeeperServer;
 import org.hatask.benchmarks.calls.Child;
 import org.hatask.benchmarks.calls.Member;
+import org.hatask.support.TestZooKeeper;
 
 /** A ZooKeeper server in a process of its own, which tells by its own counters what it had to do. */
-public final class ZooKeeperProcess implements AutoCloseable {
+public final class CountingZooKeeper implements AutoCloseable {
 
     private static final int TICK_MILLIS = 2000;
 
     private final Child child;
     private final int port;
 
-    private ZooKeeperProcess(Child child, int port) {
+    private CountingZooKeeper(Child child, int port) {
         this.child = child;
         this.port = port;
     }
 
-    public static ZooKeeperProcess start() throws IOException {
+    public static CountingZooKeeper start() throws IOException {
         Child child = Child.start(List.of("-Xmx512m"), "zookeeper");
-        return new ZooKeeperProcess(child, Integer.parseInt(child.answer()));
+        return new CountingZooKeeper(child, Integer.parseInt(child.answer()));
     }
 
     public int port() {
@@ -100,9 +99,7 @@ public final class ZooKeeperProcess implements AutoCloseable {
         ServerMetrics.metricsProviderInitialized(metrics);
         File data = Files.createTempDirectory("ha-benchmark-zookeeper-").toFile();
         CountingServer server = new CountingServer(data);
-        ServerCnxnFactory connections =
-                ServerCnxnFactory.createFactory(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-        connections.startup(server);
+        ServerCnxnFactory connections = TestZooKeeper.start(server, false);
         Member.say("" + connections.getLocalPort());
         BufferedReader in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
         while (in.readLine() != null) {
