@@ -4,7 +4,7 @@ import java.time.Duration;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
-import org.hatask.support.Waiting;
+import org.hatask.support.Polling;
 import org.hatask.support.process.JavaProcess;
 
 /** Starts a node, lets it live for some seconds, kills or stops it, and starts it again. A thread of its own does it. */
@@ -36,9 +36,9 @@ final class Churn implements AutoCloseable {
     private void run() {
         while (!closed) {
             node.start();
-            boolean worked = Waiting.until(TO_START, () -> closed || !node.isAlive() || answers.getAsBoolean())
+            boolean worked = Polling.until(TO_START, () -> closed || !node.isAlive() || answers.getAsBoolean())
                     && node.isAlive();
-            Waiting.until(Duration.ofMillis(random.nextInt(1_000, 6_000)), () -> closed);
+            Polling.until(Duration.ofMillis(random.nextInt(1_000, 6_000)), () -> closed);
             if (random.nextInt(3) > 0) {
                 node.kill();
                 kills.addAndGet(worked ? 1 : 0);

@@ -13,7 +13,7 @@ import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.hatask.support.Waiting;
+import org.hatask.support.Polling;
 import org.hatask.support.process.FreePorts;
 import org.hatask.support.process.JavaProcess;
 
@@ -87,7 +87,7 @@ public final class ChurnedCluster implements AutoCloseable {
     }
 
     private void require(String what, BooleanSupplier works) {
-        if (!Waiting.until(TO_START, works)) {
+        if (!Polling.until(TO_START, works)) {
             throw new IllegalStateException(
                     what + " did not come within " + TO_START.toSeconds() + " s; see the logs in " + directory);
         }

@@ -25,7 +25,7 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.hatask.campaign.check.History;
-import org.hatask.support.Waiting;
+import org.hatask.support.Polling;
 import org.hatask.support.process.FreePorts;
 import org.hatask.support.process.JavaProcess;
 
@@ -124,7 +124,7 @@ public final class Cluster implements AutoCloseable {
     }
 
     private void require(String what, BooleanSupplier works) {
-        if (!Waiting.until(TO_START, works)) {
+        if (!Polling.until(TO_START, works)) {
             throw new IllegalStateException(what + " did not start within " + TO_START.toSeconds()
                     + " s; see the logs in " + directory + (nodePorts.isEmpty() ? "" : ": " + complaints()));
         }
@@ -369,7 +369,7 @@ public final class Cluster implements AutoCloseable {
     /** Everybody stops to call and to run, and ends in order. */
     public void stop() {
         nodes().forEach(node -> post(node, "/campaign/quiet"));
-        Waiting.until(Duration.ofSeconds(20), () -> nodes().stream()
+        Polling.until(Duration.ofSeconds(20), () -> nodes().stream()
                 .allMatch(node -> ask(node, "/campaign/open").orElse("0").equals("0")));
         nodes().forEach(node -> child(node).terminate());
         nodes().forEach(node -> child(node).waitFor(Duration.ofSeconds(20)));

@@ -14,7 +14,7 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.hatask.campaign.check.History;
 import org.hatask.campaign.rig.Fault.Kind;
-import org.hatask.support.Waiting;
+import org.hatask.support.Polling;
 import org.hatask.support.process.JavaProcess;
 
 /**
@@ -55,8 +55,8 @@ public final class Injector implements AutoCloseable {
         for (Fault fault : faults) {
             at(start, fault.at(), () -> inject(fault));
         }
-        Waiting.sleep(length);
-        Waiting.until(Duration.ofSeconds(60), () -> thread.getQueue().isEmpty() && thread.getActiveCount() == 0);
+        Polling.pause(length);
+        Polling.until(Duration.ofSeconds(60), () -> thread.getQueue().isEmpty() && thread.getActiveCount() == 0);
     }
 
     public Map<Kind, Integer> injected() {

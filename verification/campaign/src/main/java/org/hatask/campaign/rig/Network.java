@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
-import org.hatask.support.Waiting;
+import org.hatask.support.Polling;
 
 /** All lines between nodes, ZooKeeper servers and each other, and what their packets meet. */
 final class Network implements AutoCloseable {
@@ -54,7 +54,7 @@ final class Network implements AutoCloseable {
                     proxy.targetListens(known.computeIfAbsent(proxy.target(), Network::listens));
                 }
             }
-            Waiting.sleep(Duration.ofMillis(100));
+            Polling.pause(Duration.ofMillis(100));
         }
     }
 

@@ -5,7 +5,7 @@ import java.time.Duration;
 import java.util.Optional;
 import org.hatask.campaign.RunDirectory;
 import org.hatask.campaign.rig.ChurnedCluster;
-import org.hatask.support.Waiting;
+import org.hatask.support.Polling;
 
 /** One soak: start, churn and measure for as long as it takes, stop, judge. */
 public final class Soak {
@@ -49,7 +49,7 @@ public final class Soak {
             long end = start + options.length().toNanos();
             long next = start;
             while (next - end <= 0) {
-                Waiting.sleep(Duration.ofNanos(next - System.nanoTime()));
+                Polling.pause(Duration.ofNanos(next - System.nanoTime()));
                 sample(cluster, recorder, progress);
                 long now = System.nanoTime();
                 table.row(Duration.ofNanos(now - start), progress);

@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
-import org.hatask.support.Waiting;
+import org.hatask.support.Polling;
 import org.hatask.support.process.FreePorts;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.datasource.SimpleDriverDataSource;
@@ -273,7 +273,7 @@ public final class DatabaseServer implements AutoCloseable {
         List<String> servers = processes.map(child -> "" + child.pid()).toList();
         signal("STOP", servers);
         // Signals are asynchronous: a server thread keeps responding until it has been stopped.
-        if (!Waiting.until(START_TIMEOUT, () -> servers.stream().allMatch(DatabaseServer::isStopped))) {
+        if (!Polling.until(START_TIMEOUT, () -> servers.stream().allMatch(DatabaseServer::isStopped))) {
             throw new IllegalStateException("The database processes " + servers + " did not stop");
         }
         return servers;
@@ -320,7 +320,7 @@ public final class DatabaseServer implements AutoCloseable {
     }
 
     private DatabaseServer awaitStart() throws Exception {
-        if (!Waiting.until(START_TIMEOUT, this::acceptsConnections)) {
+        if (!Polling.until(START_TIMEOUT, this::acceptsConnections)) {
             String log = Files.readString(directory.resolve("log"));
             close();
             throw new IllegalStateException("The database server did not start:\n" + log);

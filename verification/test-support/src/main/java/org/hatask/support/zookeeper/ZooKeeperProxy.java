@@ -22,7 +22,7 @@ import org.apache.zookeeper.MultiOperationRecord;
 import org.apache.zookeeper.ZooDefs.OpCode;
 import org.apache.zookeeper.proto.ConnectResponse;
 import org.apache.zookeeper.proto.RequestHeader;
-import org.hatask.support.Waiting;
+import org.hatask.support.Polling;
 import org.hatask.support.net.TcpProxy;
 import org.hatask.support.net.TcpProxy.Connection;
 import org.hatask.support.net.TcpProxy.Direction;
@@ -267,7 +267,7 @@ public final class ZooKeeperProxy implements AutoCloseable {
                     .array();
             try {
                 while (true) {
-                    Waiting.sleep(PING_INTERVAL);
+                    Polling.pause(PING_INTERVAL);
                     connection.send(Direction.TO_CLIENT, response);
                 }
             } catch (IOException e) {
