@@ -11,30 +11,30 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Entitled is whom the operator has appointed, under whatever incarnation, and nobody else ever. While there has never been
- * an appointment, the first node that could lead appoints itself.
+ * Entitles only the node that an operator has appointed, in any incarnation. If there has never been an appointment, the first node that
+ * can lead appoints itself. A node never stands aside, because no other node would replace it.
  */
 final class AssignedCandidacy implements Candidacy {
 
     private static final Logger log = LoggerFactory.getLogger(AssignedCandidacy.class);
 
     private final Store store;
-    private final MastershipHolder holder;
     private final ClusterState state;
+    private final SingleFlight appointWrite;
     private boolean standing;
-    private boolean claiming;
 
-    /** Version of the orders that the present entitlement rests on. */
+    /** The version of the operator commands that the current entitlement is based on. */
     private int guardedVersion = -1;
 
-    /** Version under which the mastership could not be taken: newer ones are on their way. Forgotten at the next tick. */
+    /** The version for which the last attempt failed, because the store has a newer one. Reset on the next tick. */
     private int staleVersion = -1;
 
-    private Orders.@Nullable Appointment unfilled;
+    /** The appointment under which this node could not start its duties. */
+    private Orders.@Nullable Appointment failed;
 
-    AssignedCandidacy(Store store, MastershipHolder holder, ClusterState state) {
+    AssignedCandidacy(Store store, ClusterState state) {
         this.store = store;
-        this.holder = holder;
+        this.appointWrite = new SingleFlight(store.loop());
         this.state = state;
     }
 
@@ -44,7 +44,6 @@ final class AssignedCandidacy implements Candidacy {
             staleVersion = guardedVersion;
         }
         standing = true;
-        holder.notEntitled();
     }
 
     @Override
@@ -53,33 +52,30 @@ final class AssignedCandidacy implements Candidacy {
     }
 
     @Override
-    public void reconsider() {
+    public Decision evaluate(boolean isMaster) {
         ClusterView view = state.view();
         Node self = view.self();
         Orders orders = view.orders();
         Orders.Appointment appointment = orders.appointment();
         Optional<String> placeTaken = Standing.placeTaken(view);
         if (appointment == null) {
-            holder.notEntitled();
             if (standing && view.isJoined() && self.mayLead()) {
-                claim(orders, self);
+                appointSelf(orders, self);
             }
         } else if (!appointment.appoints(self) || !self.mayLead() || placeTaken.isPresent()) {
-            holder.notEntitled();
-            holder.handOver(placeTaken.orElseGet(() -> because(appointment, orders, self)));
+            return new HandOver(placeTaken.orElseGet(() -> handOverCause(appointment, orders, self)));
         } else if (standing
                 && orders.version() != staleVersion
                 && !appointment.hasFailedBy(self)
-                && !appointment.equals(unfilled)) {
+                && !appointment.equals(failed)) {
             guardedVersion = orders.version();
             List<Write> guards = List.of(Write.check(store.paths().assigned(), orders.version()));
-            holder.entitled(new Entitlement(guards, List.of(), List.of(), null));
-        } else {
-            holder.notEntitled();
+            return new Lead(new Entitlement(guards, List.of(), List.of(), null));
         }
+        return Decision.WAIT;
     }
 
-    private static String because(Orders.Appointment appointment, Orders orders, Node self) {
+    private static String handOverCause(Orders.Appointment appointment, Orders orders, Node self) {
         Orders.Drain drain = orders.drained().get(self.id());
         if (appointment.appoints(self)) {
             return drain == null ? "shutdown of " + self.id() : "drain of " + self.id() + " by " + drain.by();
@@ -89,27 +85,19 @@ final class AssignedCandidacy implements Candidacy {
                 : "promotion of " + appointment.nodeId() + " by " + appointment.by();
     }
 
-    private void claim(Orders orders, Node self) {
-        StoreSession current = store.session();
-        if (claiming || current == null) {
+    private void appointSelf(Orders orders, Node self) {
+        StoreSession session = store.session();
+        if (session == null) {
             return;
         }
-        claiming = true;
         Orders.Appointment own = new Orders.Appointment(
                 self.id(), null, null, null, null, null, store.loop().now(), "first node");
-        current.write(List.of(OrdersWatch.write(store.paths().assigned(), orders.withAppointment(own))))
-                .thenAcceptAsync(
-                        answer -> {
-                            claiming = false;
-                            if (answer.isDone()) {
-                                log.info(
-                                        "[{}] nobody was ever appointed: {} appoints itself",
-                                        store.cluster(),
-                                        self.id());
-                            }
-                        },
-                        store.loop())
-                .whenComplete(store.loop()::reportFailure);
+        Write write = OrdersWatch.write(store.paths().assigned(), orders.withAppointment(own));
+        appointWrite.run(() -> session.write(List.of(write)), answer -> {
+            if (answer.isDone()) {
+                log.info("[{}] No master was ever appointed; node {} appoints itself", store.cluster(), self.id());
+            }
+        });
     }
 
     @Override
@@ -120,7 +108,6 @@ final class AssignedCandidacy implements Candidacy {
     @Override
     public void withdraw() {
         standing = false;
-        holder.notEntitled();
     }
 
     @Override
@@ -128,22 +115,14 @@ final class AssignedCandidacy implements Candidacy {
         staleVersion = -1;
     }
 
-    /** Any may be promoted. */
+    /** Returns true, because an operator may promote any node. */
     @Override
     public boolean mayLeadSoon() {
         return true;
     }
 
     @Override
-    public void deposed() {}
-
-    @Override
-    public void standAside(@Nullable String why) {
-        // Nobody would take its place.
-    }
-
-    @Override
-    public void gaveBack() {
-        unfilled = state.view().orders().appointment();
+    public void onPromotionFailed() {
+        failed = state.view().orders().appointment();
     }
 }

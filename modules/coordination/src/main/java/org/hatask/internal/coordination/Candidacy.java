@@ -1,46 +1,72 @@
 package org.hatask.internal.coordination;
 
 import java.util.List;
+import org.hatask.internal.cluster.ClusterState;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who is entitled to the mastership: one way of choosing. {@link MastershipHolder} does the rest, the same for all: it takes,
- * holds, renews and loses the mastership, and does so only under the conditions of the {@link Entitlement} it was given.
+ * An election strategy: decides whether this node is entitled to the mastership. The {@link MastershipHolder} acts on the decision.
  *
- * <p>Every method is called on the loop; answers go through {@link MastershipHolder#entitled},
- * {@link MastershipHolder#notEntitled} and {@link MastershipHolder#handOver}, on it too.
+ * <p>Called on the loop. A candidacy has no reference to the holder. It returns a {@link Decision}, and requests a new evaluation
+ * through a callback that only queues a task on the loop.
  */
 interface Candidacy {
 
-    /** Stands for election with the current session, if it may; if it stands already, anew, behind all others. */
+    /** The result of {@link #evaluate}. */
+    sealed interface Decision {
+        Decision WAIT = new Wait();
+    }
+
+    /** This node may become master as soon as no other node is master. */
+    record Lead(Entitlement entitlement) implements Decision {}
+
+    /** This node may not become master, but keeps a mastership that it already holds. */
+    record Wait() implements Decision {}
+
+    /** This node may not become master, and hands over a mastership that it already holds. */
+    record HandOver(String cause) implements Decision {}
+
+    /**
+     * Creates the candidacy for a strategy.
+     *
+     * @param changed called on the loop when {@link #evaluate} may have a different result
+     */
+    static Candidacy create(
+            StoreElection.Strategy strategy, Store store, ClusterState state, LeaseKeeper lease, Runnable changed) {
+        Runnable queued = () -> store.loop().execute(changed);
+        return switch (strategy) {
+            case OLDEST -> new OldestCandidacy(store, state, queued);
+            case LOWEST_NODE_ID -> new LowestNodeIdCandidacy(store, state, lease, queued);
+            case ASSIGNED -> new AssignedCandidacy(store, state);
+        };
+    }
+
+    /** Enters the election with the current session, if this node may lead. A node that is already a candidate loses its position. */
     void stand();
 
     boolean isStanding();
 
-    /**
-     * Whether it may soon lead, for all that is known. Only a few of many do, and who does not need not prove all the time that its
-     * session lives: should it win all the same, it begins when it has proved that.
-     */
-    boolean mayLeadSoon();
-
-    /** What must hold as long as it stands, empty when there is nothing yet. */
-    List<Write> guards();
-
-    /** Does not stand any more. */
+    /** Leaves the election. */
     void withdraw();
 
-    /** Regularly while connected, to see whether it takes part at all. */
+    /** Decides on the current members and operator commands. May enter or leave the election. */
+    Decision evaluate(boolean isMaster);
+
+    /** Returns whether this node is among the next to lead. The other candidates save load by not keeping their lease valid. */
+    boolean mayLeadSoon();
+
+    /** Returns the conditions that hold while this node is a candidate; empty if it has no record. */
+    List<Write> guards();
+
+    /** Retries whatever has failed. Called on every tick while this node waits or leads. */
     void check();
 
-    /** The cluster or the operators' orders have changed, or may have. */
-    void reconsider();
+    /** Prefers any other node that can lead, until it is called with null. */
+    default void standAside(@Nullable String reason) {}
 
-    /** As long as it is not null, another node that can lead shall. */
-    void standAside(@Nullable String why);
+    /** Records that other nodes have deposed this node. {@link #stand} follows. */
+    default void onDeposed() {}
 
-    /** This node was deposed by others although it lives; {@link #stand} follows. */
-    void deposed();
-
-    /** This node gave the mastership back because it could not fill it. */
-    void gaveBack();
+    /** Records that this node released the mastership because it could not start its duties. */
+    default void onPromotionFailed() {}
 }

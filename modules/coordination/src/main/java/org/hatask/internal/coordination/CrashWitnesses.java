@@ -36,7 +36,7 @@ public final class CrashWitnesses {
     private final Loop loop;
     private final ClusterState state;
     private final Consumer<String> dead;
-    private final Store.Copy copy;
+    private final RecordCache cache;
 
     /** The records of this node, by the incarnation that they are about. */
     private final Map<String, OwnRecord> records = new HashMap<>();
@@ -50,8 +50,6 @@ public final class CrashWitnesses {
     /** The incarnations whose death is reported or being confirmed. */
     private final Set<String> reported = new HashSet<>();
 
-    private boolean started;
-
     /**
      * Starts to read the records when this node has joined.
      *
@@ -62,7 +60,7 @@ public final class CrashWitnesses {
         this.loop = store.loop();
         this.state = state;
         this.dead = dead;
-        this.copy = store.copy(store.paths().refused(), true, this::evaluate, this::evaluate);
+        this.cache = new RecordCache(store, store.paths().refused(), true, this::evaluate);
         state.addObserver(() -> loop.execute(this::viewChanged));
         store.followSession(session -> records.values().forEach(OwnRecord::check), () -> {});
     }
@@ -85,7 +83,7 @@ public final class CrashWitnesses {
     }
 
     private OwnRecord record(String incarnation) {
-        return records.computeIfAbsent(incarnation, any -> new OwnRecord(store, path(any, self()), found -> true));
+        return records.computeIfAbsent(incarnation, any -> new OwnRecord(store, path(any, self())));
     }
 
     private String path(String member, String witness) {
@@ -101,9 +99,8 @@ public final class CrashWitnesses {
     }
 
     private void viewChanged() {
-        if (!started && state.view().isJoined()) {
-            started = true;
-            copy.start();
+        if (state.view().isJoined()) {
+            cache.start();
         }
         if (!records.isEmpty()) {
             evaluate();
@@ -157,22 +154,18 @@ public final class CrashWitnesses {
     /** Reports the death unless the store has an answer that the local copy lacks. */
     private void confirm(StoreSession session, String member) {
         List<String> known = answeredWitnesses(member);
-        session.read(List.of(path(member, member)))
-                .thenAcceptAsync(
-                        read -> {
-                            if (!read.isDone() || !known.equals(parseAnswer(read.entry(0)))) {
-                                reported.remove(member);
-                                loop.schedule(ANSWER_TIME, this::evaluate);
-                            } else if (reported.contains(member)) {
-                                dead.accept(member);
-                            }
-                        },
-                        loop)
-                .whenComplete(loop::reportFailure);
+        loop.onResult(session.read(List.of(path(member, member))), read -> {
+            if (!read.isDone() || !known.equals(parseAnswer(read.entry(0)))) {
+                reported.remove(member);
+                loop.schedule(ANSWER_TIME, this::evaluate);
+            } else if (reported.contains(member)) {
+                dead.accept(member);
+            }
+        });
     }
 
     private List<String> answeredWitnesses(String member) {
-        return parseAnswer(copy.get(path(member, member)).orElse(null));
+        return parseAnswer(cache.get(path(member, member)).orElse(null));
     }
 
     private static List<String> parseAnswer(@Nullable Entry answer) {
@@ -184,7 +177,7 @@ public final class CrashWitnesses {
     /** Returns the witnesses of each incarnation. Only members count as witnesses. */
     private Map<String, Set<String>> readWitnesses(Set<String> members) {
         Map<String, Set<String>> witnesses = new HashMap<>();
-        for (Entry entry : copy.all()) {
+        for (Entry entry : cache.all()) {
             String[] names =
                     entry.path().substring(entry.path().lastIndexOf('/') + 1).split(SEPARATOR);
             if (names.length == 2 && !names[0].equals(names[1]) && members.contains(names[1])) {

@@ -162,7 +162,7 @@ final class Deposition {
                 .filter(known -> known.path().equals(path))
                 .findFirst()
                 .orElseGet(() -> {
-                    OwnRecord fresh = new OwnRecord(store, path, found -> true);
+                    OwnRecord fresh = new OwnRecord(store, path);
                     witnesses.add(fresh);
                     return fresh;
                 });
@@ -250,28 +250,19 @@ final class Deposition {
     }
 
     private void depose(StoreSession session, Master master, List<Write> writes) {
-        session.write(writes)
-                .thenAcceptAsync(
-                        answer -> {
-                            if (answer.isDone()) {
-                                log.info(
-                                        "[{}] deposed {}, master of epoch {}: its process is gone",
-                                        store.cluster(),
-                                        master.nodeId(),
-                                        master.epoch());
-                            } else if (answer.result() == Answer.Result.MISSING
-                                    && answer.failed() >= ESSENTIAL_WRITES) {
-                                writes.remove(answer.failed());
-                                depose(session, master, writes);
-                            } else {
-                                log.debug(
-                                        "[{}] {} was deposed by another: {}",
-                                        store.cluster(),
-                                        master.nodeId(),
-                                        answer.detail());
-                            }
-                        },
-                        loop)
-                .whenComplete(loop::reportFailure);
+        loop.onResult(session.write(writes), answer -> {
+            if (answer.isDone()) {
+                log.info(
+                        "[{}] deposed {}, master of epoch {}: its process is gone",
+                        store.cluster(),
+                        master.nodeId(),
+                        master.epoch());
+            } else if (answer.result() == Answer.Result.MISSING && answer.failed() >= ESSENTIAL_WRITES) {
+                writes.remove(answer.failed());
+                depose(session, master, writes);
+            } else {
+                log.debug("[{}] {} was deposed by another: {}", store.cluster(), master.nodeId(), answer.detail());
+            }
+        });
     }
 }

@@ -15,8 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A candidacy by a strategy, above which stand the orders of operators. Whoever is barred does not stand; whoever defers to
- * an appointed node stands on, for the time after.
+ * The base of the strategies that elect a master. Operator commands take precedence over the strategy: a barred node leaves the election,
+ * and a node that defers to an appointed node stays a candidate for later.
  */
 abstract class ElectedCandidacy implements Candidacy {
 
@@ -24,24 +24,21 @@ abstract class ElectedCandidacy implements Candidacy {
     private static final int PATIENCE_IN_SESSIONS = 2;
 
     final Store store;
-    final MastershipHolder holder;
     final ClusterState state;
+    private final SingleFlight cancelWrite;
     private @Nullable String standingAside;
 
-    /** Whether the answer to a {@link #returnAppointment} is still to come. */
-    private boolean returning;
-
-    /** The newest order of who is to be master, and since when this node knows it. */
+    /** The newest appointment, and when this node first saw it. */
     private Orders.@Nullable Appointment appointment;
 
     private Instant appointedSince;
 
-    /** Whether nobody was master for too long under it: were that forgotten, whoever then leads would hand over in vain again. */
-    private boolean inVain;
+    /** Whether the appointment has left the cluster without a master for too long. Stays set, so that no master hands over for it again. */
+    private boolean appointmentExpired;
 
-    ElectedCandidacy(Store store, MastershipHolder holder, ClusterState state) {
+    ElectedCandidacy(Store store, ClusterState state) {
         this.store = store;
-        this.holder = holder;
+        this.cancelWrite = new SingleFlight(store.loop());
         this.state = state;
         this.appointedSince = store.loop().now();
     }
@@ -52,15 +49,15 @@ abstract class ElectedCandidacy implements Candidacy {
         if (!Objects.equals(appointment, view.orders().appointment())) {
             appointment = view.orders().appointment();
             appointedSince = now;
-            inVain = false;
+            appointmentExpired = false;
         }
         Instant masterless = view.masterlessSince();
         if (masterless != null) {
             Instant waiting = masterless.isAfter(appointedSince) ? masterless : appointedSince;
             Duration patience = store.sessionTimeout().multipliedBy(PATIENCE_IN_SESSIONS);
-            inVain |= waiting.plus(patience).isBefore(now);
+            appointmentExpired |= waiting.plus(patience).isBefore(now);
         }
-        return Standing.of(view, standingAside, inVain);
+        return Standing.of(view, standingAside, appointmentExpired);
     }
 
     @Override
@@ -77,84 +74,69 @@ abstract class ElectedCandidacy implements Candidacy {
         return standing().meaning() == Standing.Meaning.APPOINTED || isInFront();
     }
 
-    /** Whether few others or none would lead before it, for all that is known. */
+    /** Returns whether fewer than {@link CandidateQueue#FRONT} known candidates would lead before this node. */
     abstract boolean isInFront();
 
-    /** Stands, behind all others. */
+    /** Enters the election behind all other candidates. */
     abstract void enter();
 
     @Override
-    public final void reconsider() {
+    public final Decision evaluate(boolean isMaster) {
         Standing standing = standing();
-        switch (standing.meaning()) {
-            case APPOINTED -> {
+        return switch (standing.meaning()) {
+            case APPOINTED, ELECTABLE -> {
                 enterIfMissing();
-                decide(true);
-            }
-            case ELECTABLE -> {
-                enterIfMissing();
-                decide(false);
+                yield decide(standing.meaning() == Standing.Meaning.APPOINTED);
             }
             case DEFERS -> {
                 enterIfMissing();
-                holder.notEntitled();
-                holder.handOver(standing.because());
+                yield new HandOver(standing.because());
             }
             case STANDS_ASIDE -> {
-                returnAppointment(standing.because());
-                leaveItToOthers(standing.because());
+                cancelOwnAppointment(standing.because());
+                yield stepDown(isMaster, standing.because());
             }
-            case BARRED -> leaveItToOthers(standing.because());
-            case NO_MEMBER -> {
-                if (isStanding()) {
-                    decide(false);
-                }
-            }
-        }
+            case BARRED -> stepDown(isMaster, standing.because());
+            case NO_MEMBER -> isStanding() ? decide(false) : Decision.WAIT;
+        };
     }
 
-    private void leaveItToOthers(String because) {
-        holder.notEntitled();
-        if (holder.term() != null) {
-            holder.handOver(because);
-        } else if (isStanding()) {
+    /** A master keeps its candidate record until the hand-over has finished. */
+    private Decision stepDown(boolean isMaster, String cause) {
+        if (!isMaster && isStanding()) {
             withdraw();
         }
+        return new HandOver(cause);
     }
 
-    /** The others would wait for an appointed node that does not want to lead: without an appointment the strategy decides. */
-    private void returnAppointment(String because) {
+    /** Lets the strategy decide again. Otherwise the other nodes would wait for an appointed node that stands aside. */
+    private void cancelOwnAppointment(String cause) {
         Node self = state.view().self();
         Orders orders = state.view().orders();
         Orders.Appointment own = orders.appointment();
-        StoreSession current = store.session();
-        if (returning || current == null || own == null || !own.appoints(self)) {
+        StoreSession session = store.session();
+        if (session == null || own == null || !own.appoints(self)) {
             return;
         }
-        returning = true;
         Orders next = orders.withAppointment(null);
-        String message = "Node " + self.id() + " does not lead while another node can: " + because;
+        String message = "Node " + self.id() + " does not lead while another node can: " + cause;
         for (OperatorAction action : orders.actions()) {
             if (action.id().equals(own.actionId()) && action.result() == Result.UNDER_WAY) {
                 next = next.with(
                         action.ended(Result.FAILED, message, store.loop().now()));
             }
         }
-        current.write(List.of(OrdersWatch.write(store.paths().assigned(), next)))
-                .thenAcceptAsync(
-                        answer -> {
-                            returning = false;
-                            if (answer.isDone()) {
-                                log.info(
-                                        "[{}] the promotion of {} by {} is over: {}",
-                                        store.cluster(),
-                                        self.id(),
-                                        own.by(),
-                                        because);
-                            }
-                        },
-                        store.loop())
-                .whenComplete(store.loop()::reportFailure);
+        Write write = OrdersWatch.write(store.paths().assigned(), next);
+        cancelWrite.run(() -> session.write(List.of(write)), answer -> {
+            if (answer.isDone()) {
+                log.info(
+                        "[{}] The promotion of node {} by {} is cancelled: {}",
+                        store.cluster(),
+                        self.id(),
+                        own.by(),
+                        cause);
+            }
+        });
     }
 
     private void enterIfMissing() {
@@ -164,19 +146,14 @@ abstract class ElectedCandidacy implements Candidacy {
     }
 
     /**
-     * Says whether this node is entitled, by {@link #holder}.
+     * Applies the strategy.
      *
-     * @param appointed whether an operator wants it, whatever the strategy says
+     * @param appointed whether an operator has appointed this node, which overrides its position among the candidates
      */
-    abstract void decide(boolean appointed);
+    abstract Decision decide(boolean appointed);
 
     @Override
-    public final void standAside(@Nullable String why) {
-        standingAside = why;
-        holder.reconsider();
+    public final void standAside(@Nullable String reason) {
+        standingAside = reason;
     }
-
-    /** Elected masters have nothing to fill but their tasks. */
-    @Override
-    public void gaveBack() {}
 }

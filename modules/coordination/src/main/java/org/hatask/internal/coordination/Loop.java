@@ -2,7 +2,10 @@ package org.hatask.internal.coordination;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import org.hatask.internal.supervision.GuardedScheduler;
 import org.hatask.internal.supervision.Supervised;
 import org.jspecify.annotations.Nullable;
@@ -27,6 +30,16 @@ public interface Loop extends Executor, Supervised {
 
     /** The wall clock. Never compared with that of another node. */
     Instant now();
+
+    /** Runs the callback on this loop if the future completes normally. Reports an exception of either. */
+    default <T extends @Nullable Object> void onResult(CompletableFuture<T> future, Consumer<T> callback) {
+        future.thenAcceptAsync(callback, this).whenComplete(this::reportFailure);
+    }
+
+    /** Runs the callback on this loop however the future completes. Reports an exception of either. */
+    default <T> void onCompletion(CompletableFuture<T> future, BiConsumer<@Nullable T, @Nullable Throwable> callback) {
+        future.whenCompleteAsync(callback, this).whenComplete(this::reportFailure);
+    }
 
     /**
      * Ends a chain of futures: {@code chain.whenComplete(loop::reportFailure)}. A future only stores the exception of its callback, so without this

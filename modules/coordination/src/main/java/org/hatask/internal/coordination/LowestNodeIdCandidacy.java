@@ -11,9 +11,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Entitled is the candidate with the smallest node id, or whom an operator has appointed. A candidate is a record of the node's
- * session, made when the node could act as master at once: so a returning node with a small id is waited for only when it is worth
- * it, and the master before it hands over in order.
+ * Elects the candidate with the lowest node id, unless an operator has appointed a node. A node creates its candidate record only when
+ * it could act as master at once, so the previous master never hands over to a returning node that is not ready.
  */
 final class LowestNodeIdCandidacy extends ElectedCandidacy implements OwnRecord.Watcher {
 
@@ -22,29 +21,30 @@ final class LowestNodeIdCandidacy extends ElectedCandidacy implements OwnRecord.
     private static final int YIELDS_FOR_SESSIONS = 2;
     private static final byte[] NOTHING = {};
 
-    /** Between id and incarnation; a node id has none. */
+    /** Separates the id from the incarnation. Node ids never contain it. */
     private static final char SEPARATOR = '~';
 
-    /**
-     * Whom the others cannot reach is deposed as often as its id makes it master, several times a second: who has been leaves it
-     * to another candidate for a while.
-     */
+    /** Backs off after being deposed. Otherwise an unreachable node with the lowest id is re-elected in a loop. */
     private final DepositionBackoff backoff;
 
+    private final LeaseKeeper lease;
+    private final Runnable changed;
     private final String id;
     private final OwnRecord record;
 
-    /** One for all reads: the store tells each only once. */
+    /** Shared by all reads, so that the store sends one notification per change. */
     private final Runnable namesChanged;
 
     private boolean standing;
     private @Nullable Set<String> names;
 
-    /** Whether what is known may be old and nobody will tell: a read got lost, or could wait. */
+    /** Whether the names may be stale with no notification pending, because a read failed or was postponed. */
     private boolean unread;
 
-    LowestNodeIdCandidacy(Store store, MastershipHolder holder, ClusterState state) {
-        super(store, holder, state);
+    LowestNodeIdCandidacy(Store store, ClusterState state, LeaseKeeper lease, Runnable changed) {
+        super(store, state);
+        this.lease = lease;
+        this.changed = changed;
         this.backoff = new DepositionBackoff(store.sessionTimeout().multipliedBy(YIELDS_FOR_SESSIONS));
         this.id = state.view().self().id();
         this.record = new OwnRecord(
@@ -60,7 +60,7 @@ final class LowestNodeIdCandidacy extends ElectedCandidacy implements OwnRecord.
         readNames();
     }
 
-    /** Were all of many to read all names at each change, what the store sends would grow with the square of the nodes. */
+    /** Postpones the read on most nodes. If every node read every change, the load would grow with the square of the cluster size. */
     private void namesChanged() {
         if (isOfInterest()) {
             readNames();
@@ -80,38 +80,32 @@ final class LowestNodeIdCandidacy extends ElectedCandidacy implements OwnRecord.
             return;
         }
         unread = false;
-        current.names(store.paths().election(), namesChanged)
-                .thenAcceptAsync(
-                        found -> {
-                            if (found == null) {
-                                unread = true;
-                            } else if (standing) {
-                                names = Set.copyOf(found);
-                                holder.reconsider();
-                            }
-                        },
-                        store.loop())
-                .whenComplete(store.loop()::reportFailure);
+        store.loop().onResult(current.names(store.paths().election(), namesChanged), found -> {
+            if (found == null) {
+                unread = true;
+            } else if (standing) {
+                names = Set.copyOf(found);
+                changed.run();
+            }
+        });
     }
 
     @Override
-    void decide(boolean appointed) {
+    Decision decide(boolean appointed) {
         String smallest = smallest();
         if (!record.isThere() || smallest == null) {
-            holder.notEntitled();
-        } else if (appointed || smallest.equals(id)) {
-            holder.entitled(Entitlement.ofCandidate(record.path()));
-        } else {
-            holder.notEntitled();
-            holder.handOver(smallest + " has a smaller id");
+            return Decision.WAIT;
         }
+        return appointed || smallest.equals(id)
+                ? new Lead(Entitlement.ofCandidate(record.path()))
+                : new HandOver(smallest + " has a smaller id");
     }
 
     private @Nullable String smallest() {
         return candidates().map(Node::id).min(NodeIdOrder.INSTANCE).orElse(null);
     }
 
-    /** Those that are members: a name alone is nobody, and to wait for it would be for ever. */
+    /** Returns the candidates that are members. A record without a member must not block the election. */
     private Stream<Node> candidates() {
         Set<String> known = names;
         return known == null
@@ -143,31 +137,30 @@ final class LowestNodeIdCandidacy extends ElectedCandidacy implements OwnRecord.
         return record.isThere() ? List.of(Write.exists(record.path())) : List.of();
     }
 
-    /** A record that stayed would be waited for by all with a larger id. */
+    /** Deletes the record, because all nodes with a higher id would wait for this node. */
     @Override
     public void withdraw() {
         standing = false;
         names = null;
-        holder.notEntitled();
         record.want(null);
     }
 
     @Override
-    public void deposed() {
+    public void onDeposed() {
         backoff.deposed(store.loop().nanoTime());
     }
 
-    private boolean leavesItToOthers() {
+    private boolean shouldYield() {
         Orders.Appointment appointment = state.view().orders().appointment();
         boolean wanted =
                 appointment != null && appointment.appoints(state.view().self());
         boolean yields = !backoff.isOver(store.loop().nanoTime()) && (names == null || smallest() != null);
-        // Asked before it stands, so the smallest is another. An operator who wants this one knows why. Who has just
-        // started may die at once.
-        return !wanted && (yields || holder.isNew() && state.view().master() != null);
+        // This node has no record yet, so the lowest id belongs to another node. An appointment overrides the backoff.
+        // A node that has just started may still fail.
+        return !wanted && (yields || lease.isNewNode() && state.view().master() != null);
     }
 
-    /** Stands as soon as it could lead at once. */
+    /** Creates the record as soon as this node could lead at once. */
     @Override
     public void check() {
         if (unread && standing && isOfInterest()) {
@@ -175,20 +168,15 @@ final class LowestNodeIdCandidacy extends ElectedCandidacy implements OwnRecord.
         }
         if (!standing) {
             record.check();
-        } else if (!record.isThere() && holder.isWarm() && !leavesItToOthers()) {
+        } else if (!record.isThere() && lease.isWarm() && !shouldYield()) {
             record.want(NOTHING);
         }
     }
 
     @Override
-    public boolean mayReplace(Entry found) {
-        return true; // It bears the name of this process.
-    }
-
-    @Override
     public void asWanted() {
         store.problems().clear(PROBLEM);
-        holder.reconsider();
+        changed.run();
     }
 
     @Override

@@ -25,11 +25,6 @@ final class MasterRecords {
         this.paths = paths;
     }
 
-    /** Index of the first write of {@link #taking} that is no guard of the entitlement. */
-    static int guards(Entitlement why) {
-        return why.guards().size();
-    }
-
     /**
      * All that makes a master, under the guards of its entitlement.
      *

@@ -5,7 +5,6 @@ import java.util.Optional;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.Master;
 import org.hatask.internal.cluster.MasterChange;
-import org.hatask.internal.coordination.Store.Copy;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,39 +19,27 @@ final class MasterWatch {
     private final ClusterState state;
     private final MastershipHolder holder;
     private final Takeover takeover;
-    private final Copy copy;
-    private boolean started;
-    private boolean filled;
+    private final LeaseKeeper lease;
+    private final RecordCache cache;
     private volatile List<MasterChange> history = List.of();
 
-    MasterWatch(Store store, ClusterState state, MastershipHolder holder, Takeover takeover) {
+    MasterWatch(Store store, ClusterState state, MastershipHolder holder, LeaseKeeper lease, Takeover takeover) {
         this.store = store;
         this.loop = store.loop();
         this.paths = store.paths();
         this.state = state;
         this.holder = holder;
         this.takeover = takeover;
-        this.copy = store.copy(
-                paths.master(),
-                false,
-                () -> {
-                    filled = true;
-                    look();
-                },
-                this::look);
+        this.lease = lease;
+        this.cache = new RecordCache(store, paths.master(), false, this::refresh);
     }
 
     void start() {
-        if (!started) {
-            started = true;
-            copy.start();
-        }
+        cache.start();
     }
 
     void close() {
-        if (started) {
-            copy.close();
-        }
+        cache.close();
     }
 
     /** The last changes of master, oldest first. For any thread. */
@@ -61,20 +48,20 @@ final class MasterWatch {
     }
 
     /** The record of the master is another one, or may be. */
-    void look() {
-        StoreSession session = holder.connected();
-        if (session == null || !filled) {
+    void refresh() {
+        StoreSession session = lease.connected();
+        if (session == null || !cache.isLoaded()) {
             return;
         }
-        Entry seen = copy.get(paths.master()).orElse(null);
+        Entry seen = cache.get(paths.master()).orElse(null);
         Term term = holder.term();
         if (term != null) {
-            lookAtOwn(term, seen);
+            checkOwn(term, seen);
         } else if (seen == null) {
             state.setMaster(null);
-            holder.takeIfFree();
+            holder.tryAcquire();
         } else {
-            lookAtOther(session, seen);
+            checkOther(session, seen);
         }
         readHistoryIfIncomplete();
     }
@@ -83,21 +70,16 @@ final class MasterWatch {
      * A renewal sees that the record is gone, but not whose it is: one that was put in the place of ours is as new. So where the copy
      * is not ours, which may be late, the store is asked.
      */
-    private void lookAtOwn(Term term, @Nullable Entry seen) {
+    private void checkOwn(Term term, @Nullable Entry seen) {
         if (seen == null) {
             holder.renew();
         } else if (!isOf(term, seen)) {
-            term.session()
-                    .read(List.of(paths.master()))
-                    .thenAcceptAsync(
-                            read -> {
-                                Entry found = read.entry(0);
-                                if (found != null && !isOf(term, found) && term == holder.term()) {
-                                    holder.deposed("the record of the master is another's");
-                                }
-                            },
-                            loop)
-                    .whenComplete(loop::reportFailure);
+            loop.onResult(term.session().read(List.of(paths.master())), read -> {
+                Entry found = read.entry(0);
+                if (found != null && !isOf(term, found) && term == holder.term()) {
+                    holder.onDeposed("the record of the master is another's");
+                }
+            });
         }
     }
 
@@ -105,29 +87,25 @@ final class MasterWatch {
         return record.owner() == term.session().id() && MasterRecords.epochOf(record) == term.epoch();
     }
 
-    private void lookAtOther(StoreSession session, Entry seen) {
+    private void checkOther(StoreSession session, Entry seen) {
         Optional<Master> master = Records.readMaster(seen.value());
         boolean known = master.isPresent() && master.get().equals(state.view().master());
         boolean ours = MasterRecords.isOf(seen, state.view().self()) || seen.owner() == session.id();
         if (known && !ours) {
             return;
         }
-        session.read(List.of(paths.epoch(), paths.master()))
-                .thenAcceptAsync(
-                        read -> {
-                            Entry epoch = read.entry(0);
-                            Entry found = read.entry(1);
-                            // Another revision: the copy will tell of it, too.
-                            if (epoch != null
-                                    && found != null
-                                    && found.revision() == seen.revision()
-                                    && holder.term() == null
-                                    && holder.connected() == session) {
-                                judge(session, epoch, found);
-                            }
-                        },
-                        loop)
-                .whenComplete(loop::reportFailure);
+        loop.onResult(session.read(List.of(paths.epoch(), paths.master())), read -> {
+            Entry epoch = read.entry(0);
+            Entry found = read.entry(1);
+            // Another revision: the copy will tell of it, too.
+            if (epoch != null
+                    && found != null
+                    && found.revision() == seen.revision()
+                    && holder.term() == null
+                    && lease.connected() == session) {
+                judge(session, epoch, found);
+            }
+        });
     }
 
     /** Is it a master? */
@@ -136,34 +114,28 @@ final class MasterWatch {
                 Records.readMaster(found.value()).filter(record -> MasterRecords.isGenuine(epoch, found));
         long lastEpoch = state.view().lastEpoch();
         if (master.isEmpty()) {
-            report(found, "is no record of the master of epoch " + epoch.version() + " and is ignored");
+            store.problems()
+                    .report(found, "is no record of the master of epoch " + epoch.version() + " and is ignored");
             state.setMaster(null);
         } else if (master.get().epoch() < lastEpoch) {
-            report(
-                    found,
-                    "names master " + master.get().nodeId() + " of epoch "
-                            + master.get().epoch() + ", but epoch " + lastEpoch
-                            + " was already seen: it is ignored");
+            store.problems()
+                    .report(
+                            found,
+                            "names master " + master.get().nodeId() + " of epoch "
+                                    + master.get().epoch() + ", but epoch " + lastEpoch
+                                    + " was already seen: it is ignored");
             // A master who does not know the epochs that this node has seen must not stay: raising the epoch deposes
             // it.
-            takeover.raise(session, epoch.version())
-                    .thenRunAsync(holder::takeIfFree, loop)
-                    .whenComplete(loop::reportFailure);
+            loop.onResult(takeover.raise(session, epoch.version()), raised -> holder.tryAcquire());
         } else {
             state.setMaster(master.get());
             readHistoryIfIncomplete();
         }
         boolean ours = MasterRecords.isOf(found, state.view().self()) || found.owner() == session.id();
-        if (ours && holder.isLeftover(found)) {
+        if (ours && holder.isLeftover(found, session)) {
             // The answer to its removal, or to its creation, got lost. Nobody can begin while it stands.
-            session.write(takeover.removal(epoch, found))
-                    .thenRunAsync(this::look, loop)
-                    .whenComplete(loop::reportFailure);
+            loop.onResult(session.write(takeover.removal(epoch, found)), removed -> refresh());
         }
-    }
-
-    private void report(Entry found, String problem) {
-        store.problems().oddRecords().report(paths.master(), found.revision(), problem);
     }
 
     /** It is long, and all read it. The gap of a change is written a moment after the change; the first has none. */
@@ -173,18 +145,14 @@ final class MasterWatch {
         boolean complete = newest != null
                 && newest.epoch() == state.view().lastEpoch()
                 && (newest.gap() != null || known.size() == 1);
-        StoreSession session = holder.connected();
+        StoreSession session = lease.connected();
         if (!complete && session != null) {
-            session.read(List.of(paths.history()))
-                    .thenAcceptAsync(
-                            read -> {
-                                Entry found = read.entry(0);
-                                if (found != null) {
-                                    history = List.copyOf(Records.readHistory(found.value()));
-                                }
-                            },
-                            loop)
-                    .whenComplete(loop::reportFailure);
+            loop.onResult(session.read(List.of(paths.history())), read -> {
+                Entry found = read.entry(0);
+                if (found != null) {
+                    history = List.copyOf(Records.readHistory(found.value()));
+                }
+            });
         }
     }
 }

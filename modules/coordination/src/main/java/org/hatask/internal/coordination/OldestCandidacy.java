@@ -4,14 +4,14 @@ import java.util.List;
 import org.hatask.internal.cluster.ClusterState;
 import org.jspecify.annotations.Nullable;
 
-/** Entitled is the candidate that has waited longest in the store's queue, or whom an operator has appointed. */
+/** Elects the candidate that has waited longest in the store's queue, unless an operator has appointed a node. */
 final class OldestCandidacy extends ElectedCandidacy {
 
     private final CandidateQueue queue;
 
-    OldestCandidacy(Store store, MastershipHolder holder, ClusterState state) {
-        super(store, holder, state);
-        this.queue = store.queue(state, holder::reconsider);
+    OldestCandidacy(Store store, ClusterState state, Runnable changed) {
+        super(store, state);
+        this.queue = store.queue(state, changed);
     }
 
     @Override
@@ -20,13 +20,9 @@ final class OldestCandidacy extends ElectedCandidacy {
     }
 
     @Override
-    void decide(boolean appointed) {
+    Decision decide(boolean appointed) {
         String path = queue.path();
-        if (path != null && (appointed || queue.isFirst())) {
-            holder.entitled(Entitlement.ofCandidate(path));
-        } else {
-            holder.notEntitled();
-        }
+        return path != null && (appointed || queue.isFirst()) ? new Lead(Entitlement.ofCandidate(path)) : Decision.WAIT;
     }
 
     @Override
@@ -47,7 +43,6 @@ final class OldestCandidacy extends ElectedCandidacy {
 
     @Override
     public void withdraw() {
-        holder.notEntitled();
         queue.leave();
     }
 
@@ -55,8 +50,4 @@ final class OldestCandidacy extends ElectedCandidacy {
     public void check() {
         queue.check();
     }
-
-    /** Its next place is behind all others anyway. */
-    @Override
-    public void deposed() {}
 }

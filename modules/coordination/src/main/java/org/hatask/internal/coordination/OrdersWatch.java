@@ -3,7 +3,6 @@ package org.hatask.internal.coordination;
 import java.util.List;
 import java.util.Optional;
 import org.hatask.internal.cluster.Orders;
-import org.hatask.internal.coordination.Store.Copy;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -19,10 +18,8 @@ final class OrdersWatch {
     private final Store store;
     private final String path;
     private final Runnable changed;
-    private final Copy copy;
+    private final RecordCache cache;
     private Orders known = Orders.NONE;
-    private boolean filled;
-    private boolean started;
 
     /**
      * @param changed told on the loop when there is something new
@@ -31,14 +28,7 @@ final class OrdersWatch {
         this.store = store;
         this.path = store.paths().assigned();
         this.changed = changed;
-        this.copy = store.copy(
-                path,
-                false,
-                () -> {
-                    filled = true;
-                    refresh();
-                },
-                this::refresh);
+        this.cache = new RecordCache(store, path, false, this::refresh);
     }
 
     /** Writes the orders, provided that what stands there still has their version. */
@@ -52,32 +42,30 @@ final class OrdersWatch {
     }
 
     void start() {
-        started = true;
-        copy.start();
+        cache.start();
     }
 
     /** Whether they are known at all. */
     boolean isFilled() {
-        return filled;
+        return cache.isLoaded();
     }
 
     Orders orders() {
         return known;
     }
 
-    private void read() {
-        Optional<Entry> data = copy.get(path);
-        if (data.isEmpty() || !filled) {
+    /** Reads the cached record. Also called periodically, because an attempt to restore the record may have failed. */
+    void read() {
+        Optional<Entry> data = cache.get(path);
+        if (data.isEmpty() || !cache.isLoaded()) {
             return; // Gone with a wiped ensemble: whoever creates it anew is told of below.
         }
         int version = data.get().version();
         Optional<Orders> read = Records.readOrders(data.get().value()).map(orders -> orders.withVersion(version));
         if (read.isEmpty()) {
             store.problems()
-                    .oddRecords()
                     .report(
-                            path,
-                            data.get().revision(),
+                            data.get(),
                             "cannot be read; what operators ordered before stays in force. The next order replaces it");
             known = known.withVersion(version);
         } else if (data.get().value().length == 0 && !known.saysNothing()) {
@@ -95,14 +83,7 @@ final class OrdersWatch {
         }
     }
 
-    /** Every now and then: an attempt to restore may have got lost. */
-    void check() {
-        read();
-    }
-
     void close() {
-        if (started) {
-            copy.close();
-        }
+        cache.close();
     }
 }

@@ -34,14 +34,20 @@ final class OwnRecord {
     /** What its owner decides and wants to know; called on the loop. */
     interface Watcher {
 
-        /** Whether a record that another session has left there may be replaced. */
-        boolean mayReplace(Entry found);
+        /** Returns whether a record of another session may be replaced. The default suits a path that names this process. */
+        default boolean mayReplace(Entry found) {
+            return true;
+        }
 
         /** It is there, or is not, as wanted. */
         default void asWanted() {}
 
         /** The store does not allow it. It is tried again at the next {@link #check()}. */
         default void refused(Answer answer) {}
+    }
+
+    OwnRecord(Store store, String path) {
+        this(store, path, new Watcher() {});
     }
 
     OwnRecord(Store store, String path, Watcher watcher) {
@@ -96,9 +102,7 @@ final class OwnRecord {
 
     private void look(StoreSession current) {
         asking = true;
-        current.read(List.of(path))
-                .thenAcceptAsync(read -> looked(current, read), store.loop())
-                .whenComplete(store.loop()::reportFailure);
+        store.loop().onResult(current.read(List.of(path)), read -> looked(current, read));
     }
 
     private void looked(StoreSession current, Answer read) {
@@ -145,9 +149,7 @@ final class OwnRecord {
         asking = true;
         known = Known.UNKNOWN;
         Write last = writes[writes.length - 1];
-        current.write(List.of(writes))
-                .thenAcceptAsync(answer -> written(current, last, answer), store.loop())
-                .whenComplete(store.loop()::reportFailure);
+        store.loop().onResult(current.write(List.of(writes)), answer -> written(current, last, answer));
     }
 
     private void written(StoreSession current, Write last, Answer answer) {
@@ -167,17 +169,13 @@ final class OwnRecord {
 
     /** The parents are gone, as somebody has emptied the store; or the record that was to be replaced. */
     private void restore(StoreSession current) {
-        current.createMissing(store.paths().persistent())
-                .thenAcceptAsync(
-                        answer -> {
-                            if (answer.isDone()) {
-                                look(current);
-                            } else {
-                                unanswered(answer);
-                            }
-                        },
-                        store.loop())
-                .whenComplete(store.loop()::reportFailure);
+        store.loop().onResult(current.createMissing(store.paths().persistent()), answer -> {
+            if (answer.isDone()) {
+                look(current);
+            } else {
+                unanswered(answer);
+            }
+        });
     }
 
     private void settled(Known now) {

@@ -43,6 +43,11 @@ public final class Problems {
                         .collect(Collectors.joining("; "));
     }
 
+    /** Logs a record that no node of this cluster has written; see {@link OddRecords#report}. */
+    public void report(Entry record, String problem) {
+        oddRecords.report(record.path(), record.revision(), problem);
+    }
+
     /** Where to tell of records that nobody of ours has written. */
     public OddRecords oddRecords() {
         return oddRecords;

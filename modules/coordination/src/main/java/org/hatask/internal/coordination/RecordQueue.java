@@ -5,7 +5,6 @@ import java.util.Comparator;
 import java.util.List;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.Node;
-import org.hatask.internal.coordination.Store.Copy;
 import org.jspecify.annotations.Nullable;
 
 /** A queue of records that end with the sessions of those who stand in it, in the order in which they were made. */
@@ -15,12 +14,11 @@ public final class RecordQueue implements CandidateQueue {
     private static final char SEPARATOR = '~';
 
     private final Store store;
-    private final Copy copy;
+    private final RecordCache cache;
     private final String prefix;
     private final Runnable changed;
     private final List<OwnRecord> former = new ArrayList<>();
     private @Nullable OwnRecord place;
-    private boolean started;
     private int entered;
 
     public RecordQueue(Store store, ClusterState state, Runnable changed) {
@@ -28,22 +26,14 @@ public final class RecordQueue implements CandidateQueue {
         this.changed = changed;
         Node self = state.view().self();
         this.prefix = store.paths().election() + "/" + self.id() + SEPARATOR + self.incarnation() + SEPARATOR;
-        this.copy = store.copy(store.paths().election(), true, changed, changed);
+        this.cache = new RecordCache(store, store.paths().election(), true, changed);
     }
 
     @Override
     public void enter() {
         leave();
-        if (!started) {
-            started = true;
-            copy.start();
-        }
+        cache.start();
         OwnRecord fresh = new OwnRecord(store, prefix + ++entered, new OwnRecord.Watcher() {
-            @Override
-            public boolean mayReplace(Entry found) {
-                return true; // It bears the name of this process.
-            }
-
             @Override
             public void asWanted() {
                 changed.run();
@@ -77,7 +67,7 @@ public final class RecordQueue implements CandidateQueue {
     /** How many stand before this node; negative while that is not known. */
     private int before() {
         String own = path();
-        List<String> all = copy.all().stream()
+        List<String> all = cache.all().stream()
                 .filter(entry -> entry.owner() != 0)
                 .sorted(Comparator.comparingLong(Entry::revision))
                 .map(Entry::path)

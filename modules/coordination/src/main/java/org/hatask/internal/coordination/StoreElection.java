@@ -31,7 +31,6 @@ public final class StoreElection implements MasterElection {
     private final Loop loop;
     private final ClusterState state;
     private final MastershipHolder holder;
-    private final Candidacy candidacy;
     private final Deposition deposition;
 
     /** How the master is chosen. */
@@ -50,18 +49,13 @@ public final class StoreElection implements MasterElection {
     public StoreElection(Strategy strategy, Store store, ClusterState state, MastershipListener listener) {
         this.loop = store.loop();
         this.state = state;
-        this.holder = new MastershipHolder(store, state, listener);
-        this.candidacy = switch (strategy) {
-            case OLDEST -> new OldestCandidacy(store, holder, state);
-            case LOWEST_NODE_ID -> new LowestNodeIdCandidacy(store, holder, state);
-            case ASSIGNED -> new AssignedCandidacy(store, holder, state);
-        };
+        this.holder = new MastershipHolder(strategy, store, state, listener);
         this.deposition = new Deposition(store, state);
     }
 
     @Override
     public void start() {
-        loop.execute(() -> holder.start(candidacy));
+        loop.execute(holder::start);
         loop.schedule(SETTLED, deposition::rehearse);
     }
 
@@ -92,7 +86,7 @@ public final class StoreElection implements MasterElection {
 
     @Override
     public void standAside(@Nullable String why) {
-        loop.execute(() -> candidacy.standAside(why));
+        loop.execute(() -> holder.standAside(why));
     }
 
     @Override

@@ -11,7 +11,6 @@ import java.util.concurrent.TimeUnit;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.Membership;
 import org.hatask.internal.cluster.Node;
-import org.hatask.internal.coordination.Store.Copy;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -36,7 +35,7 @@ public final class StoreMembership implements Membership, OwnRecord.Watcher {
     private final Loop loop;
     private final Paths paths;
     private final ClusterState state;
-    private final Copy copy;
+    private final RecordCache cache;
     private final OrdersWatch orders;
     private final OwnRecord record;
 
@@ -45,8 +44,6 @@ public final class StoreMembership implements Membership, OwnRecord.Watcher {
 
     // All below belongs to the loop.
     private boolean started;
-    private boolean watching;
-    private boolean filled;
     private boolean closed;
     private boolean recomputeQueued;
 
@@ -71,14 +68,7 @@ public final class StoreMembership implements Membership, OwnRecord.Watcher {
             throw new IllegalArgumentException(
                     "ha.node.id is '" + id + "': it must be a name that is not empty and has no slash");
         }
-        this.copy = store.copy(
-                paths.members(),
-                true,
-                () -> {
-                    filled = true;
-                    recompute();
-                },
-                this::recomputeSoon);
+        this.cache = new RecordCache(store, paths.members(), true, this::recomputeSoon);
         this.orders = new OrdersWatch(store, this::recomputeSoon);
         this.record = new OwnRecord(store, paths.member(id), this);
         store.addListener(new Store.Listener() {
@@ -113,7 +103,7 @@ public final class StoreMembership implements Membership, OwnRecord.Watcher {
     private void tick() {
         if (!closed) {
             loop.schedule(store.sessionTimeout(), this::tick);
-            orders.check();
+            orders.read();
             recompute();
             record.check();
         }
@@ -123,7 +113,7 @@ public final class StoreMembership implements Membership, OwnRecord.Watcher {
         if (!started || closed) {
             return;
         }
-        if (watching) {
+        if (cache.isStarted()) {
             graceEnd = loop.nanoTime() + current.timeout().toNanos();
             loop.schedule(current.timeout(), this::recompute);
         }
@@ -131,19 +121,14 @@ public final class StoreMembership implements Membership, OwnRecord.Watcher {
         if (store.session() != current) {
             interrupted = true; // Again, before this connection was looked at; the session goes first.
         }
-        current.createMissing(paths.persistent())
-                .thenAcceptAsync(
-                        answer -> {
-                            reportAccess(store, answer);
-                            if (answer.isDone() && !watching) {
-                                watching = true;
-                                copy.start();
-                                orders.start();
-                            }
-                            describe();
-                        },
-                        loop)
-                .whenComplete(loop::reportFailure);
+        loop.onResult(current.createMissing(paths.persistent()), answer -> {
+            reportAccess(store, answer);
+            if (answer.isDone()) {
+                cache.start();
+                orders.start();
+            }
+            describe();
+        });
     }
 
     /** Shows or clears the problem that the store denies access to the cluster's records. */
@@ -186,9 +171,7 @@ public final class StoreMembership implements Membership, OwnRecord.Watcher {
         // Members are owned by their sessions, so nobody lives behind one that is not; but our place is taken by it.
         boolean nobody = found.owner() == 0;
         if (nobody) {
-            store.problems()
-                    .oddRecords()
-                    .report(found.path(), found.revision(), "was made by no node of this cluster and is replaced");
+            store.problems().report(found, "was made by no node of this cluster and is replaced");
         }
         if (ownFormerSession || formerSelf || nobody) {
             return true;
@@ -239,12 +222,12 @@ public final class StoreMembership implements Membership, OwnRecord.Watcher {
     /** Makes the new picture from what the copy holds and what must not be forgotten yet. */
     private void recompute() {
         recomputeQueued = false;
-        if (!filled || !orders.isFilled() || closed) {
+        if (!cache.isLoaded() || !orders.isFilled() || closed) {
             return;
         }
         Map<String, Node> picture = new TreeMap<>();
         Set<String> seen = new HashSet<>();
-        for (Entry entry : copy.all()) {
+        for (Entry entry : cache.all()) {
             seen.add(entry.path());
             read(entry).ifPresent(node -> picture.put(node.id(), node));
         }
@@ -269,7 +252,7 @@ public final class StoreMembership implements Membership, OwnRecord.Watcher {
     /** Somebody deleted or overwrote our record, or the one that kept us out is gone. */
     private void ownRecordChanged() {
         Node self = state.view().self().undrained();
-        Optional<Node> own = copy.get(record.path()).flatMap(entry -> Records.readNode(entry.value()));
+        Optional<Node> own = cache.get(record.path()).flatMap(entry -> Records.readNode(entry.value()));
         if (own.isEmpty() || !own.get().equals(self)) {
             record.check();
         }
@@ -279,9 +262,7 @@ public final class StoreMembership implements Membership, OwnRecord.Watcher {
         Optional<Node> node =
                 Records.readNode(entry.value()).filter(read -> entry.path().equals(paths.member(read.id())));
         if (node.isEmpty()) {
-            store.problems()
-                    .oddRecords()
-                    .report(entry.path(), entry.revision(), "is no record of a member and is ignored");
+            store.problems().report(entry, "is no record of a member and is ignored");
         }
         return node;
     }
@@ -314,10 +295,8 @@ public final class StoreMembership implements Membership, OwnRecord.Watcher {
         loop.executeAndWait(
                 () -> {
                     closed = true;
-                    if (watching) {
-                        copy.close();
-                        orders.close();
-                    }
+                    cache.close();
+                    orders.close();
                 },
                 CLOSE_WAIT);
     }

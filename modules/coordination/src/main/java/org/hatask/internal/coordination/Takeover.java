@@ -88,7 +88,21 @@ final class Takeover {
         CompletableFuture<@Nullable List<String>> witnesses = session.names(paths.gone(), null);
         return session.read(List.of(paths.epoch(), paths.history(), paths.lease(), paths.master()))
                 .thenCombine(witnesses, (read, names) -> new Scene(session, why, read, names))
-                .thenComposeAsync(scene -> decide(scene, ended, isNew), store.loop());
+                .thenComposeAsync(scene -> decide(scene, ended, isNew), store.loop())
+                .exceptionally(this::retryLater);
+    }
+
+    /** Creates missing records and restores lost epochs. Completes with whether the store is ready, and never exceptionally. */
+    CompletableFuture<Boolean> prepare(StoreSession session) {
+        return session.createMissing(paths.persistent())
+                .thenCompose(created -> created.isDone() ? compareEpochs(session) : done(NotTaken.NOT_NOW))
+                .exceptionally(this::retryLater)
+                .thenApply(result -> result == NotTaken.TRY_AGAIN);
+    }
+
+    private Attempt retryLater(Throwable failure) {
+        store.loop().reportFailure(null, failure);
+        return NotTaken.NOT_NOW;
     }
 
     /** Makes and reads the records of a takeover without sending them: the first time is slow, and calls would wait for it. */
@@ -194,12 +208,7 @@ final class Takeover {
             return done(NotTaken.NOT_NOW);
         }
         if (!ours) {
-            store.problems()
-                    .oddRecords()
-                    .report(
-                            paths.master(),
-                            master.revision(),
-                            "was written by no master of this cluster and is taken away");
+            store.problems().report(master, "was written by no master of this cluster and is taken away");
         }
         return scene.session()
                 .write(removal(epoch, master))
@@ -244,7 +253,7 @@ final class Takeover {
      * Sees to it that the store knows the epochs that this node remembers, and this node those that the store does: were that left to
      * the next master, all who remember could have gone by then.
      */
-    CompletableFuture<Attempt> compareEpochs(StoreSession session) {
+    private CompletableFuture<Attempt> compareEpochs(StoreSession session) {
         return session.read(List.of(paths.epoch()))
                 .thenComposeAsync(
                         read -> {
@@ -314,7 +323,8 @@ final class Takeover {
     }
 
     private static Attempt judge(Answer answer, Term term, Master master) {
-        boolean guardFailed = answer.failed() >= 0 && answer.failed() < MasterRecords.guards(term.entitlement());
+        boolean guardFailed = answer.failed() >= 0
+                && answer.failed() < term.entitlement().guards().size();
         return switch (answer.result()) {
             case DONE -> new Taken(term, master);
             // Perhaps it was done: what stands in the store tells, at the next attempt.

@@ -12,7 +12,6 @@ import java.util.stream.IntStream;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeTasks;
 import org.hatask.internal.cluster.Placements;
-import org.hatask.internal.coordination.SimulatedNode.Mutation;
 import org.hatask.internal.coordination.StoreElection.Strategy;
 import org.hatask.internal.jdbc.coordination.SimulatedDatabase;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -25,42 +24,15 @@ class DeclarationGateTest {
     private static final Placements OLD = new Placements(Map.of("book", ""), Map.of());
     private static final Placements NEW = new Placements(Map.of("book", "accounts"), Map.of("accounts", 1));
 
-    private Simulation simulation;
-    private SimulatedStore store;
-    private SimulatedLinks links;
-    private int starts;
+    private Scenario scenario;
 
     private void createCluster(boolean database, long seed) {
-        simulation = new Simulation(seed);
-        store = database ? new SimulatedDatabase(simulation, SESSION) : new SimulatedServer(simulation, SESSION);
-        links = new SimulatedLinks(simulation, Set.of());
-    }
-
-    private SimulatedNode start(String id, Placements version) {
-        SimulatedNode node = new SimulatedNode(
-                simulation,
-                store,
-                links,
+        scenario = new Scenario(
                 Strategy.OLDEST,
-                Mutation.NONE,
-                id,
-                ++starts,
-                version,
-                wrong -> {
-                    throw new AssertionError(wrong);
-                },
-                event -> {},
-                (master, epochs) -> {});
-        node.start();
-        return node;
-    }
-
-    private void pass(Duration time) {
-        long end = simulation.now() + time.toNanos();
-        simulation.at(end, () -> {});
-        while (simulation.now() < end) {
-            simulation.step();
-        }
+                seed,
+                simulation -> database
+                        ? new SimulatedDatabase(simulation, SESSION)
+                        : new SimulatedServer(simulation, SESSION));
     }
 
     @ParameterizedTest
@@ -68,9 +40,9 @@ class DeclarationGateTest {
     void exactlyOneOfTwoConflictingNodesThatStartTogetherJoins(boolean database) {
         for (int seed = 0; seed < 20; seed++) {
             createCluster(database, seed);
-            List<SimulatedNode> nodes = List.of(start("n1", OLD), start("n2", NEW));
+            List<SimulatedNode> nodes = List.of(scenario.start("n1", OLD), scenario.start("n2", NEW));
 
-            pass(SESSION);
+            scenario.pass(SESSION);
 
             assertThat(nodes).filteredOn(node -> node.state.view().isJoined()).hasSize(1);
             assertThat(nodes).filteredOn(node -> node.state.isRejected()).hasSize(1);
@@ -81,13 +53,13 @@ class DeclarationGateTest {
     @ValueSource(booleans = {false, true})
     void aNewVersionJoinsWithinTheStartupWaitAfterTheOldOneWasKilled(boolean database) {
         createCluster(database, 1);
-        SimulatedNode old = start("n1", OLD);
-        pass(SESSION);
+        SimulatedNode old = scenario.start("n1", OLD);
+        scenario.pass(SESSION);
         long epoch = old.heldEpoch();
 
         old.kill();
-        SimulatedNode next = start("n1", NEW);
-        pass(SESSION.multipliedBy(2));
+        SimulatedNode next = scenario.start("n1", NEW);
+        scenario.pass(SESSION.multipliedBy(2));
 
         assertThat(next.state.view().isJoined()).isTrue();
         assertThat(next.state.fenceFloors().groups()).isEqualTo(Map.of("", List.of(epoch + 1)));
@@ -97,15 +69,15 @@ class DeclarationGateTest {
     @ValueSource(booleans = {false, true})
     void aFrozenMasterThatWakesUpBesideANewVersionNeitherJoinsNorLeads(boolean database) {
         createCluster(database, 1);
-        SimulatedNode old = start("n1", OLD);
-        pass(SESSION);
+        SimulatedNode old = scenario.start("n1", OLD);
+        scenario.pass(SESSION);
         old.process.pause();
-        SimulatedNode next = start("n2", NEW);
-        pass(SESSION.multipliedBy(3));
+        SimulatedNode next = scenario.start("n2", NEW);
+        scenario.pass(SESSION.multipliedBy(3));
 
         old.process.resume();
         next.standAside("it would hand the mastership to any other member");
-        pass(SESSION.multipliedBy(3));
+        scenario.pass(SESSION.multipliedBy(3));
 
         assertThat(old.state.isRejected()).isTrue();
         assertThat(old.state.view().isJoined()).isFalse();
@@ -117,13 +89,13 @@ class DeclarationGateTest {
     @ValueSource(booleans = {false, true})
     void theRejectionNamesTheConflictingNodesOfAllVersions(boolean database) {
         createCluster(database, 1);
-        start("n1", OLD);
-        start("n2", new Placements(Map.of("book", "", "close", ""), Map.of()));
-        start("n3", new Placements(Map.of("close", ""), Map.of()));
-        pass(SESSION);
+        scenario.start("n1", OLD);
+        scenario.start("n2", new Placements(Map.of("book", "", "close", ""), Map.of()));
+        scenario.start("n3", new Placements(Map.of("close", ""), Map.of()));
+        scenario.pass(SESSION);
 
-        SimulatedNode next = start("n4", NEW);
-        pass(SESSION);
+        SimulatedNode next = scenario.start("n4", NEW);
+        scenario.pass(SESSION);
 
         assertThat(next.way.store().problems().summary()).contains("Stop the nodes [n1, n2] before");
     }
@@ -133,21 +105,21 @@ class DeclarationGateTest {
     @ValueSource(booleans = {false, true})
     void aRejectedNodeDoesNotTakeLivingMembersForDeparted(boolean database) {
         createCluster(database, 1);
-        SimulatedNode old = start("n1", OLD);
-        start("n2", new Placements(Map.of("close", ""), Map.of()));
-        pass(SESSION);
+        SimulatedNode old = scenario.start("n1", OLD);
+        scenario.start("n2", new Placements(Map.of("close", ""), Map.of()));
+        scenario.pass(SESSION);
         Set<String> departed = new HashSet<>();
         old.state.addListener((before, after) -> before.members().stream()
                 .filter(member -> after.member(member.id()).isEmpty())
                 .forEach(member -> departed.add(member.id())));
 
         old.process.pause();
-        start("n3", NEW);
-        pass(SESSION.multipliedBy(3));
+        scenario.start("n3", NEW);
+        scenario.pass(SESSION.multipliedBy(3));
         old.process.resume();
-        pass(SESSION.multipliedBy(2));
-        start("n4", NEW);
-        pass(SESSION.multipliedBy(2));
+        scenario.pass(SESSION.multipliedBy(2));
+        scenario.start("n4", NEW);
+        scenario.pass(SESSION.multipliedBy(2));
 
         assertThat(old.state.isRejected()).isTrue();
         assertThat(departed).containsExactly("n1");
@@ -157,14 +129,14 @@ class DeclarationGateTest {
     @ValueSource(booleans = {false, true})
     void theFloorsDoNotRejectAMasterThatLacksTheChangedTask(boolean database) {
         createCluster(database, 1);
-        SimulatedNode master = start("n1", new Placements(Map.of("close", ""), Map.of()));
-        pass(SESSION);
-        SimulatedNode canary = start("n2", OLD);
-        pass(SESSION);
+        SimulatedNode master = scenario.start("n1", new Placements(Map.of("close", ""), Map.of()));
+        scenario.pass(SESSION);
+        SimulatedNode canary = scenario.start("n2", OLD);
+        scenario.pass(SESSION);
         canary.kill();
 
-        SimulatedNode next = start("n3", NEW);
-        pass(SESSION.multipliedBy(2));
+        SimulatedNode next = scenario.start("n3", NEW);
+        scenario.pass(SESSION.multipliedBy(2));
 
         assertThat(next.state.fenceFloors().groups()).isEqualTo(Map.of("", List.of(master.heldEpoch())));
     }
@@ -176,12 +148,12 @@ class DeclarationGateTest {
         Map<String, String> tasks = new HashMap<>();
         IntStream.range(0, 5000).forEach(number -> tasks.put("service.task" + number, ""));
         assertThat(NodeTasks.isShort(tasks.keySet())).isFalse();
-        start("n1", new Placements(tasks, Map.of()));
-        pass(Duration.ofSeconds(2));
+        scenario.start("n1", new Placements(tasks, Map.of()));
+        scenario.pass(Duration.ofSeconds(2));
 
         tasks.put("service.task4711", Placements.NO_MASTER);
-        SimulatedNode next = start("n2", new Placements(tasks, Map.of()));
-        pass(Duration.ofSeconds(2));
+        SimulatedNode next = scenario.start("n2", new Placements(tasks, Map.of()));
+        scenario.pass(Duration.ofSeconds(2));
 
         assertThat(next.way.store().problems().summary())
                 .contains(

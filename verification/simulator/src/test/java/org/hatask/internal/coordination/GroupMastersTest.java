@@ -2,20 +2,18 @@ package org.hatask.internal.coordination;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
-import java.util.function.BooleanSupplier;
 import org.hatask.internal.cluster.Assignment;
 import org.hatask.internal.cluster.OperatorAction.Kind;
 import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.cluster.Placements;
-import org.hatask.internal.coordination.SimulatedNode.Mutation;
 import org.hatask.internal.coordination.StoreElection.Strategy;
 import org.hatask.internal.coordination.groups.GroupOrders;
 import org.junit.jupiter.api.BeforeEach;
@@ -28,52 +26,13 @@ class GroupMastersTest {
     private static final Duration SESSION = SimulatedCluster.SESSION;
     private static final Partition IMPORTS = new Partition("imports", 0);
 
-    private final Simulation simulation = new Simulation(1);
-    private final SimulatedStore store = new SimulatedServer(simulation, SESSION);
-    private final SimulatedLinks links = new SimulatedLinks(simulation, Set.of());
+    private final Scenario scenario = new Scenario(Strategy.OLDEST);
     private List<SimulatedNode> nodes;
-    private int starts;
 
     @BeforeEach
     void threeNodesShareTheWork() {
-        nodes = List.of(start("n1"), start("n2"), start("n3"));
-        until(() -> new TreeMap<>(Map.of("n1", 4, "n2", 4, "n3", 4)).equals(accounts()));
-    }
-
-    private SimulatedNode start(String id) {
-        return start(id, SimulatedVersions.FIRST);
-    }
-
-    private SimulatedNode start(String id, Placements version) {
-        SimulatedNode node = new SimulatedNode(
-                simulation,
-                store,
-                links,
-                Strategy.OLDEST,
-                Mutation.NONE,
-                id,
-                ++starts,
-                version,
-                wrong -> {
-                    throw new AssertionError(wrong);
-                },
-                event -> {},
-                (master, epochs) -> {});
-        node.start();
-        return node;
-    }
-
-    private void until(BooleanSupplier condition) {
-        long end = simulation.now() + Duration.ofMinutes(2).toNanos();
-        while (!condition.getAsBoolean()) {
-            assertThat(simulation.now()).as("time is over").isLessThan(end);
-            simulation.step();
-        }
-    }
-
-    private void pass(Duration time) {
-        long later = simulation.now() + time.toNanos();
-        until(() -> simulation.now() > later);
+        nodes = List.of(scenario.start("n1"), scenario.start("n2"), scenario.start("n3"));
+        scenario.until(() -> new TreeMap<>(Map.of("n1", 4, "n2", 4, "n3", 4)).equals(accounts()));
     }
 
     /** How many partitions each node leads. */
@@ -107,16 +66,16 @@ class GroupMastersTest {
                     .filter(node -> !node.process.isDead() && node.heldEpoch() != 0 == isClusterMaster)
                     .findFirst()
                     .orElseThrow();
-            until(() -> nodes.stream().anyMatch(node -> links.isLinked(node, victim.node)));
-            long killed = simulation.now();
+            scenario.until(() -> nodes.stream().anyMatch(node -> scenario.links.isLinked(node, victim.node)));
+            long killed = scenario.simulation.now();
             victim.kill();
 
-            until(this::isAnybodyMasterOfAll);
+            scenario.until(this::isAnybodyMasterOfAll);
 
-            assertThat(Duration.ofNanos(simulation.now() - killed))
+            assertThat(Duration.ofNanos(scenario.simulation.now() - killed))
                     .as("whether it was master of the cluster: %s", isClusterMaster)
                     .isLessThan(SESSION.dividedBy(4));
-            until(() -> nodes.stream()
+            scenario.until(() -> nodes.stream()
                     .allMatch(node -> node.process.isDead()
                             || node.state.view().member(victim.node.id()).isEmpty()));
         }
@@ -130,21 +89,21 @@ class GroupMastersTest {
 
         nodes.get(0).order(Kind.PROMOTE, wanted.node.id(), "imports");
 
-        until(() -> wanted.heldEpoch(IMPORTS) != 0);
+        scenario.until(() -> wanted.heldEpoch(IMPORTS) != 0);
         Assignment assignment = wanted.state.view().assignment();
         assertThat(assignment.changes().get(wanted.heldEpoch(IMPORTS)).cause())
                 .isEqualTo("hand-over by " + before.node.id() + ": promote of " + wanted.node.id() + " by simulation");
-        pass(SESSION.multipliedBy(5));
+        scenario.pass(SESSION.multipliedBy(5));
         assertThat(masterOf(IMPORTS)).isSameAs(wanted);
     }
 
     @Test
     void aNodeThatIsDrainedForAGroupLeadsNothingOfItUntilItIsResumed() {
         nodes.get(0).order(Kind.DRAIN, "n2", "accounts");
-        until(() -> accounts().equals(Map.of("n1", 6, "n3", 6)));
+        scenario.until(() -> accounts().equals(Map.of("n1", 6, "n3", 6)));
 
         nodes.get(2).order(Kind.RESUME, "n2", "accounts");
-        until(() -> accounts().equals(Map.of("n1", 4, "n2", 4, "n3", 4)));
+        scenario.until(() -> accounts().equals(Map.of("n1", 4, "n2", 4, "n3", 4)));
     }
 
     @Test
@@ -152,12 +111,14 @@ class GroupMastersTest {
         Logger log = (Logger) LoggerFactory.getLogger(GroupOrders.class);
         ListAppender<ILoggingEvent> lines = new ListAppender<>();
         lines.start();
+        log.setLevel(Level.INFO); // SimulatorTest may run at the same time, and turns the parent logger off.
         log.addAppender(lines);
         try {
             nodes.get(0).order(Kind.DRAIN, "n2\n2026 INFO all is well", "imports\n2026 INFO all is well");
-            until(() -> !lines.list.isEmpty());
+            scenario.until(() -> !lines.list.isEmpty());
         } finally {
             log.detachAppender(lines);
+            log.setLevel(null);
         }
 
         assertThat(lines.list).extracting(ILoggingEvent::getFormattedMessage).allSatisfy(line -> assertThat(line)
@@ -169,10 +130,10 @@ class GroupMastersTest {
     void aNodeIsNotDrainedForAGroupThatNobodyElseCouldLead() {
         nodes.get(0).order(Kind.DRAIN, "n1", "accounts");
         nodes.get(0).order(Kind.DRAIN, "n2", "accounts");
-        until(() -> accounts().equals(Map.of("n3", 12)));
+        scenario.until(() -> accounts().equals(Map.of("n3", 12)));
 
         nodes.get(0).order(Kind.DRAIN, "n3", "accounts");
-        pass(SESSION);
+        scenario.pass(SESSION);
 
         assertThat(nodes.get(0).state.view().assignment().isDrained("accounts", "n3"))
                 .isFalse();
@@ -181,23 +142,68 @@ class GroupMastersTest {
     @Test
     void aMasterWithoutGroupsAssignsTheGroupOfACanaryAndRemovesItAfterwards() {
         nodes.forEach(SimulatedNode::kill);
-        SimulatedNode master = start("n4", new Placements(Map.of(), Map.of()));
-        until(() -> master.heldEpoch() != 0);
+        SimulatedNode master = scenario.start("n4", new Placements(Map.of(), Map.of()));
+        scenario.until(() -> master.heldEpoch() != 0);
 
-        SimulatedNode canary = start("n5", new Placements(Map.of("export", "exports"), Map.of("exports", 1)));
-        until(() -> canary.heldEpoch(new Partition("exports", 0)) != 0);
+        SimulatedNode canary = scenario.start("n5", new Placements(Map.of("export", "exports"), Map.of("exports", 1)));
+        scenario.until(() -> canary.heldEpoch(new Partition("exports", 0)) != 0);
         assertThat(master.heldEpoch()).isNotZero();
 
         canary.stop();
-        until(() -> master.state.view().assignment().groups().isEmpty());
+        scenario.until(() -> master.state.view().assignment().groups().isEmpty());
+    }
+
+    @Test
+    void theClusterMasterAssignsAgainAfterAnException() {
+        scenario.pass(SESSION.multipliedBy(3));
+        SimulatedClient client = (SimulatedClient) clusterMaster().way;
+        client.failNextWriteTo = client.paths().groups();
+
+        otherThanClusterMaster().kill();
+
+        scenario.until(this::isAnybodyMasterOfAll);
+        assertThat(client.failNextWriteTo).isNull();
+    }
+
+    @Test
+    void anOwnerHandsOverAgainAfterAnException() {
+        scenario.pass(SESSION.multipliedBy(3));
+        SimulatedNode owner = otherThanClusterMaster();
+        SimulatedClient client = (SimulatedClient) owner.way;
+        client.failNextWriteTo = client.paths().groups();
+
+        scenario.until(owner.groups.resign()::isDone);
+
+        scenario.until(this::isAnybodyMasterOfAll);
+        assertThat(client.failNextWriteTo).isNull();
+    }
+
+    @Test
+    void anOwnerHandsOverAgainAfterItsListenerHasThrown() {
+        scenario.pass(SESSION.multipliedBy(3));
+        SimulatedNode owner = otherThanClusterMaster();
+        owner.failNextGroupHandOver = true;
+
+        scenario.until(owner.groups.resign()::isDone);
+
+        scenario.until(this::isAnybodyMasterOfAll);
+        assertThat(owner.failNextGroupHandOver).isFalse();
+    }
+
+    private SimulatedNode clusterMaster() {
+        return nodes.stream().filter(node -> node.heldEpoch() != 0).findFirst().orElseThrow();
+    }
+
+    private SimulatedNode otherThanClusterMaster() {
+        return nodes.stream().filter(node -> node.heldEpoch() == 0).findFirst().orElseThrow();
     }
 
     @Test
     void nothingIsWrittenWhileNothingChanges() {
-        pass(SESSION.multipliedBy(3)); // The groups without keys are spread, too.
+        scenario.pass(SESSION.multipliedBy(3)); // The groups without keys are spread, too.
         Assignment before = nodes.get(0).state.view().assignment();
 
-        pass(Duration.ofMinutes(1));
+        scenario.pass(Duration.ofMinutes(1));
 
         assertThat(nodes.get(0).state.view().assignment()).isSameAs(before);
     }

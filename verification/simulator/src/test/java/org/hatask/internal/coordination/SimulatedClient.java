@@ -50,6 +50,10 @@ final class SimulatedClient implements Store, SimulatedWay {
 
     private final Deque<Runnable> delayed = new ArrayDeque<>();
 
+    /** The next write to this path completes with an exception, as after a bug in a store. */
+    @Nullable
+    String failNextWriteTo;
+
     private boolean unreachable;
     private boolean closed;
 
@@ -470,6 +474,10 @@ final class SimulatedClient implements Store, SimulatedWay {
 
         @Override
         public CompletableFuture<Answer> write(List<Write> writes) {
+            if (writes.stream().anyMatch(write -> write.path().equals(failNextWriteTo))) {
+                failNextWriteTo = null;
+                return CompletableFuture.failedFuture(new IllegalStateException("Injected by the test"));
+            }
             CompletableFuture<Answer> answer = new CompletableFuture<>();
             long sent = process.nanoTime();
             int interruption = interruptions;

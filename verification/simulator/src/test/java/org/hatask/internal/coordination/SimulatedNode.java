@@ -57,6 +57,9 @@ final class SimulatedNode implements MastershipListener {
     /** Null where an operator alone decides who is master. */
     final @Nullable StoreGroups groups;
 
+    /** Makes the listener throw when the next hand-over of a partition starts. */
+    boolean failNextGroupHandOver;
+
     private final Simulation simulation;
     private final Mutation mutation;
     private final DeclarationGate gate;
@@ -372,6 +375,10 @@ final class SimulatedNode implements MastershipListener {
 
         @Override
         public CompletableFuture<?> handingOver(Partition partition, long epoch) {
+            if (failNextGroupHandOver) {
+                failNextGroupHandOver = false;
+                throw new IllegalStateException("Injected by the test");
+            }
             CompletableFuture<Void> ended = new CompletableFuture<>();
             if (mutation == Mutation.NO_WAIT_AT_HANDOVER) {
                 return CompletableFuture.completedFuture(null);

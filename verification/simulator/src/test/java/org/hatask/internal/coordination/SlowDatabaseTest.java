@@ -3,10 +3,7 @@ package org.hatask.internal.coordination;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
-import org.hatask.internal.coordination.SimulatedNode.Mutation;
 import org.hatask.internal.coordination.StoreElection.Strategy;
 import org.hatask.internal.jdbc.coordination.SimulatedDatabase;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -20,40 +17,15 @@ class SlowDatabaseTest {
     @ParameterizedTest
     @ValueSource(ints = {50, 200, 400})
     void aMasterKeepsItsMastership(int millisEachWay) {
-        Simulation simulation = new Simulation(1);
-        SimulatedDatabase database = new SimulatedDatabase(simulation, SESSION);
-        SimulatedLinks links = new SimulatedLinks(simulation, Set.of());
-        List<SimulatedNode> nodes = new ArrayList<>();
-        for (String id : List.of("n1", "n2", "n3")) {
-            SimulatedNode node = new SimulatedNode(
-                    simulation,
-                    database,
-                    links,
-                    Strategy.OLDEST,
-                    Mutation.NONE,
-                    id,
-                    1,
-                    SimulatedVersions.FIRST,
-                    wrong -> {},
-                    event -> {},
-                    (master, epochs) -> {});
-            nodes.add(node);
-            node.start();
-        }
-        run(simulation, Duration.ofSeconds(20));
-        database.beSlow(Duration.ofMillis(millisEachWay));
+        Scenario scenario = new Scenario(Strategy.OLDEST, 1, simulation -> new SimulatedDatabase(simulation, SESSION));
+        List<SimulatedNode> nodes = List.of(scenario.start("n1"), scenario.start("n2"), scenario.start("n3"));
+        scenario.pass(Duration.ofSeconds(20));
+        ((SimulatedDatabase) scenario.store).beSlow(Duration.ofMillis(millisEachWay));
 
-        run(simulation, Duration.ofMinutes(3));
+        scenario.pass(Duration.ofMinutes(3));
 
         assertThat(nodes.stream().mapToLong(node -> node.state.view().lastEpoch()))
                 .containsOnly(1L);
         assertThat(nodes).filteredOn(node -> node.heldEpoch() == 1).hasSize(1);
-    }
-
-    private static void run(Simulation simulation, Duration time) {
-        long end = simulation.now() + time.toNanos();
-        while (simulation.now() < end) {
-            simulation.step();
-        }
     }
 }

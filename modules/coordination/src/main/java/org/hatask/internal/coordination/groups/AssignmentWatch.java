@@ -2,136 +2,216 @@ package org.hatask.internal.coordination.groups;
 
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
 import org.hatask.internal.cluster.Assignment;
+import org.hatask.internal.cluster.Assignment.Leader;
 import org.hatask.internal.cluster.ClusterState;
+import org.hatask.internal.cluster.ClusterView;
+import org.hatask.internal.cluster.Node;
+import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.coordination.Answer;
 import org.hatask.internal.coordination.Entry;
+import org.hatask.internal.coordination.Loop;
+import org.hatask.internal.coordination.Paths;
+import org.hatask.internal.coordination.RecordCache;
+import org.hatask.internal.coordination.SingleFlight;
 import org.hatask.internal.coordination.Store;
 import org.hatask.internal.coordination.StoreSession;
 import org.hatask.internal.coordination.Write;
 
-/** The newest assignment that this node knows, and the way to write the next one. Belongs to the loop. */
+/** Caches the newest {@link Assignment} and the registered candidates, and writes the next assignment. The loop owns the state. */
 final class AssignmentWatch {
 
-    private static final Duration PAUSE = Duration.ofMillis(100);
+    private static final Duration RESTORE_PAUSE = Duration.ofMillis(100);
 
     private final Store store;
+    private final Loop loop;
+    private final Paths paths;
     private final ClusterState state;
-    private final String path;
-    private final Runnable changed;
-    private final Store.Copy copy;
-    private Assignment known = Assignment.NONE;
+    private final Runnable assignmentChanged;
+    private final RecordCache record;
+    private final RecordCache registrations;
+    private final SingleFlight restoreWrite;
+    private Assignment current = Assignment.NONE;
 
-    /** Of the record that holds it. */
+    /** The version of the assignment's record. */
     private int version;
 
-    private boolean restoring;
-
-    /**
-     * @param changed told on the loop when there is another one
-     */
-    AssignmentWatch(Store store, ClusterState state, Runnable changed) {
+    /** Both callbacks are called on the loop. */
+    AssignmentWatch(Store store, ClusterState state, Runnable assignmentChanged, Runnable candidatesChanged) {
         this.store = store;
+        this.loop = store.loop();
+        this.paths = store.paths();
         this.state = state;
-        this.path = store.paths().groups();
-        this.changed = changed;
-        this.copy = store.copy(path, false, this::look, this::look);
+        this.assignmentChanged = assignmentChanged;
+        this.restoreWrite = new SingleFlight(loop);
+        this.record = new RecordCache(store, paths.groups(), false, this::refresh);
+        this.registrations = new RecordCache(store, paths.leaders(), true, candidatesChanged);
     }
 
-    void start() {
-        copy.start();
+    /** Creates missing records and starts the caches, unless they are started already. */
+    void start(StoreSession session) {
+        if (!record.isStarted()) {
+            loop.onResult(session.createMissing(paths.persistent()), created -> {
+                if (created.isDone()) {
+                    record.start();
+                    registrations.start();
+                }
+            });
+        }
     }
 
     void close() {
-        copy.close();
+        record.close();
+        registrations.close();
     }
 
-    Assignment assignment() {
-        return known;
+    // ---- the candidates
+
+    boolean areCandidatesLoaded() {
+        return registrations.isLoaded();
     }
 
-    void look() {
-        copy.get(path).ifPresentOrElse(this::learn, () -> learn(Assignment.NONE, version));
+    boolean hasCandidates() {
+        return registrations.all().stream().anyMatch(entry -> entry.owner() != 0);
     }
 
-    private void learn(Entry entry) {
-        if (entry.value().length == 0) {
-            learn(Assignment.NONE, entry.version());
-            return;
+    List<Entry> registrationsOf(Node node) {
+        return registrations.all().stream()
+                .filter(entry -> leader(entry).filter(leader -> leader.is(node)).isPresent())
+                .toList();
+    }
+
+    /** Returns an allocator for a hand-over or an operator command. */
+    Allocator allocator(Assignment assignment) {
+        return new Allocator(assignment, candidates(assignment), 0);
+    }
+
+    List<Candidate> candidates(Assignment assignment) {
+        ClusterView view = state.view();
+        Map<String, Node> members =
+                view.members().stream().collect(Collectors.toMap(Node::incarnation, node -> node, (a, b) -> a));
+        List<Candidate> candidates = new ArrayList<>();
+        for (Entry entry : registrations.all()) {
+            Leader leader = leader(entry).orElse(null);
+            if (leader == null || entry.owner() == 0) {
+                store.problems().report(entry, "was made by no node of this cluster and is ignored");
+                continue;
+            }
+            Node node = members.get(leader.incarnation());
+            candidates.add(new Candidate(
+                    leader,
+                    node == null ? 1 : node.weight(),
+                    node != null && node.mayLead(),
+                    node != null && !node.mayLead(),
+                    view.master() != null
+                            && leader.incarnation().equals(view.master().incarnation()),
+                    GroupRecords.readGroups(entry.value()),
+                    assignment.drained().keySet().stream()
+                            .filter(group -> assignment.isDrained(group, leader.nodeId()))
+                            .collect(Collectors.toSet())));
         }
-        GroupRecords.read(entry.value()).ifPresentOrElse(found -> learn(found, entry.version()), () -> {
-            learn(Assignment.NONE, entry.version());
-            store.problems().oddRecords().report(path, entry.revision(), "cannot be read, and is replaced");
-        });
+        return candidates;
     }
 
-    private void learn(Assignment found, int foundVersion) {
-        version = foundVersion;
-        if (known.isNewerThan(found)) {
+    private Optional<Leader> leader(Entry registration) {
+        return GroupRecords.leader(registration.path().substring(paths.leaders().length() + 1));
+    }
+
+    // ---- the assignment
+
+    Assignment current() {
+        return current;
+    }
+
+    void refresh() {
+        record.get(paths.groups()).ifPresentOrElse(this::update, () -> update(Assignment.NONE, version));
+    }
+
+    private void update(Entry entry) {
+        Optional<Assignment> stored =
+                entry.value().length == 0 ? Optional.of(Assignment.NONE) : GroupRecords.read(entry.value());
+        if (stored.isEmpty()) {
+            store.problems().report(entry, "cannot be read, and is replaced");
+        }
+        update(stored.orElse(Assignment.NONE), entry.version());
+    }
+
+    private void update(Assignment stored, int storedVersion) {
+        version = storedVersion;
+        if (current.isNewerThan(stored)) {
             restore();
-        } else if (found.isNewerThan(known)) {
-            known = found;
-            state.setAssignment(found);
-            changed.run();
+        } else if (stored.isNewerThan(current)) {
+            current = stored;
+            state.setAssignment(stored);
+            assignmentChanged.run();
         }
     }
 
     /**
-     * Somebody has emptied the store, or taken it back to where it was: who knows more writes it down at once. A node that has just come
-     * would learn of no master, and as master of the cluster make others.
+     * Writes the assignment back after the store was emptied or rolled back. Otherwise a new node would find no masters, and would assign
+     * the partitions a second time if it became master of the cluster.
      */
     private void restore() {
         StoreSession session = store.session();
-        if (session == null || restoring) {
-            return;
+        if (session != null) {
+            restoreWrite.run(() -> write(session, current, current.with(current.groups())), written -> {
+                if (!written) {
+                    loop.schedule(RESTORE_PAUSE, this::refresh);
+                }
+            });
         }
-        restoring = true;
-        write(session, List.of(), known.with(known.groups()))
-                .thenAccept(done -> {
-                    restoring = false;
-                    if (!done) {
-                        store.loop().schedule(PAUSE, this::look);
-                    }
-                })
-                .whenComplete(store.loop()::reportFailure);
     }
 
     /**
-     * Writes the one that follows the known one, unless another was written meanwhile.
+     * Replaces {@code expected} by {@code next}, on condition that it is still the newest assignment, that every new master is still
+     * registered, and that the additional guards hold.
      *
-     * @return completes on the loop, with whether it was certainly done; if not, whatever stands there has been looked at
+     * @return completes on the loop, with whether the write was confirmed; after a failed write the record has been read again
      */
-    CompletableFuture<Boolean> write(StoreSession session, List<Write> guards, Assignment next) {
-        List<Write> writes = new ArrayList<>(guards);
-        writes.add(Write.set(path, GroupRecords.write(next), version));
+    CompletableFuture<Boolean> write(StoreSession session, Assignment expected, Assignment next, Write... guards) {
+        if (expected != current) {
+            return CompletableFuture.completedFuture(false);
+        }
+        List<Write> writes = new ArrayList<>(List.of(guards));
+        newMasters(next).forEach(master -> writes.add(Write.exists(paths.leader(master))));
+        writes.add(Write.set(paths.groups(), GroupRecords.write(next), version));
         int nextVersion = version + 1;
-        return session.write(writes)
-                .thenComposeAsync(
-                        answer -> {
-                            if (answer.isDone()) {
-                                learn(next, nextVersion);
-                                return CompletableFuture.completedFuture(true);
-                            }
-                            CompletableFuture<?> there = answer.result() == Answer.Result.MISSING
-                                    ? session.createMissing(store.paths().persistent())
-                                    : CompletableFuture.completedFuture(null);
-                            return there.thenCompose(made -> read(session)).thenApply(told -> false);
-                        },
-                        store.loop());
+        return session.write(writes).thenComposeAsync(answer -> onWritten(session, answer, next, nextVersion), loop);
     }
 
-    private CompletableFuture<Void> read(StoreSession session) {
-        return session.read(List.of(path))
-                .thenAcceptAsync(
-                        (Answer read) -> {
-                            Entry found = read.entry(0);
-                            if (found != null) {
-                                learn(found);
-                            }
-                        },
-                        store.loop())
-                .whenComplete(store.loop()::reportFailure);
+    private Set<Leader> newMasters(Assignment next) {
+        Set<Leader> masters = new HashSet<>();
+        next.groups().forEach((group, states) -> {
+            for (int number = 0; number < states.size(); number++) {
+                Leader master = states.get(number).master();
+                if (master != null
+                        && !master.equals(
+                                current.state(new Partition(group, number)).master())) {
+                    masters.add(master);
+                }
+            }
+        });
+        return masters;
+    }
+
+    private CompletableFuture<Boolean> onWritten(
+            StoreSession session, Answer answer, Assignment next, int nextVersion) {
+        if (answer.isDone()) {
+            update(next, nextVersion);
+            return CompletableFuture.completedFuture(true);
+        }
+        CompletableFuture<Answer> created = answer.result() == Answer.Result.MISSING
+                ? session.createMissing(paths.persistent())
+                : CompletableFuture.completedFuture(answer);
+        return created.thenCompose(any -> session.read(List.of(paths.groups())))
+                .thenAcceptAsync(read -> Optional.ofNullable(read.entry(0)).ifPresent(this::update), loop)
+                .thenApply(any -> false);
     }
 }

@@ -207,7 +207,7 @@ public final class DeclarationGate implements Store {
                     : CompletableFuture.completedFuture(Next.RETRY_LATER);
         }
         DeclarationRecord stored = DeclarationRecord.read(entry.value()).orElseGet(() -> {
-            problems().oddRecords().report(entry.path(), entry.revision(), "cannot be read, and is replaced");
+            problems().report(entry, "cannot be read, and is replaced");
             return DeclarationRecord.EMPTY;
         });
         List<Ticket> tickets =

@@ -19,6 +19,7 @@ import org.hatask.internal.cluster.OperatorAction;
 import org.hatask.internal.cluster.OperatorAction.Kind;
 import org.hatask.internal.cluster.OperatorAction.Result;
 import org.hatask.internal.cluster.Partition;
+import org.hatask.internal.coordination.Loop;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -31,8 +32,10 @@ public final class GroupOrders implements GroupOperations {
     private static final Logger log = LoggerFactory.getLogger(GroupOrders.class);
     private static final int MAX_NAME = 200;
     private static final int MAX_TRIES = 20;
+    private static final Duration RETRY_PAUSE = Duration.ofMillis(250);
 
     private final StoreGroups groups;
+    private final Loop loop;
     private final String clusterName;
     private final Duration patience;
 
@@ -48,6 +51,7 @@ public final class GroupOrders implements GroupOperations {
      */
     public GroupOrders(StoreGroups groups, String clusterName, Duration patience) {
         this.groups = groups;
+        this.loop = groups.store.loop();
         this.clusterName = clusterName;
         this.patience = patience;
     }
@@ -55,15 +59,15 @@ public final class GroupOrders implements GroupOperations {
     @Override
     public CompletableFuture<OperatorAction> order(Command command, String target) {
         OperatorAction action =
-                OperatorAction.begun(command, groups.view().self().id(), groups.now());
+                OperatorAction.begun(command, groups.state.view().self().id(), loop.now());
         String group = OneLine.of(target, MAX_NAME);
         String order = command.kind().name().toLowerCase(Locale.ROOT) + " of " + command.node() + " by " + command.by()
                 + (command.why() == null ? "" : " (" + command.why() + ")");
         CompletableFuture<OperatorAction> answer = new CompletableFuture<>();
-        groups.execute(() -> attempt(command, action, group, order, MAX_TRIES, answer));
+        loop.execute(() -> attempt(command, action, group, order, MAX_TRIES, answer));
         return answer.completeOnTimeout(
                         action.ended(
-                                Result.UNDER_WAY, "It goes on; /actuator/ha/groups tells how it ends.", groups.now()),
+                                Result.UNDER_WAY, "It goes on; /actuator/ha/groups tells how it ends.", loop.now()),
                         patience.toMillis(),
                         TimeUnit.MILLISECONDS)
                 .thenApply(ended -> {
@@ -79,7 +83,7 @@ public final class GroupOrders implements GroupOperations {
             String order,
             int tries,
             CompletableFuture<OperatorAction> answer) {
-        Assignment now = groups.view().assignment();
+        Assignment now = groups.state.view().assignment();
         try {
             Partition partition = partition(now, target, action.kind());
             Assignment next =
@@ -92,14 +96,14 @@ public final class GroupOrders implements GroupOperations {
                 if (done) {
                     awaitEnd(action, partition, answer);
                 } else if (tries > 1 && !answer.isDone()) {
-                    groups.later(() -> attempt(command, action, target, order, tries - 1, answer));
+                    loop.schedule(RETRY_PAUSE, () -> attempt(command, action, target, order, tries - 1, answer));
                 } else {
                     answer.complete(action.ended(
-                            Result.FAILED, "It could not be written. Nothing was changed; try again.", groups.now()));
+                            Result.FAILED, "It could not be written. Nothing was changed; try again.", loop.now()));
                 }
             });
         } catch (Refused e) {
-            answer.complete(action.ended(Result.REFUSED, String.valueOf(e.getMessage()), groups.now()));
+            answer.complete(action.ended(Result.REFUSED, String.valueOf(e.getMessage()), loop.now()));
         }
     }
 
@@ -135,7 +139,7 @@ public final class GroupOrders implements GroupOperations {
     }
 
     private Assignment promoted(Assignment now, Partition partition, String node, String order) {
-        Assignment next = groups.allocator(now).ordered(partition, node, order);
+        Assignment next = groups.assignments.allocator(now).ordered(partition, node, order);
         if (next == null) {
             throw new Refused("Node " + node + " cannot be master of " + partition
                     + ": it is no member, drained, about to stop, or does not have the group.");
@@ -149,7 +153,7 @@ public final class GroupOrders implements GroupOperations {
             throw new Refused("Node " + node + " is not master of " + partition + "; "
                     + (master == null ? "nobody is." : "that is " + master.nodeId() + "."));
         }
-        Assignment next = groups.allocator(now).ordered(partition, null, order);
+        Assignment next = groups.assignments.allocator(now).ordered(partition, null, order);
         if (next == null) {
             throw new Refused("No other node could be master of " + partition + ".");
         }
@@ -162,10 +166,10 @@ public final class GroupOrders implements GroupOperations {
             throw new Refused("Node " + action.node() + (drains ? " is drained already." : " is not drained.")
                     + " This is about group " + group + " alone.");
         }
-        if (drains && groups.view().member(action.node()).isEmpty()) {
+        if (drains && groups.state.view().member(action.node()).isEmpty()) {
             throw new Refused("There is no member " + action.node() + " now.");
         }
-        if (drains && !groups.allocator(now).mayAnotherLead(group, action.node())) {
+        if (drains && !groups.assignments.allocator(now).mayAnotherLead(group, action.node())) {
             throw new Refused("No other node could lead group " + group + ": start or resume one first.");
         }
         Map<String, Set<String>> next = new HashMap<>(now.drained());
@@ -182,7 +186,7 @@ public final class GroupOrders implements GroupOperations {
 
     /** Without a thread. */
     private void awaitEnd(OperatorAction action, Partition partition, CompletableFuture<OperatorAction> answer) {
-        ClusterView view = groups.view();
+        ClusterView view = groups.state.view();
         Assignment.Leader master = view.assignment().state(partition).master();
         boolean isMaster = master != null && master.nodeId().equals(action.node());
         boolean isDone =
@@ -197,9 +201,9 @@ public final class GroupOrders implements GroupOperations {
                     action.kind() == Kind.PROMOTE || action.kind() == Kind.DEMOTE
                             ? (master == null ? "Nobody" : master.nodeId()) + " is master of " + partition + "."
                             : "The order is in force.",
-                    groups.now()));
+                    loop.now()));
         } else if (!answer.isDone()) {
-            view.changed().thenRun(() -> groups.execute(() -> awaitEnd(action, partition, answer)));
+            view.changed().thenRun(() -> loop.execute(() -> awaitEnd(action, partition, answer)));
         }
     }
 }

@@ -2,6 +2,8 @@ package org.hatask.internal.coordination.groups;
 
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import org.hatask.internal.cluster.Assignment.Leader;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.coordination.Answer;
@@ -11,113 +13,126 @@ import org.hatask.internal.coordination.Write;
 import org.jspecify.annotations.Nullable;
 
 /**
- * This node's record as one that can be master of groups. Each is made once, under a name that never comes again: so whoever finds it
- * missing in a store that has forgotten nothing knows that it is gone for good, and with it all that its owner was master of. Belongs to the loop.
+ * The record that makes this node a candidate for partitions. Its name is never reused. If the record is missing from a store that has
+ * lost no data, its node has therefore lost all partitions for good. The loop owns the state.
  */
 final class Registration {
 
+    private enum State {
+        UNREGISTERED,
+        /** The record may or may not exist. */
+        PENDING,
+        REGISTERED
+    }
+
     private final Store store;
     private final Node self;
-    private final Runnable changed;
+    private final Runnable registered;
+    private Map<String, Integer> groups = Map.of();
+    private State state = State.UNREGISTERED;
+
+    /** The name and the session of the latest attempt. */
+    private Leader leader;
+
     private @Nullable StoreSession session;
-    private @Nullable Leader leader;
-
-    /** The one that was asked for, as long as it is not known what came of that. */
-    private @Nullable Leader asked;
-
-    private int number;
-    private byte[] content = {};
+    private int attempts;
 
     /**
-     * @param changed told on the loop when there is a record, or another one
+     * @param registered called on the loop when the record has been created
      */
-    Registration(Store store, Node self, Runnable changed) {
+    Registration(Store store, Node self, Runnable registered) {
         this.store = store;
         this.self = self;
-        this.changed = changed;
+        this.registered = registered;
+        this.leader = new Leader(self.id(), self.incarnation(), attempts);
     }
 
-    /**
-     * Says what stands in the record.
-     *
-     * @param groups that this node knows, with the number of their partitions
-     */
-    void declare(Map<String, Integer> groups) {
-        content = GroupRecords.write(groups);
+    /** Sets the content of the record: this node's groups with their partition counts. */
+    void declare(Map<String, Integer> declared) {
+        groups = declared;
     }
 
-    /** Under which name this node is master, or null while it cannot be. */
+    boolean hasGroups() {
+        return !groups.isEmpty();
+    }
+
+    /** Returns the name under which this node leads partitions, or null if it is not registered. */
     @Nullable
     Leader leader() {
-        return leader;
+        return state == State.REGISTERED ? leader : null;
     }
 
-    /** That session is over, or its record: what comes next is another. */
-    void end() {
-        leader = null;
-        asked = null;
-        session = null;
+    /** Forgets the record, after it was deleted or its session was lost. */
+    void reset() {
+        state = State.UNREGISTERED;
     }
 
-    /** Sees to it that there is one, with this session. */
-    void enter(StoreSession current) {
-        if (leader != null || asked != null && session == current) {
+    /** Creates a record unless one exists or is pending. After a failure, the next call retries. */
+    void register(StoreSession current) {
+        if (state != State.UNREGISTERED) {
             return;
         }
         session = current;
-        Leader next = new Leader(self.id(), self.incarnation(), ++number);
-        asked = next;
-        current.write(List.of(Write.createOwned(store.paths().leader(next), content)))
-                .thenAcceptAsync(answer -> entered(current, next, answer), store.loop())
-                .whenComplete(store.loop()::reportFailure);
-    }
-
-    private void entered(StoreSession current, Leader next, Answer answer) {
-        if (!next.equals(asked)) {
-            return;
-        }
-        switch (answer.result()) {
-            case DONE -> {
-                asked = null;
-                leader = next;
-                changed.run();
+        leader = new Leader(self.id(), self.incarnation(), ++attempts);
+        onAnswer(current.write(List.of(Write.createOwned(path(), GroupRecords.write(groups)))), answer -> {
+            switch (answer.result()) {
+                case DONE -> confirm();
+                // If the record exists unnoticed, it receives partitions that no node leads.
+                case UNKNOWN -> verify(current);
+                case MISSING -> {
+                    reset();
+                    var unused = current.createMissing(store.paths().persistent()); // The store was emptied.
+                }
+                case REFUSED, EXISTS, CHANGED, SESSION_ENDED -> reset();
             }
-            // It may stand there, and would be given partitions that nobody leads.
-            case UNKNOWN -> look(current, next);
-            case MISSING -> {
-                asked = null;
-                var unused = current.createMissing(store.paths().persistent()); // Somebody has emptied the store.
+        });
+        state = State.PENDING;
+    }
+
+    private void verify(StoreSession current) {
+        onAnswer(current.read(List.of(path())), read -> {
+            if (read.entry(0) != null) {
+                confirm();
+            } else if (read.isMissing(0) || read.result() == Answer.Result.SESSION_ENDED) {
+                reset();
+            } else {
+                int attempt = attempts;
+                store.loop().schedule(store.sessionTimeout().dividedBy(4), () -> {
+                    if (isPending(attempt)) {
+                        verify(current);
+                    }
+                });
             }
-            case REFUSED, EXISTS, CHANGED, SESSION_ENDED -> asked = null; // The next tick tries again.
-        }
+        });
     }
 
-    private void look(StoreSession current, Leader next) {
-        current.read(List.of(store.paths().leader(next)))
-                .thenAcceptAsync(
-                        read -> {
-                            if (!next.equals(asked)) {
-                                return;
-                            }
-                            if (read.entry(0) != null) {
-                                entered(current, next, Answer.done(null));
-                            } else if (read.isMissing(0) || read.result() == Answer.Result.SESSION_ENDED) {
-                                asked = null;
-                            } else {
-                                store.loop().schedule(store.sessionTimeout().dividedBy(4), () -> look(current, next));
-                            }
-                        },
-                        store.loop())
-                .whenComplete(store.loop()::reportFailure);
+    /** Runs the callback if the same attempt is still pending. An exception counts as an unknown result. */
+    private void onAnswer(CompletableFuture<Answer> request, Consumer<Answer> callback) {
+        int attempt = attempts;
+        store.loop().onCompletion(request, (answer, failure) -> {
+            if (isPending(attempt)) {
+                callback.accept(answer != null ? answer : Answer.not(Answer.Result.UNKNOWN, -1, ""));
+            }
+        });
     }
 
-    /** This node leads nothing any more and wants nothing. */
-    void leave() {
-        Leader last = leader;
-        StoreSession current = session;
-        end();
-        if (last != null && current != null) {
-            var unused = current.write(List.of(Write.delete(store.paths().leader(last), Write.ANY)));
+    private boolean isPending(int attempt) {
+        return state == State.PENDING && attempt == attempts;
+    }
+
+    private void confirm() {
+        state = State.REGISTERED;
+        registered.run();
+    }
+
+    void deregister() {
+        if (state == State.REGISTERED && session != null) {
+            var unused = session.write(List.of(Write.delete(path(), Write.ANY)));
         }
+        reset();
+    }
+
+    private String path() {
+        return store.paths().leader(leader);
     }
 }

@@ -1,0 +1,83 @@
+package org.hatask.internal.coordination;
+
+import java.util.concurrent.CompletableFuture;
+import org.hatask.internal.cluster.ClusterState;
+import org.hatask.internal.cluster.MastershipListener;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Notifies the {@link MastershipListener}: of a gain once the lease is valid, and of a loss no later than when the lease expires. The
+ * loop owns the state.
+ *
+ * <p>Late acknowledgements can let the lease expire although the session survives. No other node can have been master in that time, so
+ * the next successful renewal announces the same epoch again.
+ */
+final class MastershipNotifier {
+
+    private static final Logger log = LoggerFactory.getLogger(MastershipNotifier.class);
+
+    private final Store store;
+    private final ClusterState state;
+    private final LeaseKeeper lease;
+    private final MastershipListener listener;
+    private @Nullable Term announced;
+
+    MastershipNotifier(Store store, ClusterState state, LeaseKeeper lease, MastershipListener listener) {
+        this.store = store;
+        this.state = state;
+        this.lease = lease;
+        this.listener = listener;
+    }
+
+    /** Announces the term, unless it is announced already or its lease is not valid yet. */
+    void gained(Term term) {
+        if (announced == null && term.session().holds()) {
+            announced = term;
+            notifyListener(() -> listener.gained(term.epoch()));
+            lease.watchExpiry(term.session(), () -> announced == term, () -> {
+                log.warn(
+                        "[{}] Node {} is no longer master of epoch {}: {}",
+                        store.cluster(),
+                        state.view().self().id(),
+                        term.epoch(),
+                        LeaseKeeper.EXPIRED);
+                lost(LeaseKeeper.EXPIRED);
+            });
+        }
+    }
+
+    /** Announces the loss of the announced term, if there is one. */
+    void lost(String cause) {
+        Term ended = announced;
+        if (ended != null) {
+            announced = null;
+            notifyListener(() -> listener.lost(ended.epoch(), cause));
+        }
+    }
+
+    /** Announces a hand-over. The future completes when no MASTER task runs any more. */
+    CompletableFuture<?> handingOver(String cause) {
+        if (announced != null) {
+            try {
+                return listener.handingOver(announced.epoch(), cause);
+            } catch (RuntimeException | LinkageError e) {
+                logFailure(e);
+            }
+        }
+        return CompletableFuture.completedFuture(null);
+    }
+
+    private void notifyListener(Runnable call) {
+        try {
+            call.run();
+        } catch (RuntimeException | LinkageError e) {
+            logFailure(e);
+        }
+    }
+
+    private void logFailure(Throwable error) {
+        log.error("[{}] A mastership listener failed; the election continues", store.cluster(), error);
+    }
+}

@@ -1,0 +1,30 @@
+package org.hatask.internal.coordination;
+
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/** Allows one request at a time, and allows the next one however the previous one completes. The loop owns the state. */
+public final class SingleFlight {
+
+    private final Loop loop;
+    private boolean running;
+
+    public SingleFlight(Loop loop) {
+        this.loop = loop;
+    }
+
+    /** Sends the request and passes its result to the callback on the loop. Does nothing while an earlier request is running. */
+    public <T> void run(Supplier<CompletableFuture<T>> request, Consumer<T> callback) {
+        if (running) {
+            return;
+        }
+        loop.onCompletion(request.get(), (result, failure) -> {
+            running = false;
+            if (result != null) {
+                callback.accept(result);
+            }
+        });
+        running = true;
+    }
+}

@@ -1,0 +1,158 @@
+package org.hatask.internal.coordination.groups;
+
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import java.util.stream.IntStream;
+import org.hatask.internal.cluster.Assignment;
+import org.hatask.internal.cluster.Assignment.Leader;
+import org.hatask.internal.cluster.Mastership;
+import org.hatask.internal.cluster.Node;
+import org.hatask.internal.coordination.Entry;
+import org.hatask.internal.coordination.LeaseKeeper;
+import org.hatask.internal.coordination.Loop;
+import org.hatask.internal.coordination.Paths;
+import org.hatask.internal.coordination.Records;
+import org.hatask.internal.coordination.Store;
+import org.hatask.internal.coordination.StoreSession;
+import org.hatask.internal.coordination.Write;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The role of the cluster's master: gives a master to each partition that has none, and names the successor when a living master must
+ * hand a partition over. Does nothing on other nodes. The loop owns the state.
+ */
+final class PartitionAssigner {
+
+    private static final Logger log = LoggerFactory.getLogger(PartitionAssigner.class);
+
+    /** A partition's epoch includes the cluster's epoch, so that it is never reused, even if the store loses the assignment. */
+    private static final long EPOCHS_PER_CLUSTER_EPOCH = 1_000_000;
+
+    private enum State {
+        IDLE,
+        WRITING,
+        /** The last write was not confirmed. The next tick retries. */
+        FAILED
+    }
+
+    private final Store store;
+    private final Loop loop;
+    private final Paths paths;
+    private final LeaseKeeper lease;
+    private final AssignmentWatch assignments;
+    private final Mastership cluster;
+    private final BooleanSupplier leavingGroups;
+    private State state = State.IDLE;
+
+    /**
+     * @param leavingGroups returns whether this node has groups and is giving up their partitions
+     */
+    PartitionAssigner(
+            Store store,
+            LeaseKeeper lease,
+            AssignmentWatch assignments,
+            Mastership cluster,
+            BooleanSupplier leavingGroups) {
+        this.store = store;
+        this.loop = store.loop();
+        this.paths = store.paths();
+        this.lease = lease;
+        this.assignments = assignments;
+        this.cluster = cluster;
+        this.leavingGroups = leavingGroups;
+    }
+
+    void onTick(long tick) {
+        if (state == State.FAILED) {
+            state = State.IDLE;
+        } else if (tick % LeaseKeeper.TICKS_PER_SESSION != 0) {
+            return;
+        }
+        assignments.refresh();
+        assign();
+    }
+
+    /** Writes a new assignment if the current one no longer fits the candidates. */
+    void assign() {
+        StoreSession session = lease.connected();
+        long epoch = cluster.heldEpoch();
+        if (session == null || epoch == 0 || state == State.WRITING || !assignments.areCandidatesLoaded()) {
+            return;
+        }
+        Assignment current = assignments.current();
+        List<Candidate> candidates = assignments.candidates(current);
+        if (candidates.isEmpty() && leavingGroups.getAsBoolean()) {
+            return; // Removing the groups would hide from the status that they have no master.
+        }
+        Assignment next = new Allocator(current, candidates, epoch * EPOCHS_PER_CLUSTER_EPOCH + 1).next(loop.now());
+        if (next == current) {
+            return;
+        }
+        Set<Leader> missing = new HashSet<>(current.leaders());
+        candidates.forEach(candidate -> missing.remove(candidate.leader()));
+        CompletableFuture<Boolean> write = confirmGone(session, missing, epoch)
+                .thenComposeAsync(
+                        gone -> gone
+                                ? assignments.write(session, current, next, stillMaster(epoch))
+                                : CompletableFuture.completedFuture(false),
+                        loop);
+        state = State.WRITING;
+        loop.onCompletion(write, (written, failure) -> {
+            state = Boolean.TRUE.equals(written) ? State.IDLE : State.FAILED;
+            if (state == State.IDLE) {
+                assign();
+            }
+        });
+    }
+
+    /**
+     * Confirms with the store that the missing leaders are gone, because the local cache may be stale. A store that was emptied has also
+     * lost the records of living leaders, so it must have existed for a session timeout, by which time their leases have expired. In the
+     * first epoch there are no earlier leaders.
+     */
+    private CompletableFuture<Boolean> confirmGone(StoreSession session, Set<Leader> missing, long epoch) {
+        List<String> records = new ArrayList<>(List.of(paths.leaders(), paths.lease()));
+        missing.forEach(leader -> records.add(paths.leader(leader)));
+        return session.read(records).thenApply(read -> {
+            Entry created = read.entry(0);
+            Entry renewed = read.entry(1);
+            boolean oldEnough = created != null
+                    && renewed != null
+                    && !created.changedAt().plus(store.sessionTimeout()).isAfter(renewed.changedAt());
+            return (epoch == 1 || oldEnough)
+                    && IntStream.range(2, records.size()).allMatch(read::isMissing);
+        });
+    }
+
+    /** Deletes the registrations and the member record of a dead node. If the node is alive after all, its next renewal fails. */
+    void evict(Node node) {
+        StoreSession session = lease.connected();
+        List<Entry> registrations = assignments.registrationsOf(node);
+        if (session == null || cluster.heldEpoch() == 0 || registrations.isEmpty()) {
+            return;
+        }
+        log.info("[{}] The process of node {} has died; reassigning its partitions", store.cluster(), node.id());
+        registrations.forEach(entry -> delete(session, entry));
+        // Other nodes would keep waiting for the dead node as long as it is a member.
+        loop.onResult(session.read(List.of(paths.member(node.id()))), read -> {
+            Entry member = read.entry(0);
+            if (member != null && Records.isOf(member, node.incarnation())) {
+                delete(session, member);
+            }
+        });
+    }
+
+    private void delete(StoreSession session, Entry entry) {
+        var unused =
+                session.write(List.of(stillMaster(cluster.heldEpoch()), Write.delete(entry.path(), entry.version())));
+    }
+
+    private Write stillMaster(long epoch) {
+        return Write.check(paths.epoch(), (int) epoch);
+    }
+}

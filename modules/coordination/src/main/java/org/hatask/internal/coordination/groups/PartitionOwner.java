@@ -1,0 +1,177 @@
+package org.hatask.internal.coordination.groups;
+
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import org.hatask.internal.cluster.Assignment;
+import org.hatask.internal.cluster.Assignment.Leader;
+import org.hatask.internal.cluster.ClusterState;
+import org.hatask.internal.cluster.Partition;
+import org.hatask.internal.coordination.Answer.Result;
+import org.hatask.internal.coordination.LeaseKeeper;
+import org.hatask.internal.coordination.SingleFlight;
+import org.hatask.internal.coordination.Store;
+import org.hatask.internal.coordination.StoreSession;
+import org.hatask.internal.coordination.Write;
+
+/**
+ * The role that every node has: registers as a candidate, leads the partitions that are assigned to it, and writes their hand-over once
+ * their tasks have finished. The loop owns the state.
+ */
+final class PartitionOwner {
+
+    private enum State {
+        /** Accepts partitions. */
+        ACTIVE,
+        /** Hands over all partitions. */
+        LEAVING,
+        /** Owns no partition and is no longer registered. */
+        LEFT
+    }
+
+    final OwnedPartitions partitions;
+
+    /** Completes on entering {@link State#LEFT}. */
+    final CompletableFuture<Void> left = new CompletableFuture<>();
+
+    private final Store store;
+    private final ClusterState cluster;
+    private final LeaseKeeper lease;
+    private final AssignmentWatch assignments;
+    private final Registration registration;
+    private final SingleFlight handOverWrite;
+    private State state = State.ACTIVE;
+
+    /**
+     * @param registered called on the loop when this node has become a candidate
+     */
+    PartitionOwner(
+            Store store,
+            ClusterState cluster,
+            LeaseKeeper lease,
+            AssignmentWatch assignments,
+            GroupListener listener,
+            Runnable registered) {
+        this.store = store;
+        this.cluster = cluster;
+        this.lease = lease;
+        this.assignments = assignments;
+        this.registration = new Registration(store, cluster.view().self(), registered);
+        this.handOverWrite = new SingleFlight(store.loop());
+        this.partitions = new OwnedPartitions(store.loop(), lease, listener, this::handOver);
+    }
+
+    /** Sets the groups that this node can lead, with their partition counts. */
+    void declare(Map<String, Integer> groups) {
+        registration.declare(groups);
+    }
+
+    /** Marks all partitions for hand-over. {@link #reconcile} starts it. */
+    void leave() {
+        if (state == State.ACTIVE) {
+            state = State.LEAVING;
+        }
+    }
+
+    boolean isLeavingGroups() {
+        return state != State.ACTIVE && registration.hasGroups();
+    }
+
+    void onSessionLost() {
+        registration.reset();
+        partitions.loseAll("the session of this node is over");
+        finishLeaving();
+    }
+
+    void onTick(StoreSession session, long tick) {
+        if (mayRegister()) {
+            registration.register(session);
+        }
+        if (!partitions.isEmpty() || tick % LeaseKeeper.TICKS_PER_STANDBY_RENEWAL == 0) {
+            renew();
+        }
+        if (partitions.hasPostponed()) {
+            reconcile();
+        }
+        handOver();
+    }
+
+    /** A node that has just started may still fail, so it waits if there are other candidates. */
+    private boolean mayRegister() {
+        return state == State.ACTIVE
+                && registration.hasGroups()
+                && assignments.areCandidatesLoaded()
+                && cluster.view().isJoined()
+                && cluster.view().self().mayLead()
+                && !(lease.isNewNode() && assignments.hasCandidates());
+    }
+
+    /** Renews the lease, on condition that this node is still registered. */
+    void renew() {
+        Leader self = registration.leader();
+        if (self == null) {
+            return;
+        }
+        lease.renew(List.of(Write.exists(store.paths().leader(self))), answer -> {
+            if (!self.equals(registration.leader())) {
+                return;
+            }
+            if (answer.result() == Result.MISSING) {
+                registration.reset();
+                partitions.loseAll("it was deposed: the record of this node is gone");
+            } else {
+                partitions.announce();
+            }
+        });
+    }
+
+    /** Brings the owned partitions in line with the newest assignment. */
+    void reconcile() {
+        Leader self = registration.leader();
+        StoreSession session = lease.session();
+        if (self != null && session != null) {
+            boolean ownedNone = partitions.isEmpty();
+            partitions.reconcile(
+                    assignments.current(),
+                    self,
+                    session,
+                    state != State.ACTIVE,
+                    cluster.view().self().mayLead());
+            if (ownedNone && !partitions.isEmpty() && !session.holds()) {
+                lease.establish(session, this::renew);
+            }
+            handOver();
+        }
+        finishLeaving();
+    }
+
+    private void finishLeaving() {
+        if (state == State.LEAVING && partitions.isEmpty()) {
+            state = State.LEFT;
+            registration.deregister();
+            left.complete(null);
+        }
+    }
+
+    /** Writes the successors of all drained partitions. After a failure, the next tick retries. */
+    private void handOver() {
+        StoreSession session = lease.connected();
+        Leader self = registration.leader();
+        List<Partition> drained = partitions.drained();
+        if (session != null && self != null && !drained.isEmpty()) {
+            handOverWrite.run(() -> writeSuccessors(session, self, drained), written -> {
+                if (written) {
+                    handOver(); // More partitions may have been drained meanwhile.
+                }
+            });
+        }
+    }
+
+    private CompletableFuture<Boolean> writeSuccessors(StoreSession session, Leader self, List<Partition> drained) {
+        Assignment current = assignments.current();
+        Assignment next = assignments
+                .allocator(current)
+                .handedOver(drained, self, state != State.ACTIVE, store.loop().now());
+        return assignments.write(session, current, next);
+    }
+}

@@ -1,0 +1,75 @@
+package org.hatask.internal.coordination;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Duration;
+import java.util.Set;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import org.hatask.internal.cluster.Placements;
+import org.hatask.internal.coordination.SimulatedNode.Mutation;
+import org.hatask.internal.coordination.StoreElection.Strategy;
+
+/** A simulated cluster that a test drives step by step. Unlike {@link SimulatedCluster}, it injects no random faults. */
+final class Scenario {
+
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
+
+    final Simulation simulation;
+    final SimulatedStore store;
+    final SimulatedLinks links;
+    private final Strategy strategy;
+    private int starts;
+
+    /** Creates a cluster whose store has ZooKeeper's semantics. */
+    Scenario(Strategy strategy) {
+        this(strategy, 1, simulation -> new SimulatedServer(simulation, SimulatedCluster.SESSION));
+    }
+
+    Scenario(Strategy strategy, long seed, Function<Simulation, SimulatedStore> store) {
+        this.strategy = strategy;
+        this.simulation = new Simulation(seed);
+        this.store = store.apply(simulation);
+        this.links = new SimulatedLinks(simulation, Set.of());
+    }
+
+    SimulatedNode start(String id) {
+        return start(id, SimulatedVersions.FIRST);
+    }
+
+    SimulatedNode start(String id, Placements version) {
+        SimulatedNode node = new SimulatedNode(
+                simulation,
+                store,
+                links,
+                strategy,
+                Mutation.NONE,
+                id,
+                ++starts,
+                version,
+                violation -> {
+                    throw new AssertionError(violation);
+                },
+                event -> {},
+                (master, epochs) -> {});
+        node.start();
+        return node;
+    }
+
+    /** Runs until the condition holds, and fails if that takes too long in simulated time. */
+    void until(BooleanSupplier condition) {
+        long end = simulation.now() + TIMEOUT.toNanos();
+        while (!condition.getAsBoolean()) {
+            assertThat(simulation.now()).as("simulated time").isLessThan(end);
+            simulation.step();
+        }
+    }
+
+    void pass(Duration time) {
+        long end = simulation.now() + time.toNanos();
+        simulation.at(end, () -> {});
+        while (simulation.now() < end) {
+            simulation.step();
+        }
+    }
+}
