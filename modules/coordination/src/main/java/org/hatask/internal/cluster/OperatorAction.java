@@ -72,6 +72,11 @@ public record OperatorAction(
                 null);
     }
 
+    /** Returns this command as still under way, with a message for the operator. */
+    public OperatorAction underWay(String newMessage) {
+        return new OperatorAction(id, kind, node, by, why, via, at, Result.UNDER_WAY, newMessage, null);
+    }
+
     public OperatorAction ended(Result newResult, String newMessage, Instant now) {
         return new OperatorAction(id, kind, node, by, why, via, at, newResult, newMessage, now);
     }

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -164,6 +165,17 @@ public record Orders(
             all.add(action);
         }
         return new Orders(appointment, drained, all, version);
+    }
+
+    /** Returns a copy in which {@code update} was applied to every command that is still under way. */
+    public Orders updateUnderWay(UnaryOperator<OperatorAction> update) {
+        Orders next = this;
+        for (OperatorAction action : actions) {
+            if (action.result() == OperatorAction.Result.UNDER_WAY) {
+                next = next.with(update.apply(action));
+            }
+        }
+        return next;
     }
 
     /** Whether nothing is in force. */

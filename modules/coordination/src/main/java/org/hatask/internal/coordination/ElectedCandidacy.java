@@ -7,7 +7,6 @@ import java.util.Objects;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Node;
-import org.hatask.internal.cluster.OperatorAction;
 import org.hatask.internal.cluster.OperatorAction.Result;
 import org.hatask.internal.cluster.Orders;
 import org.jspecify.annotations.Nullable;
@@ -118,14 +117,11 @@ abstract class ElectedCandidacy implements Candidacy {
         if (session == null || own == null || !own.appoints(self)) {
             return;
         }
-        Orders next = orders.withAppointment(null);
         String message = "Node " + self.id() + " does not lead while another node can: " + cause;
-        for (OperatorAction action : orders.actions()) {
-            if (action.id().equals(own.actionId()) && action.result() == Result.UNDER_WAY) {
-                next = next.with(
-                        action.ended(Result.FAILED, message, store.loop().now()));
-            }
-        }
+        Orders next = orders.withAppointment(null)
+                .updateUnderWay(action -> action.id().equals(own.actionId())
+                        ? action.ended(Result.FAILED, message, store.loop().now())
+                        : action);
         Write write = OrdersWatch.write(store.paths().assigned(), next);
         cancelWrite.run(() -> session.write(List.of(write)), answer -> {
             if (answer.isDone()) {

@@ -4,7 +4,6 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.StreamReadConstraints;
-import com.fasterxml.jackson.core.type.TypeReference;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -15,10 +14,10 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import com.fasterxml.jackson.datatype.jsr310.JavaTimeModule;
 import java.io.IOException;
-import java.lang.reflect.Type;
 import java.net.URI;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -111,7 +110,7 @@ public final class Records {
         return tree(json)
                 .filter(ObjectNode.class::isInstance)
                 .map(record -> withoutOddTasks((ObjectNode) record))
-                .flatMap(record -> convert(record, new TypeReference<Node>() {}))
+                .flatMap(record -> convert(record, Node.class))
                 .filter(node -> isName(node.id())
                         && isName(node.incarnation())
                         && node.uri() != null
@@ -130,7 +129,7 @@ public final class Records {
 
     @SuppressWarnings("ConstantValue")
     public static Optional<Master> readMaster(byte @Nullable [] json) {
-        return read(json, new TypeReference<Master>() {})
+        return read(json, Master.class)
                 .filter(master -> isName(master.nodeId())
                         && isName(master.incarnation())
                         && master.epoch() > 0
@@ -141,7 +140,7 @@ public final class Records {
 
     @SuppressWarnings("ConstantValue")
     public static Optional<Lease> readLease(byte @Nullable [] json) {
-        return read(json, new TypeReference<Lease>() {})
+        return read(json, Lease.class)
                 .filter(lease -> isName(lease.nodeId()) && isName(lease.incarnation()) && lease.state() != null);
     }
 
@@ -151,7 +150,7 @@ public final class Records {
         if (json == null || json.length == 0) {
             return Optional.of(Orders.NONE);
         }
-        return read(json, new TypeReference<Orders>() {})
+        return read(json, Orders.class)
                 .filter(orders -> orders.actions().stream()
                                 .allMatch(action -> action.id() != null
                                         && action.kind() != null
@@ -169,7 +168,8 @@ public final class Records {
     /** What can be understood of it: a history is not worth failing for. */
     @SuppressWarnings("ConstantValue")
     public static List<MasterChange> readHistory(byte @Nullable [] json) {
-        return read(json, new TypeReference<List<@Nullable MasterChange>>() {}).orElse(List.of()).stream()
+        return read(json, MasterChange[].class).stream()
+                .flatMap(Arrays::stream)
                 .filter(Objects::nonNull)
                 .filter(change -> isName(change.nodeId())
                         && isName(change.incarnation())
@@ -218,15 +218,6 @@ public final class Records {
 
     /** Whatever has been written as this type; its parts may be absent. */
     public static <T> Optional<T> read(byte @Nullable [] json, Class<T> type) {
-        return read(json, new TypeReference<T>() {
-            @Override
-            public Type getType() {
-                return type;
-            }
-        });
-    }
-
-    private static <T> Optional<T> read(byte @Nullable [] json, TypeReference<T> type) {
         return tree(json).flatMap(record -> convert(record, type));
     }
 
@@ -258,7 +249,7 @@ public final class Records {
         return node;
     }
 
-    private static <T> Optional<T> convert(JsonNode json, TypeReference<T> type) {
+    private static <T> Optional<T> convert(JsonNode json, Class<T> type) {
         try {
             return Optional.ofNullable(JSON.convertValue(json, type));
         } catch (RuntimeException e) {

@@ -6,9 +6,11 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.ClusterView;
+import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.OneLine;
 import org.hatask.internal.cluster.Operations;
 import org.hatask.internal.cluster.OperatorAction;
@@ -20,11 +22,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Commands of operators as compare-and-set on {@code /assigned}. The node that receives a command only writes it down, in one
- * transaction that also checks that nobody became master meanwhile; the nodes it speaks of bring it about, and the node that
- * is master in the end notes the result. So it does not matter whether the receiving node lives on.
+ * Executes operator commands as a compare-and-set on {@code /assigned}. The receiving node only stores the command, on condition that
+ * the master has not changed. The affected nodes carry it out, and the resulting master records the result. A command therefore survives
+ * the receiving node.
  *
- * <p>The loop does the work.
+ * <p>The public methods are thread-safe; the work runs on the loop.
  */
 public final class StoreOperations implements Operations {
 
@@ -42,8 +44,8 @@ public final class StoreOperations implements Operations {
     private final Duration patience;
 
     /**
-     * @param operated whether the operator alone decides who is master
-     * @param patience how long an order waits to be brought about before it answers that it is under way
+     * @param operated whether only the operator chooses the master
+     * @param patience how long a command waits for its result before it answers that it is still under way
      */
     public StoreOperations(Store store, ClusterState state, boolean operated, Duration patience) {
         this.store = store;
@@ -65,14 +67,12 @@ public final class StoreOperations implements Operations {
                 action.kind(),
                 action.node(),
                 command.why() == null ? "" : ": " + command.why());
-        CompletableFuture<OperatorAction> answer = new CompletableFuture<>();
-        loop.execute(() -> tryOrder(command, action, MAX_TRIES, answer));
-        // In any case there is an answer, also from a node that stops meanwhile.
-        answer.completeOnTimeout(
-                action.ended(
-                        Result.FAILED,
-                        "This node could not find out what became of it: look at /actuator/ha of another one.",
-                        loop.now()),
+        Request request = new Request(command, action);
+        loop.execute(request::attempt);
+        // The caller also gets an answer if this node stops meanwhile.
+        String unknown = "This node could not find out what became of it: look at /actuator/ha of another one.";
+        CompletableFuture<OperatorAction> answer = request.result.completeOnTimeout(
+                action.ended(Result.FAILED, unknown, loop.now()),
                 patience.plus(GIVE_UP).toMillis(),
                 TimeUnit.MILLISECONDS);
         return answer.thenApply(ended -> {
@@ -87,221 +87,180 @@ public final class StoreOperations implements Operations {
         });
     }
 
-    /** What a decision rests on. */
-    private record Read(Orders orders, long epoch) {}
+    /** The stored state on which a decision is based. */
+    private record Snapshot(Orders orders, long epoch) {}
 
-    private CompletableFuture<@Nullable Read> read(StoreSession session) {
-        return session.read(List.of(paths.assigned(), paths.epoch()))
-                .thenApplyAsync(
-                        read -> {
-                            Entry orders = read.entry(0);
-                            Entry epoch = read.entry(1);
-                            if (orders == null || epoch == null) {
-                                return null;
-                            }
-                            // What cannot be read is replaced by what this node remembers.
-                            Orders known = Records.readOrders(orders.value())
-                                    .orElseGet(() -> state.view().orders());
-                            return new Read(known.withVersion(orders.version()), epoch.version());
-                        },
-                        loop);
+    /** Reads the stored state. Completes with empty if the store does not return it. */
+    private CompletableFuture<Optional<Snapshot>> read(StoreSession session) {
+        return session.read(List.of(paths.assigned(), paths.epoch())).thenApplyAsync(this::parse, loop);
     }
 
-    private void tryOrder(Command command, OperatorAction action, int tries, CompletableFuture<OperatorAction> answer) {
-        StoreSession session = store.session();
-        boolean ready = session != null && state.view().isJoined();
-        if (!ready && tries < MAX_TRIES) {
-            again(
-                    command, action, tries,
-                    answer); // An answer got lost with the connection: perhaps the order is written.
-            return;
+    private Optional<Snapshot> parse(Answer read) {
+        Entry orders = read.entry(0);
+        Entry epoch = read.entry(1);
+        if (orders == null || epoch == null) {
+            return Optional.empty();
         }
-        if (session == null || !ready) {
-            answer.complete(action.ended(
-                    Result.REFUSED,
-                    "This node is not connected to " + store.name()
-                            + " or no member. Nothing was changed; ask another node.",
-                    loop.now()));
-            return;
-        }
-        read(session)
-                .thenAcceptAsync(
-                        read -> {
-                            if (read == null) {
-                                again(command, action, tries, answer);
-                            } else {
-                                decide(session, command, action, tries, answer, read);
-                            }
-                        },
-                        loop)
-                .exceptionally(e -> unexpected(action, answer, e));
+        // A corrupt record is replaced by this node's last known copy.
+        Orders known =
+                Records.readOrders(orders.value()).orElseGet(() -> state.view().orders());
+        return Optional.of(new Snapshot(known.withVersion(orders.version()), epoch.version()));
     }
 
-    private @Nullable Void unexpected(
-            OperatorAction action, CompletableFuture<OperatorAction> answer, Throwable error) {
-        log.error("[{}] unexpected error in a command of an operator", store.cluster(), error);
-        answer.complete(action.ended(Result.FAILED, "Internal error, see the log of this node.", loop.now()));
-        return null;
-    }
+    /** One command, from its arrival to its result. The loop owns the state. */
+    private final class Request {
 
-    private void again(Command command, OperatorAction action, int tries, CompletableFuture<OperatorAction> answer) {
-        if (tries <= 1) {
-            answer.complete(action.ended(
-                    Result.FAILED,
-                    store.name() + " did not answer. Whether the order was written is unknown: look at /actuator/ha.",
-                    loop.now()));
-        } else {
-            loop.schedule(PAUSE, () -> tryOrder(command, action, tries - 1, answer));
-        }
-    }
+        private final Command command;
+        private final OperatorAction action;
+        private final CompletableFuture<OperatorAction> result = new CompletableFuture<>();
+        private int attempts;
 
-    private void decide(
-            StoreSession session,
-            Command command,
-            OperatorAction action,
-            int tries,
-            CompletableFuture<OperatorAction> answer,
-            Read read) {
-        if (read.orders().action(action.id()).isPresent()) {
-            awaitEnd(action, answer); // Written by an attempt whose answer got lost.
-            return;
+        Request(Command command, OperatorAction action) {
+            this.command = command;
+            this.action = action;
         }
-        ClusterView view = state.view();
-        Optional<String> refusal = rules.refusal(command, view, read.orders(), read.epoch(), loop.now());
-        if (refusal.isPresent()) {
-            refuse(action, refusal.get(), answer);
-            return;
-        }
-        OperatorAction written = rules.isDoneByItself(command, view)
-                ? action.ended(Result.DONE, "The order is in force.", loop.now())
-                : action;
-        Orders next = superseding(rules.apply(command, view, read.orders(), written, loop.now()), written);
-        List<Write> writes = new ArrayList<>();
-        writes.add(Write.check(paths.epoch(), (int) read.epoch()));
-        if (command.kind() == Kind.PROMOTE) {
-            writes.add(Write.exists(paths.member(command.node())));
-        }
-        writes.add(OrdersWatch.write(paths.assigned(), next));
-        session.write(writes)
-                .thenAcceptAsync(
-                        answered -> {
-                            if (answered.isDone()) {
-                                awaitEnd(written, answer);
-                            } else if (answered.result() == Answer.Result.CHANGED
-                                    || answered.result() == Answer.Result.MISSING) {
-                                changedMeanwhile(session, command, action, tries, answer, read);
-                            } else if (answered.result() == Answer.Result.UNKNOWN) {
-                                again(command, action, tries, answer);
-                            } else {
-                                answer.complete(action.ended(
-                                        Result.REFUSED,
-                                        store.name() + " does not take the order (" + answered.detail()
-                                                + "). Nothing was changed.",
-                                        loop.now()));
-                            }
-                        },
-                        loop)
-                .exceptionally(e -> unexpected(action, answer, e));
-    }
 
-    /** Notes that were made in the same record do no harm; another order or another master does. */
-    private void changedMeanwhile(
-            StoreSession session,
-            Command command,
-            OperatorAction action,
-            int tries,
-            CompletableFuture<OperatorAction> answer,
-            Read before) {
-        read(session)
-                .thenAcceptAsync(
-                        now -> {
-                            boolean same = now != null
-                                    && now.epoch() == before.epoch()
-                                    && now.orders().meansTheSameAs(before.orders())
-                                    && (command.kind() != Kind.PROMOTE
-                                            || state.view()
-                                                    .member(command.node())
-                                                    .isPresent());
-                            if (same && tries > 1) {
-                                tryOrder(command, action, tries - 1, answer);
-                            } else {
-                                refuse(
-                                        action,
-                                        "Another order, another master or the end of the node came in the same moment. Nothing"
-                                                + " was changed; look at /actuator/ha before you repeat it.",
-                                        answer);
-                            }
-                        },
-                        loop)
-                .exceptionally(e -> unexpected(action, answer, e));
-    }
-
-    /** An order that another one replaces will not be brought about any more. */
-    private Orders superseding(Orders orders, OperatorAction by) {
-        if (by.kind() != Kind.PROMOTE && by.kind() != Kind.DEMOTE) {
-            return orders;
-        }
-        Orders next = orders;
-        for (OperatorAction earlier : orders.actions()) {
-            boolean replaced = earlier.result() == Result.UNDER_WAY
-                    && !earlier.id().equals(by.id())
-                    && (earlier.kind() == Kind.PROMOTE || earlier.kind() == Kind.DEMOTE);
-            if (replaced) {
-                next = next.with(
-                        earlier.ended(Result.FAILED, "Replaced by a later order of " + by.by() + ".", loop.now()));
+        void attempt() {
+            attempts++;
+            StoreSession session = store.session();
+            if (session != null && state.view().isJoined()) {
+                onResult(read(session), read -> read.ifPresentOrElse(stored -> decide(session, stored), this::retry));
+            } else if (attempts > 1) {
+                retry(); // An earlier attempt may have stored the command.
+            } else {
+                finish(
+                        Result.REFUSED,
+                        "This node is not connected to " + store.name()
+                                + " or no member. Nothing was changed; ask another node.");
             }
         }
-        return next;
-    }
 
-    private void refuse(OperatorAction action, String why, CompletableFuture<OperatorAction> answer) {
-        OperatorAction refused = action.ended(Result.REFUSED, why, loop.now());
-        note(orders -> orders.with(refused), MAX_TRIES);
-        answer.complete(refused);
-    }
-
-    /** Waits, without a thread, until the record says what became of it. */
-    private void awaitEnd(OperatorAction action, CompletableFuture<OperatorAction> answer) {
-        if (action.result() != Result.UNDER_WAY) {
-            answer.complete(action);
-            return;
+        private void retry() {
+            if (attempts < MAX_TRIES) {
+                loop.schedule(PAUSE, this::attempt);
+            } else {
+                finish(
+                        Result.FAILED,
+                        store.name()
+                                + " did not answer. Whether the order was written is unknown: look at /actuator/ha.");
+            }
         }
-        OperatorAction stillUnderWay = new OperatorAction(
-                action.id(),
-                action.kind(),
-                action.node(),
-                action.by(),
-                action.why(),
-                action.via(),
-                action.at(),
-                Result.UNDER_WAY,
-                "It is ordered and goes on; /actuator/ha/history tells how it ends.",
-                null);
-        loop.schedule(patience, () -> answer.complete(stillUnderWay));
-        lookForEnd(action.id(), answer);
-    }
 
-    private void lookForEnd(String id, CompletableFuture<OperatorAction> answer) {
-        ClusterView view = state.view();
-        Optional<OperatorAction> ended = view.orders().action(id).filter(action -> action.result() != Result.UNDER_WAY);
-        if (ended.isPresent()) {
-            answer.complete(ended.get());
-        } else if (!answer.isDone()) {
-            view.changed().thenRunAsync(() -> lookForEnd(id, answer), loop).whenComplete(loop::reportFailure);
+        private void decide(StoreSession session, Snapshot stored) {
+            if (stored.orders().action(action.id()).isPresent()) {
+                awaitResult(action); // Stored by an attempt whose answer was lost.
+                return;
+            }
+            ClusterView view = state.view();
+            Optional<String> refusal = rules.refusal(command, view, stored.orders(), stored.epoch(), loop.now());
+            if (refusal.isPresent()) {
+                refuse(refusal.get());
+                return;
+            }
+            OperatorAction written = rules.isDoneByItself(command, view)
+                    ? action.ended(Result.DONE, "The order is in force.", loop.now())
+                    : action;
+            Orders next = rules.apply(command, view, stored.orders(), written, loop.now())
+                    .updateUnderWay(this::supersede);
+            List<Write> writes = new ArrayList<>();
+            writes.add(Write.check(paths.epoch(), (int) stored.epoch()));
+            if (command.kind() == Kind.PROMOTE) {
+                writes.add(Write.exists(paths.member(command.node())));
+            }
+            writes.add(OrdersWatch.write(paths.assigned(), next));
+            onResult(session.write(writes), answer -> {
+                switch (answer.result()) {
+                    case DONE -> awaitResult(written);
+                    case CHANGED, MISSING -> onResult(read(session), now -> onConflict(stored, now.orElse(null)));
+                    case UNKNOWN -> retry();
+                    case EXISTS, REFUSED, SESSION_ENDED ->
+                        finish(
+                                Result.REFUSED,
+                                store.name() + " does not take the order (" + answer.detail()
+                                        + "). Nothing was changed.");
+                }
+            });
+        }
+
+        /** Fails an earlier promotion or demotion if this command replaces it. */
+        private OperatorAction supersede(OperatorAction earlier) {
+            return movesMaster(action) && movesMaster(earlier) && !earlier.id().equals(action.id())
+                    ? earlier.ended(Result.FAILED, "Replaced by a later order of " + action.by() + ".", loop.now())
+                    : earlier;
+        }
+
+        private static boolean movesMaster(OperatorAction action) {
+            return action.kind() == Kind.PROMOTE || action.kind() == Kind.DEMOTE;
+        }
+
+        /** Retries if only results were recorded meanwhile. Another command or another master may change the operator's intent. */
+        private void onConflict(Snapshot before, @Nullable Snapshot now) {
+            boolean unchanged = now != null
+                    && now.epoch() == before.epoch()
+                    && now.orders().meansTheSameAs(before.orders())
+                    && (command.kind() != Kind.PROMOTE
+                            || state.view().member(command.node()).isPresent());
+            if (unchanged && attempts < MAX_TRIES) {
+                attempt();
+            } else {
+                refuse("Another order, another master or the end of the node came in the same moment. Nothing"
+                        + " was changed; look at /actuator/ha before you repeat it.");
+            }
+        }
+
+        private void awaitResult(OperatorAction written) {
+            if (written.result() != Result.UNDER_WAY) {
+                result.complete(written);
+                return;
+            }
+            loop.schedule(
+                    patience,
+                    () -> result.complete(
+                            action.underWay("It is ordered and goes on; /actuator/ha/history tells how it ends.")));
+            checkResult();
+        }
+
+        private void checkResult() {
+            ClusterView view = state.view();
+            view.orders()
+                    .action(action.id())
+                    .filter(stored -> stored.result() != Result.UNDER_WAY)
+                    .ifPresent(result::complete);
+            if (!result.isDone()) {
+                loop.onResult(view.changed(), changed -> checkResult());
+            }
+        }
+
+        private void refuse(String reason) {
+            OperatorAction refused = action.ended(Result.REFUSED, reason, loop.now());
+            update(orders -> orders.with(refused), MAX_TRIES);
+            result.complete(refused);
+        }
+
+        private void finish(Result outcome, String message) {
+            result.complete(action.ended(outcome, message, loop.now()));
+        }
+
+        private <T> void onResult(CompletableFuture<T> request, Consumer<T> callback) {
+            request.thenAcceptAsync(callback, loop).exceptionally(failure -> {
+                log.error("[{}] Unexpected error in an operator command; the command fails", store.cluster(), failure);
+                finish(Result.FAILED, "Internal error, see the log of this node.");
+                return null;
+            });
         }
     }
 
-    // ---- what the nodes note that bring it about
+    // ---- recording the results
 
     @Override
     public void masterTookUp(long epoch) {
         String self = state.view().self().id();
         String result = self + " is master of epoch " + epoch + ".";
-        noteEnds(action -> isDone(action, self) ? action.ended(Result.DONE, result, loop.now()) : action);
-        // Whoever was promoted and has only lost its session comes back, and takes over then.
+        updateUnderWay(action -> isDone(action, self) ? action.ended(Result.DONE, result, loop.now()) : action);
+        // Wait, because a promoted node that has only lost its session returns and takes over.
         loop.schedule(
                 store.sessionTimeout(),
-                () -> noteEnds(action -> isMasterOf(epoch) && hasLeft(action)
+                () -> updateUnderWay(action -> isMasterOf(epoch) && hasLeft(action)
                         ? action.ended(Result.FAILED, action.node() + " has left; " + result, loop.now())
                         : action));
     }
@@ -328,106 +287,82 @@ public final class StoreOperations implements Operations {
     public void masterLaidDown() {
         String self = state.view().self().id();
         if (rules.operated()) {
-            noteEnds(action -> action.kind() == Kind.DEMOTE && action.node().equals(self)
+            updateUnderWay(action -> action.kind() == Kind.DEMOTE
+                            && action.node().equals(self)
                     ? action.ended(Result.DONE, "Nobody is master until an operator promotes a node.", loop.now())
                     : action);
         }
     }
 
-    private void noteEnds(UnaryOperator<OperatorAction> end) {
-        note(
-                orders -> {
-                    Orders next = orders;
-                    for (OperatorAction action : orders.actions()) {
-                        if (action.result() == Result.UNDER_WAY) {
-                            next = next.with(end.apply(action));
-                        }
-                    }
-                    return next;
-                },
-                MAX_TRIES);
+    private void updateUnderWay(UnaryOperator<OperatorAction> change) {
+        update(orders -> orders.updateUnderWay(change), MAX_TRIES);
     }
 
     @Override
     public void masterFailed(String problem) {
-        String reason = OneLine.of(problem, MAX_TEXT);
-        String self = state.view().self().id();
-        note(
-                orders -> {
-                    Orders.Appointment failed = orders.appointment();
-                    if (failed == null || !self.equals(failed.nodeId())) {
-                        return orders;
-                    }
-                    Orders next = orders;
-                    String previous = failed.previous();
-                    boolean back = previous != null && !previous.equals(self);
-                    if (back) {
-                        next = next.withAppointment(new Orders.Appointment(
-                                previous, null, null, null, null, null, loop.now(), "failed promotion of " + self));
-                    } else {
-                        next = next.withAppointment(failed.failedBy(state.view().self(), reason));
-                    }
-                    String message = self + " could not take up its duties and is on standby again: " + reason
-                            + (back ? " " + previous + " is appointed as before." : "");
-                    String actionId = failed.actionId();
-                    return actionId == null
-                            ? next
-                            : orders.action(actionId)
-                                    .map(action -> action.ended(Result.FAILED, message, loop.now()))
-                                    .map(next::with)
-                                    .orElse(next);
-                },
-                MAX_TRIES);
+        update(orders -> withFailedPromotion(orders, OneLine.of(problem, MAX_TEXT)), MAX_TRIES);
     }
 
-    /** Changes the record as it is by then. What cannot be noted is lost with a line in the log. */
-    private void note(UnaryOperator<Orders> change, int tries) {
+    /** Appoints the previous master again, or marks this node's appointment as failed if there is none. */
+    private Orders withFailedPromotion(Orders orders, String reason) {
+        Node self = state.view().self();
+        Orders.Appointment failed = orders.appointment();
+        if (failed == null || !self.id().equals(failed.nodeId())) {
+            return orders;
+        }
+        String previous = failed.previous();
+        boolean revert = previous != null && !previous.equals(self.id());
+        Orders next = orders.withAppointment(
+                revert
+                        ? new Orders.Appointment(
+                                previous, null, null, null, null, null, loop.now(), "failed promotion of " + self.id())
+                        : failed.failedBy(self, reason));
+        String message = self.id() + " could not take up its duties and is on standby again: " + reason
+                + (revert ? " " + previous + " is appointed as before." : "");
+        return Optional.ofNullable(failed.actionId())
+                .flatMap(orders::action)
+                .map(action -> next.with(action.ended(Result.FAILED, message, loop.now())))
+                .orElse(next);
+    }
+
+    /** Applies the change to the current content of the record. Logs a warning if all tries fail. */
+    private void update(UnaryOperator<Orders> change, int tries) {
         loop.execute(() -> {
             StoreSession session = store.session();
             if (session == null) {
-                noteLater(change, tries);
-                return;
+                updateLater(change, tries);
+            } else {
+                loop.onResult(
+                        read(session),
+                        read -> read.ifPresentOrElse(
+                                stored -> write(session, stored.orders(), change, tries),
+                                () -> updateLater(change, tries)));
             }
-            read(session)
-                    .thenAcceptAsync(
-                            read -> {
-                                Orders next = read == null ? null : change.apply(read.orders());
-                                if (read == null || next == null) {
-                                    noteLater(change, tries);
-                                } else if (!next.equals(read.orders())) {
-                                    write(session, change, tries, next);
-                                }
-                            },
-                            loop)
-                    .exceptionally(e -> {
-                        log.error(
-                                "[{}] the result of an operator's command could not be noted and does not show at the endpoint",
-                                store.cluster(),
-                                e);
-                        return null;
-                    });
         });
     }
 
-    private void write(StoreSession session, UnaryOperator<Orders> change, int tries, Orders next) {
-        session.write(List.of(OrdersWatch.write(paths.assigned(), next)))
-                .thenAcceptAsync(
-                        answered -> {
-                            if (answered.result() == Answer.Result.CHANGED && tries > 1) {
-                                note(change, tries - 1);
-                            } else if (!answered.isDone()) {
-                                noteLater(change, tries);
-                            }
-                        },
-                        loop)
-                .whenComplete(loop::reportFailure);
+    private void write(StoreSession session, Orders stored, UnaryOperator<Orders> change, int tries) {
+        Orders next = change.apply(stored);
+        if (next.equals(stored)) {
+            return;
+        }
+        loop.onResult(session.write(List.of(OrdersWatch.write(paths.assigned(), next))), answer -> {
+            if (answer.result() == Answer.Result.CHANGED && tries > 1) {
+                update(change, tries - 1);
+            } else if (!answer.isDone()) {
+                updateLater(change, tries);
+            }
+        });
     }
 
-    private void noteLater(UnaryOperator<Orders> change, int tries) {
-        if (tries <= 1) {
-            log.warn("[{}] the result of an order could not be noted in {}", store.cluster(), paths.assigned());
+    private void updateLater(UnaryOperator<Orders> change, int tries) {
+        if (tries > 1) {
+            loop.schedule(PAUSE, () -> update(change, tries - 1));
         } else {
-            loop.schedule(PAUSE, () -> note(change, tries - 1));
+            log.warn(
+                    "[{}] The result of an operator command could not be written to {}; the history does not show it",
+                    store.cluster(),
+                    paths.assigned());
         }
     }
 }

@@ -69,11 +69,13 @@ public final class DeclarationGate implements Store {
     private final CompletableFuture<Void> decided = new CompletableFuture<>();
 
     private volatile @Nullable StoreSession admitted;
-    private volatile @Nullable ConflictingDeclarationsException rejection;
+    private volatile @Nullable Rejection rejection;
     private @Nullable Placements declarations;
 
     /** Counts the attempts. Only the newest attempt may continue. */
     private long attempts;
+
+    private record Rejection(String problem, String cure) {}
 
     /** The name of the record that an admitted session owns. */
     private record Ticket(String version, String nodeId, String incarnation, String session) {
@@ -143,9 +145,9 @@ public final class DeclarationGate implements Store {
                 .join();
         decided.completeOnTimeout(null, 2 * sessionTimeout.toMillis(), TimeUnit.MILLISECONDS)
                 .join();
-        ConflictingDeclarationsException rejected = rejection;
+        Rejection rejected = rejection;
         if (rejected != null) {
-            throw new ConflictingDeclarationsException(rejected.problem(), Objects.requireNonNull(rejected.cure()));
+            throw new ConflictingDeclarationsException(rejected.problem(), rejected.cure());
         }
     }
 
@@ -162,101 +164,118 @@ public final class DeclarationGate implements Store {
         CompletableFuture<Answer> record = session.read(List.of(paths.declarations()));
         CompletableFuture<@Nullable List<String>> tickets = session.names(paths.declarations(), null);
         CompletableFuture<Answer> epochs = session.read(List.of(paths.epoch(), paths.master(), paths.groups()));
-        CompletableFuture.allOf(record, tickets, epochs)
-                .thenComposeAsync(
-                        all -> attempt == attempts
-                                ? decide(session, own, record.join(), tickets.join(), epochs.join())
-                                : CompletableFuture.completedFuture(Next.STOP),
-                        loop())
-                .whenCompleteAsync(
-                        (next, error) -> {
-                            loop().reportFailure(next, error);
-                            if (next != Next.STOP) {
-                                retry(attempt, next == Next.RETRY_NOW);
-                            }
-                        },
-                        loop());
+        step(CompletableFuture.allOf(record, tickets, epochs), () -> {
+            if (attempt == attempts) {
+                onRead(session, own, record.join(), tickets.join(), epochs.join());
+            }
+        });
     }
 
-    private enum Next {
-        STOP,
-        RETRY_NOW,
-        RETRY_LATER
+    /** Runs the next step of the current attempt when the request has completed. Retries the attempt if either of them fails. */
+    private void step(CompletableFuture<?> request, Runnable next) {
+        loop().onCompletion(request.thenRunAsync(next, loop()), (result, failure) -> {
+            if (failure != null) {
+                retryLater();
+            }
+        });
     }
 
-    private void retry(long failed, boolean now) {
-        loop().schedule(now ? Duration.ZERO : sessionTimeout().dividedBy(RETRIES_PER_SESSION), () -> {
+    private void retryLater() {
+        long failed = attempts;
+        loop().schedule(sessionTimeout().dividedBy(RETRIES_PER_SESSION), () -> {
             if (failed == attempts) {
                 attempt();
             }
         });
     }
 
-    private CompletableFuture<Next> decide(
+    private void retryAfter(Answer answer) {
+        StoreMembership.reportAccess(store, answer);
+        if (answer.result() == Answer.Result.REFUSED) {
+            decided.complete(null);
+            retryLater();
+        } else if (answer.isLost()) {
+            retryLater();
+        } else {
+            attempt();
+        }
+    }
+
+    private void onRead(
             StoreSession session, Placements own, Answer read, @Nullable List<String> names, Answer epochs) {
         Entry entry = read.entry(0);
-        if (entry == null || names == null || epochs.entry(0) == null) {
-            boolean missing = read.isMissing(0) || epochs.isMissing(0);
-            if (read.result() == Answer.Result.REFUSED
-                    || !read.unreadable().isEmpty()
-                    || epochs.unreadable().contains(0)) {
-                return CompletableFuture.completedFuture(after(Answer.not(Answer.Result.REFUSED, 0, "NOAUTH")));
-            }
-            return missing
-                    ? session.createMissing(paths.persistent()).thenApplyAsync(this::after, loop())
-                    : CompletableFuture.completedFuture(Next.RETRY_LATER);
+        if (entry != null && names != null && epochs.entry(0) != null) {
+            decide(
+                    session,
+                    own,
+                    entry,
+                    names.stream().flatMap(name -> Ticket.parse(name).stream()).toList(),
+                    epochs);
+        } else if (read.result() == Answer.Result.REFUSED
+                || !read.unreadable().isEmpty()
+                || epochs.unreadable().contains(0)) {
+            retryAfter(Answer.not(Answer.Result.REFUSED, 0, "NOAUTH"));
+        } else if (read.isMissing(0) || epochs.isMissing(0)) {
+            CompletableFuture<Answer> created = session.createMissing(paths.persistent());
+            step(created, () -> retryAfter(created.join()));
+        } else {
+            retryLater();
         }
+    }
+
+    private void decide(StoreSession session, Placements own, Entry entry, List<Ticket> tickets, Answer epochs) {
         DeclarationRecord stored = DeclarationRecord.read(entry.value()).orElseGet(() -> {
             problems().report(entry, "cannot be read, and is replaced");
             return DeclarationRecord.EMPTY;
         });
-        List<Ticket> tickets =
-                names.stream().flatMap(name -> Ticket.parse(name).stream()).toList();
         Node self = state.view().self();
         Version version = Version.of(own);
         Ticket ticket = new Ticket(version.id(), self.id(), self.incarnation(), Long.toHexString(session.id()));
         if (tickets.contains(ticket)) {
-            return CompletableFuture.completedFuture(open(session, ticket, stored));
+            open(session, ticket, stored);
+            return;
         }
         if (rejectIfConflicting(own, stored, tickets)) {
-            return CompletableFuture.completedFuture(Next.RETRY_LATER);
+            return;
         }
         // A living node of the same version already keeps conflicting nodes out. The record then stays unchanged, so
         // that many nodes can join at once without failing each other's compare-and-set.
         Optional<Ticket> twin = tickets.stream()
-                .filter(other -> other.version().equals(ticket.version())
-                        && stored.versions().containsKey(ticket.version()))
+                .filter(other -> other.version().equals(ticket.version()))
                 .findFirst();
-        List<Write> writes = new ArrayList<>();
-        DeclarationRecord next;
-        if (twin.isPresent()) {
-            next = stored;
-            writes.add(Write.check(entry.path(), entry.version()));
-            writes.add(Write.exists(twin.get().path(paths)));
-        } else {
-            Set<String> living = tickets.stream().map(Ticket::version).collect(Collectors.toSet());
-            next = stored.with(version, living, floors(epochs, tickets));
-            byte[] content = Records.write(next);
-            if (content.length > Records.MAX_BYTES) {
-                reject(
-                        "The declarations of this node's " + own.tasks().size() + " tasks do not fit into "
-                                + entry.path() + " beside those of the running versions.",
-                        "Stop the nodes of other versions, or reduce the number of tasks.");
-                return CompletableFuture.completedFuture(Next.RETRY_LATER);
-            }
-            writes.add(Write.set(entry.path(), content, entry.version()));
+        if (twin.isPresent() && stored.versions().containsKey(ticket.version())) {
+            createTicket(
+                    session,
+                    ticket,
+                    stored,
+                    Write.check(entry.path(), entry.version()),
+                    Write.exists(twin.get().path(paths)));
+            return;
         }
-        writes.add(Write.createOwned(ticket.path(paths), new byte[0]));
-        return session.write(writes)
-                .thenApplyAsync(answer -> answer.isDone() ? open(session, ticket, next) : after(answer), loop());
+        Set<String> living = tickets.stream().map(Ticket::version).collect(Collectors.toSet());
+        DeclarationRecord next = stored.with(version, living, floors(epochs, tickets));
+        byte[] content = Records.write(next);
+        if (content.length <= Records.MAX_BYTES) {
+            createTicket(session, ticket, next, Write.set(entry.path(), content, entry.version()));
+        } else {
+            reject(
+                    "The declarations of this node's " + own.tasks().size() + " tasks do not fit into " + entry.path()
+                            + " beside those of the running versions.",
+                    "Stop the nodes of other versions, or reduce the number of tasks.");
+        }
     }
 
-    private Next after(Answer answer) {
-        StoreMembership.reportAccess(store, answer);
-        if (answer.result() == Answer.Result.REFUSED) {
-            decided.complete(null);
-        }
-        return answer.isLost() || answer.result() == Answer.Result.REFUSED ? Next.RETRY_LATER : Next.RETRY_NOW;
+    private void createTicket(StoreSession session, Ticket ticket, DeclarationRecord record, Write... guards) {
+        List<Write> writes = new ArrayList<>(List.of(guards));
+        writes.add(Write.createOwned(ticket.path(paths), new byte[0]));
+        CompletableFuture<Answer> written = session.write(writes);
+        step(written, () -> {
+            if (written.join().isDone()) {
+                open(session, ticket, record);
+            } else {
+                retryAfter(written.join());
+            }
+        });
     }
 
     /** A partition's floor is its epoch if an admitted node is its master. Otherwise it is the lowest epoch that has not been used. */
@@ -311,7 +330,7 @@ public final class DeclarationGate implements Store {
     }
 
     private void reject(String problem, String cure) {
-        rejection = new ConflictingDeclarationsException(problem, cure);
+        rejection = new Rejection(problem, cure);
         state.setRejected(true);
         if (problems().show(PROBLEM, problem + " " + cure)) {
             if (decided.isDone()) {
@@ -329,11 +348,13 @@ public final class DeclarationGate implements Store {
                     .toList();
             state.setMembers(others, view.orders());
         }
+        retryLater();
     }
 
-    private Next open(StoreSession session, Ticket ticket, DeclarationRecord record) {
+    private void open(StoreSession session, Ticket ticket, DeclarationRecord record) {
         if (session != store.session()) {
-            return Next.RETRY_LATER;
+            retryLater();
+            return;
         }
         state.setFenceFloors(new FenceFloors(record.floors()));
         state.setRejected(false);
@@ -346,7 +367,6 @@ public final class DeclarationGate implements Store {
             listeners.forEach(listener -> listener.connected(session));
         }
         decided.complete(null);
-        return Next.STOP;
     }
 
     @Override
