@@ -44,6 +44,6 @@ class HaVersionsTest {
     }
 
     private static void check(String boot, String starter, @Nullable String cloudCommons) {
-        HaVersions.check(boot, name -> name.startsWith("org.hatask." + starter + "."), cloudCommons);
+        HaVersions.check(boot, name -> name.startsWith("org.hatask.internal." + starter + "."), cloudCommons);
     }
 }

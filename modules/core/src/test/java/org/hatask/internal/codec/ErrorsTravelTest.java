@@ -1,4 +1,4 @@
-package org.hatask.internal.execute;
+package org.hatask.internal.codec;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -21,8 +21,10 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.hatask.HaTask;
 import org.hatask.RemoteTaskException;
-import org.hatask.internal.codec.PortableErrors;
 import org.hatask.internal.codec.PortableErrors.OrderNotFound;
+import org.hatask.internal.execute.Outcome;
+import org.hatask.internal.execute.TaskDefinition;
+import org.hatask.internal.execute.Tasks;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
