@@ -9,8 +9,7 @@ enum CloseCode {
     /** Never sent: the connection ended without a word. */
     CLOSED_ABNORMALLY(1006),
     VIOLATED_POLICY(1008),
-    TOO_BIG(1009),
-    TRY_AGAIN_LATER(1013);
+    TOO_BIG(1009);
 
     private final int number;
 

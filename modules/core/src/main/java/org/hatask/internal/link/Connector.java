@@ -15,11 +15,12 @@ interface Connector {
      *
      * @param uri where to
      * @param tls for {@code wss}
+     * @param greeting the value of {@link Handshake#HEADER}
      * @param end what the connection is to be joined to
      * @throws ExecutionException why there is none, with a cause that {@link DialProblem} understands
      * @throws ConnectException the same, where nobody listens
      */
-    void connect(URI uri, ClientTls tls, DiallingEndpoint end)
+    void connect(URI uri, ClientTls tls, String greeting, LinkEndpoint end)
             throws InterruptedException, ExecutionException, ConnectException;
 
     /**

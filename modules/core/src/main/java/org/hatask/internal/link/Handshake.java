@@ -8,6 +8,7 @@ import java.security.KeyPair;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
+import java.util.function.Supplier;
 import org.hatask.internal.cluster.Node;
 import org.jspecify.annotations.Nullable;
 
@@ -47,6 +48,18 @@ final class Handshake {
 
         static Peer of(Node node) {
             return new Peer(node.id(), node.incarnation());
+        }
+    }
+
+    /** What this node proves and checks in a handshake. */
+    record Identity(String cluster, Supplier<Node> self, ClusterKeys keys) {
+
+        Dialler dial(Node target) {
+            return new Dialler(keys.own(), cluster, self.get(), target);
+        }
+
+        Acceptor accept(@Nullable String greeting, boolean secured) throws FailedException {
+            return Acceptor.greeted(greeting, keys.all(), cluster, self.get(), secured);
         }
     }
 

@@ -78,12 +78,12 @@ final class LinkClient implements Connector {
     }
 
     @Override
-    public void connect(URI uri, ClientTls tls, DiallingEndpoint end)
+    public void connect(URI uri, ClientTls tls, String greeting, LinkEndpoint end)
             throws InterruptedException, ExecutionException, ConnectException {
         HttpClient client = client(uri.getScheme(), tls);
         CompletableFuture<WebSocket> opening = client.newWebSocketBuilder()
                 .subprotocols(LinkServer.SUBPROTOCOL)
-                .header(Handshake.HEADER, end.greeting())
+                .header(Handshake.HEADER, greeting)
                 .connectTimeout(connectTimeout)
                 .buildAsync(uri, new Reader(end));
         try {

@@ -24,7 +24,7 @@ abstract class LinkEndpoint {
     private volatile @Nullable Link link;
 
     /** The session is open and nothing has been said. */
-    abstract void opened(Wire wire) throws FailedException;
+    void opened(Wire wire) throws FailedException {}
 
     /** The other side's message, with which the handshake is over. */
     abstract Link handshake(Wire wire, ByteBuffer message) throws FailedException;
@@ -46,7 +46,7 @@ abstract class LinkEndpoint {
         try {
             opened(created);
         } catch (FailedException e) {
-            fail(CloseCode.VIOLATED_POLICY, String.valueOf(e.getMessage()));
+            reject(CloseCode.VIOLATED_POLICY, String.valueOf(e.getMessage()));
         }
     }
 
@@ -76,16 +76,16 @@ abstract class LinkEndpoint {
                 log.warn("Closing the {}: it sent {}", established, e.getMessage());
                 established.close(CloseCode.TOO_BIG, established + " was closed: " + e.getMessage());
             } else {
-                fail(CloseCode.TOO_BIG, "its message is too large for a handshake");
+                reject(CloseCode.TOO_BIG, "its message is too large for a handshake");
             }
         } catch (FailedException e) {
-            fail(CloseCode.VIOLATED_POLICY, String.valueOf(e.getMessage()));
+            reject(CloseCode.VIOLATED_POLICY, String.valueOf(e.getMessage()));
         }
     }
 
     /** Closes the connection, before or after the handshake, because a text message or a part of one has arrived. */
     final void text() {
-        fail(CloseCode.CANNOT_ACCEPT, "it sent text");
+        reject(CloseCode.CANNOT_ACCEPT, "it sent text");
         Link established = link;
         if (established != null && textReceived.compareAndSet(false, true)) {
             log.warn("Closing the {}: the peer sent a text message, and the protocol allows only binary", established);
@@ -114,7 +114,8 @@ abstract class LinkEndpoint {
         }
     }
 
-    private void fail(CloseCode code, String reason) {
+    /** Closes a connection whose handshake is not complete, and reports the failure once. */
+    final void reject(CloseCode code, String reason) {
         if (abandon(code)) {
             failed(reason);
         }

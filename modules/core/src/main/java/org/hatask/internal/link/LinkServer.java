@@ -32,10 +32,10 @@ public final class LinkServer implements Filter {
 
     private static final Logger log = LoggerFactory.getLogger(LinkServer.class);
 
-    private final LinkTransport transport;
+    private final LinkAcceptor acceptor;
 
     public LinkServer(LinkTransport transport) {
-        this.transport = transport;
+        this.acceptor = transport.acceptor();
     }
 
     @Override
@@ -59,7 +59,7 @@ public final class LinkServer implements Filter {
             return;
         }
         try {
-            AcceptingEndpoint endpoint = transport.accept(
+            LinkAcceptor.Endpoint endpoint = acceptor.accept(
                     ClientAddress.of(http.getRemoteAddr()), http.getHeader(Handshake.HEADER), isSecured(http));
             upgrade(http, answer, server, endpoint);
         } catch (RefusedException e) {
@@ -76,11 +76,11 @@ public final class LinkServer implements Filter {
             HttpServletRequest request,
             HttpServletResponse response,
             ServerContainer server,
-            AcceptingEndpoint endpoint)
+            LinkAcceptor.Endpoint endpoint)
             throws IOException {
         ServerEndpointConfig config = ServerEndpointConfig.Builder.create(JakartaEndpoint.class, PATH)
                 .subprotocols(List.of(SUBPROTOCOL))
-                .configurator(new Configurator(new JakartaEndpoint(endpoint, transport.closers())))
+                .configurator(new Configurator(new JakartaEndpoint(endpoint, acceptor.closers())))
                 .build();
         boolean upgraded = false;
         try {
@@ -92,7 +92,7 @@ public final class LinkServer implements Filter {
             refuse(response, HttpServletResponse.SC_BAD_REQUEST);
         } finally {
             if (!upgraded) {
-                transport.notUpgraded(endpoint);
+                endpoint.release();
             }
         }
     }

@@ -25,7 +25,7 @@ public final class MemoryPort implements Connector {
     /** The ends of connections that are here. */
     private final Set<MemoryWire> wires = ConcurrentHashMap.newKeySet();
 
-    private volatile @Nullable LinkTransport transport;
+    private volatile @Nullable LinkAcceptor acceptor;
     private volatile boolean cut;
 
     public MemoryPort(MemoryNetwork network) {
@@ -33,13 +33,13 @@ public final class MemoryPort implements Connector {
     }
 
     /** From now on others can come in. */
-    void serve(LinkTransport links) {
-        transport = links;
+    void serve(LinkAcceptor links) {
+        acceptor = links;
         network.add(this);
     }
 
     boolean isAt(URI uri) {
-        LinkTransport links = transport;
+        LinkAcceptor links = acceptor;
         return links != null && links.uri().equals(uri);
     }
 
@@ -99,15 +99,16 @@ public final class MemoryPort implements Connector {
     }
 
     @Override
-    public void connect(URI uri, ClientTls tls, DiallingEndpoint end) throws ExecutionException, ConnectException {
+    public void connect(URI uri, ClientTls tls, String greeting, LinkEndpoint end)
+            throws ExecutionException, ConnectException {
         MemoryPort other = network.at(uri);
-        LinkTransport there = other.transport;
+        LinkAcceptor there = other.acceptor;
         if (cut || other.cut || there == null) {
             throw new ExecutionException(new IOException("it does not answer"));
         }
-        AcceptingEndpoint accepting;
+        LinkEndpoint accepting;
         try {
-            accepting = there.accept(HERE, end.greeting(), false);
+            accepting = there.accept(HERE, greeting, false);
         } catch (RefusedException e) {
             throw new ExecutionException(new IOException("it refused the connection: " + e.getMessage()));
         }

@@ -76,7 +76,7 @@ final class PeerLinks {
         }
         synchronized (this) {
             if (closed) {
-                return new NotNow("this node is stopping", false);
+                return new NotNow(LinkRegistry.STOPPING, false);
             }
             // Who is about to stop still answers.
             if (leaving && !call.isQuestion()) {

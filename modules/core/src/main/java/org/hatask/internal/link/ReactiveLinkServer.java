@@ -35,14 +35,14 @@ public final class ReactiveLinkServer implements WebFilter, Ordered {
 
     private static final Logger log = LoggerFactory.getLogger(ReactiveLinkServer.class);
 
-    private final LinkTransport transport;
+    private final LinkAcceptor acceptor;
     private final @Nullable ApplicationContext home;
 
     /**
      * @param home whose requests are answered; a port of its own for operators has a context below it, with the same filters
      */
     public ReactiveLinkServer(LinkTransport transport, @Nullable ApplicationContext home) {
-        this.transport = transport;
+        this.acceptor = transport.acceptor();
         this.home = home;
     }
 
@@ -71,9 +71,9 @@ public final class ReactiveLinkServer implements WebFilter, Ordered {
             // The node has said so when it started, and has told nobody to come here.
             return refuse(response, HttpStatus.SERVICE_UNAVAILABLE);
         }
-        AcceptingEndpoint endpoint;
+        LinkAcceptor.Endpoint endpoint;
         try {
-            endpoint = transport.accept(
+            endpoint = acceptor.accept(
                     ClientAddress.of(address(request)),
                     headers.getFirst(Handshake.HEADER),
                     request.getSslInfo() != null);
@@ -83,7 +83,7 @@ public final class ReactiveLinkServer implements WebFilter, Ordered {
         return Mono.defer(() -> netty.sendWebsocket((in, out) -> serve(endpoint, in, out), spec()))
                 .onErrorResume(problem -> {
                     log.debug("Upgrade failed: {}", problem.toString());
-                    transport.notUpgraded(endpoint);
+                    endpoint.release();
                     netty.withConnection(DisposableChannel::dispose);
                     return Mono.empty();
                 });
@@ -106,7 +106,7 @@ public final class ReactiveLinkServer implements WebFilter, Ordered {
     }
 
     /** The upgrade is done. What is returned ends with the connection. */
-    private Mono<Void> serve(AcceptingEndpoint endpoint, WebsocketInbound in, WebsocketOutbound out) {
+    private Mono<Void> serve(LinkAcceptor.Endpoint endpoint, WebsocketInbound in, WebsocketOutbound out) {
         in.withConnection(connection -> {
             connection.onDispose(() -> endpoint.closed(CloseCode.CLOSED_ABNORMALLY.number()));
             endpoint.open(new NettyWire(connection.channel(), out));
@@ -118,7 +118,7 @@ public final class ReactiveLinkServer implements WebFilter, Ordered {
                 .then();
     }
 
-    private static void received(AcceptingEndpoint endpoint, WebSocketFrame frame) {
+    private static void received(LinkAcceptor.Endpoint endpoint, WebSocketFrame frame) {
         if (frame instanceof TextWebSocketFrame) {
             endpoint.text();
         } else if (frame instanceof BinaryWebSocketFrame || frame instanceof ContinuationWebSocketFrame) {

@@ -304,7 +304,7 @@ class EveryWireTest {
                                 HttpResponse.BodyHandlers.ofString())
                         .statusCode())
                 .isEqualTo(404);
-        assertThat(b.transport.undecided()).isZero();
+        assertThat(b.transport.acceptor().pendingHandshakes()).isZero();
     }
 
     /** A port of its own for the actuator has the application's filters, too. */

@@ -105,7 +105,7 @@ class HostilePeerTest {
                 assertThat(refusal(another, greeting)).isEqualTo(answer);
             }
         }
-        assertThat(server.transport.undecided()).isZero();
+        assertThat(server.transport.acceptor().pendingHandshakes()).isZero();
     }
 
     /** The same server with another key. */
@@ -461,7 +461,7 @@ class HostilePeerTest {
                 .put("org.apache.tomcat.websocket.IO_TIMEOUT_MS", String.valueOf(TestNode.LONG.toMillis()));
         ContainerProvider.getWebSocketContainer()
                 .connectToServer(
-                        dialled, config, LinkTransport.linkUri(server.node().uri()));
+                        dialled, config, LinkDialler.linkUri(server.node().uri()));
         return dialled;
     }
 

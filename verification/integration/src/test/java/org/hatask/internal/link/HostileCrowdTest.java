@@ -142,7 +142,7 @@ class HostileCrowdTest {
                     String.format("with %d idle connections (heap %+d KiB)", CONNECTIONS, (usedHeap() - heap) / 1024),
                     before,
                     throughput(MEASURED));
-            await().until(() -> attacked.undecided() == 0);
+            await().until(() -> attacked.acceptor().pendingHandshakes() == 0);
         } finally {
             crowd.stopByClosingInput(Duration.ofSeconds(20));
         }
@@ -181,7 +181,7 @@ class HostileCrowdTest {
         assertThat(highest).isLessThanOrEqualTo(HONEST);
         assertThat(made.get()).isEqualTo(HANDSHAKES + " bad handshakes");
         assertThat(grown).isLessThan(128L * 1024 * 1024);
-        await().until(() -> attacked.undecided() == 0);
+        await().until(() -> attacked.acceptor().pendingHandshakes() == 0);
     }
 
     /** How many there were. */
@@ -223,7 +223,7 @@ class HostileCrowdTest {
     private static int highestUndecidedUntil(BooleanSupplier over) {
         int most = 0;
         while (!over.getAsBoolean()) {
-            most = Math.max(most, attacked.undecided());
+            most = Math.max(most, attacked.acceptor().pendingHandshakes());
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(20));
         }
         return most;

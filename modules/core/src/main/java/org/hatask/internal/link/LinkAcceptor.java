@@ -1,0 +1,152 @@
+package org.hatask.internal.link;
+
+import java.net.URI;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import org.hatask.internal.execute.DaemonThreads;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Accepts the links that other nodes open. An unauthenticated connection costs a few kilobytes, for the connect timeout at most.
+ *
+ * <p>Thread-safe. The web server's threads start and complete handshakes, and the link timer expires them. This class owns the
+ * {@code ha-link-close} threads, because closing a session blocks in servlet containers.
+ */
+final class LinkAcceptor {
+
+    private static final Logger log = LoggerFactory.getLogger(LinkAcceptor.class);
+
+    private final Handshake.Identity identity;
+    private final long timeoutNanos;
+    private final LinkRegistry registry;
+    private final Admission admission;
+    private final Set<Endpoint> handshakes = ConcurrentHashMap.newKeySet();
+    private final ExecutorService closers = DaemonThreads.whileNeeded(4, "ha-link-close-");
+    private final LogThrottle<String> anyWarning = new LogThrottle<>(Duration.ofSeconds(1));
+    private final LogThrottle<String> sameWarning = new LogThrottle<>(Duration.ofMinutes(10));
+    private volatile boolean stopped;
+
+    LinkAcceptor(Handshake.Identity identity, LinkSettings settings, LinkRegistry registry) {
+        this.identity = identity;
+        this.timeoutNanos = settings.connectTimeout().toNanos();
+        this.registry = registry;
+        this.admission = new Admission(settings.maxHandshakes());
+    }
+
+    /** Returns the address at which this node accepts links. */
+    URI uri() {
+        return LinkDialler.linkUri(identity.self().get().uri());
+    }
+
+    ExecutorService closers() {
+        return closers;
+    }
+
+    int pendingHandshakes() {
+        return handshakes.size();
+    }
+
+    /**
+     * Checks an upgrade request and returns the endpoint for its connection.
+     *
+     * @param greeting the value of {@link Handshake#HEADER}
+     * @param secured whether the connection uses TLS that terminates in this process
+     */
+    Endpoint accept(ClientAddress client, @Nullable String greeting, boolean secured) throws RefusedException {
+        if (stopped) {
+            throw RefusedException.stopping();
+        }
+        Handshake.Acceptor handshake;
+        try {
+            handshake = identity.accept(greeting, secured);
+        } catch (Handshake.FailedException e) {
+            warn(client, String.valueOf(e.getMessage()));
+            throw RefusedException.stranger();
+        }
+        switch (admission.enter(handshake.id())) {
+            case REPEATED -> {
+                warn(client, "it replayed the greeting of another node");
+                throw RefusedException.stranger();
+            }
+            case FULL -> throw RefusedException.tooMany();
+            case WELCOME -> {}
+        }
+        Endpoint endpoint = new Endpoint(handshake, client);
+        handshakes.add(endpoint);
+        // Checked again, because the shutdown does not wait for a handshake that was added after stop().
+        if (stopped) {
+            endpoint.release();
+            throw RefusedException.stopping();
+        }
+        return endpoint;
+    }
+
+    private void warn(ClientAddress client, String reason) {
+        long now = System.nanoTime();
+        if (anyWarning.allows(client.group(), "", now) && sameWarning.allows(client.group(), reason, now)) {
+            log.warn("Refused a link from {}: {}", client.text(), reason);
+        }
+    }
+
+    /** Closes the connections whose handshake has timed out. */
+    void expireHandshakes(long now) {
+        for (Endpoint endpoint : handshakes) {
+            if (now - endpoint.deadlineNanos > 0) {
+                endpoint.release();
+                endpoint.reject(CloseCode.VIOLATED_POLICY, "it did not complete the handshake in time");
+            }
+        }
+    }
+
+    /** Refuses all further requests. */
+    void stop() {
+        stopped = true;
+    }
+
+    void abandonHandshakes() {
+        handshakes.forEach(endpoint -> endpoint.abandon(CloseCode.GOING_AWAY));
+    }
+
+    /** The accepting side of a connection. */
+    final class Endpoint extends LinkEndpoint {
+
+        private final Handshake.Acceptor handshake;
+        private final ClientAddress client;
+        private final long deadlineNanos = System.nanoTime() + timeoutNanos;
+
+        private Endpoint(Handshake.Acceptor handshake, ClientAddress client) {
+            this.handshake = handshake;
+            this.client = client;
+        }
+
+        @Override
+        void opened(Wire wire) throws Handshake.FailedException {
+            wire.send(ByteBuffer.wrap(handshake.answer()), problem -> {});
+        }
+
+        @Override
+        Link handshake(Wire wire, ByteBuffer message) throws Handshake.FailedException {
+            Link link = registry.establish(handshake.confirmed(message), false, wire);
+            release();
+            return link;
+        }
+
+        @Override
+        void failed(String reason) {
+            release();
+            warn(client, reason);
+        }
+
+        /** Frees the handshake slot. Idempotent. A server calls this method if the upgrade fails. */
+        void release() {
+            if (handshakes.remove(this)) {
+                admission.leave();
+            }
+        }
+    }
+}

@@ -1,0 +1,204 @@
+package org.hatask.internal.link;
+
+import java.net.URI;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
+import org.hatask.internal.cluster.Node;
+import org.hatask.internal.execute.DaemonThreads;
+import org.hatask.internal.link.Handshake.Peer;
+import org.hatask.internal.link.PeerLinks.Failure;
+import org.hatask.internal.supervision.GuardedScheduler;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Opens links to other nodes.
+ *
+ * <p>Thread-safe. {@link PeerLinks} allows one dial per peer at a time. A dial connects on one of the {@code ha-link-dial} threads,
+ * which this class owns, completes its handshake on the reading thread of the connection, and times out on the link timer.
+ */
+final class LinkDialler {
+
+    private static final Logger log = LoggerFactory.getLogger(LinkDialler.class);
+
+    /** High, because each machine that does not answer blocks a thread for the connect timeout. */
+    private static final int MAX_DIALS = 64;
+
+    /** Receives the results of dials on any thread. Must not block. */
+    interface Listener {
+
+        void dialSucceeded(Node target);
+
+        /** Reports a refused connection. Called before {@link #dialFailed}, and before the waiting calls fail. */
+        void dialRefused(Node target);
+
+        void dialFailed(Node target, Duration retryAfter);
+    }
+
+    private final Handshake.Identity identity;
+    private final Supplier<ClientTls> tls;
+    private final Connector connector;
+    private final long timeoutMillis;
+    private final LinkRegistry registry;
+    private final ScheduledExecutorService timer;
+    private final Listener listener;
+    private final ExecutorService threads = DaemonThreads.whileNeeded(MAX_DIALS, "ha-link-dial-");
+    private final LogThrottle<Peer> warnings = new LogThrottle<>(Duration.ofMinutes(10));
+
+    LinkDialler(
+            Handshake.Identity identity,
+            Supplier<ClientTls> tls,
+            Connector connector,
+            Duration timeout,
+            LinkRegistry registry,
+            ScheduledExecutorService timer,
+            Listener listener) {
+        this.identity = identity;
+        this.tls = tls;
+        this.connector = connector;
+        this.timeoutMillis = timeout.toMillis();
+        this.registry = registry;
+        this.timer = timer;
+        this.listener = listener;
+        threads.execute(connector::prepare);
+    }
+
+    ExecutorService threads() {
+        return threads;
+    }
+
+    /** Returns the WebSocket address at which the node with this HTTP address accepts links. */
+    static URI linkUri(URI node) {
+        if (!"http".equals(node.getScheme()) && !"https".equals(node.getScheme())) {
+            throw new IllegalArgumentException("a node's address begins with http: or https:");
+        }
+        // http becomes ws, and https becomes wss.
+        return URI.create(node.toString().replaceFirst("^http", "ws").replaceFirst("/$", "") + LinkServer.PATH);
+    }
+
+    /** Dials the node unless this node already has, or is opening, an outgoing link to it. */
+    void ensureLink(Node target, boolean ignoreBackoff) {
+        PeerLinks peer = registry.peer(Peer.of(target));
+        if (!registry.isClosed() && peer.wantsDial(ignoreBackoff, System.nanoTime())) {
+            dial(target, peer);
+        }
+    }
+
+    /** Starts the dial that {@code peer} has granted to the caller. Does not block. */
+    void dial(Node target, PeerLinks peer) {
+        Dial dial = new Dial(target, peer);
+        FutureTask<?> connecting = new FutureTask<>(dial::connect, null);
+        Runnable timeout = () -> {
+            dial.fail("no answer within " + timeoutMillis + " ms", Failure.OTHER);
+            // A server that sends its response slowly could otherwise hold the thread indefinitely.
+            connecting.cancel(true);
+        };
+        try {
+            timer.schedule(timeout, timeoutMillis, TimeUnit.MILLISECONDS);
+            threads.execute(connecting);
+        } catch (RejectedExecutionException e) {
+            dial.fail(LinkRegistry.STOPPING, Failure.OTHER);
+        }
+    }
+
+    /** One attempt to open a link. Finishes with a link, an error or the timeout, whichever comes first. */
+    private final class Dial extends LinkEndpoint {
+
+        private final Node target;
+        private final PeerLinks peer;
+        private final AtomicBoolean finished = new AtomicBoolean();
+
+        /** Created on the dial thread, because generating a key pair would delay the caller. */
+        private volatile Handshake.@Nullable Dialler handshake;
+
+        Dial(Node target, PeerLinks peer) {
+            this.target = target;
+            this.peer = peer;
+        }
+
+        void connect() {
+            try {
+                URI uri = linkUri(target.uri());
+                if (peer.wasConnected()) {
+                    // The peer may have died. Callers are waiting, and a plain socket detects that fastest.
+                    connector.knock(uri);
+                }
+                ClientTls clientTls = tls.get();
+                if (clientTls.required() && !"https".equals(target.uri().getScheme())) {
+                    failed("its address is without TLS, and ha.link.ssl.bundle is set here: set server.ssl there, too");
+                } else if (!finished.get()) {
+                    Handshake.Dialler started = identity.dial(target);
+                    handshake = started;
+                    connector.connect(uri, clientTls, started.greeting(), this);
+                }
+            } catch (Exception e) {
+                DialProblem problem = DialProblem.of(e, target);
+                if (!problem.expected()) {
+                    warn(problem.reason());
+                }
+                fail(problem.reason(), problem.failure());
+            } catch (Error e) {
+                // The FutureTask would hide the error. The timeout finishes the dial.
+                GuardedScheduler.logFailure(e);
+            }
+        }
+
+        @Override
+        Link handshake(Wire wire, ByteBuffer message) throws Handshake.FailedException {
+            Handshake.Dialler.Proven answer = Objects.requireNonNull(handshake).answered(message);
+            wire.send(ByteBuffer.wrap(answer.confirmation()), problem -> {});
+            finished.set(true);
+            warnings.reset(Peer.of(target));
+            Link link = registry.establish(answer.agreement(), true, wire);
+            // Only after registration, or a call in between would start a second dial.
+            peer.dialled();
+            // If the registry has dropped this PeerLinks in the meantime, nothing else would send its waiting calls.
+            peer.takeWaiting().stream().filter(call -> !call.outcome().isDone()).forEach(link::call);
+            listener.dialSucceeded(target);
+            return link;
+        }
+
+        @Override
+        void failed(String reason) {
+            warn(reason);
+            fail(reason, Failure.OTHER);
+        }
+
+        private void warn(String reason) {
+            if (!finished.get() && !peer.isLeaving() && warnings.allows(Peer.of(target), reason, System.nanoTime())) {
+                log.warn("No link to {}: {}", target, reason);
+            }
+        }
+
+        void fail(String reason, Failure failure) {
+            if (!finished.compareAndSet(false, true)) {
+                return;
+            }
+            abandon(CloseCode.GOING_AWAY);
+            log.debug("No link to {}: {}", target, reason);
+            boolean refused = failure == Failure.REFUSED;
+            if (refused) {
+                listener.dialRefused(target);
+            }
+            List<PendingCall> waiting = peer.dialFailed(reason, failure, System.nanoTime());
+            listener.dialFailed(target, peer.pauseLeft(System.nanoTime()));
+            // The peer may be able to reach this node although this node cannot reach the peer.
+            Link accepted = peer.firstOpen();
+            if (accepted != null) {
+                waiting.forEach(accepted::call);
+            } else {
+                waiting.forEach(call -> call.notSent("no connection to " + target + ": " + reason, refused));
+            }
+        }
+    }
+}

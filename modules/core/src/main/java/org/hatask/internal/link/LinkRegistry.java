@@ -1,0 +1,146 @@
+package org.hatask.internal.link;
+
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.SynchronousQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.hatask.internal.execute.ArgumentCodec;
+import org.hatask.internal.execute.DaemonThreads;
+import org.hatask.internal.link.Handshake.Peer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Creates the links of this node and holds them by peer.
+ *
+ * <p>Thread-safe. The monitor of each {@link PeerLinks} guards the state of one peer. The reading thread of a connection adds its
+ * link, and only the link timer removes a peer. This class owns the {@code ha-link-write} threads, at most one per busy link.
+ */
+final class LinkRegistry {
+
+    static final String STOPPING = "this node is stopping";
+
+    private static final Logger log = LoggerFactory.getLogger(LinkRegistry.class);
+
+    private final LinkSettings settings;
+    private final ArgumentCodec codec;
+    private final TaskReceiver receiver;
+    private final ServedCalls served;
+    private final Link.Listener listener;
+    private final Backlog backlog;
+    private final Map<Peer, PeerLinks> peers = new ConcurrentHashMap<>();
+    private final ExecutorService writers = new ThreadPoolExecutor(
+            0, Integer.MAX_VALUE, 10, TimeUnit.SECONDS, new SynchronousQueue<>(), new DaemonThreads("ha-link-write-"));
+    private final AtomicBoolean closed = new AtomicBoolean();
+    private volatile boolean leaving;
+
+    LinkRegistry(
+            LinkSettings settings,
+            ArgumentCodec codec,
+            TaskReceiver receiver,
+            ServedCalls served,
+            Link.Listener listener) {
+        this.settings = settings;
+        this.codec = codec;
+        this.receiver = receiver;
+        this.served = served;
+        this.listener = listener;
+        this.backlog = new Backlog(settings.maxWaiting());
+    }
+
+    /** Returns the state of a peer, and creates the state if necessary. */
+    PeerLinks peer(Peer id) {
+        PeerLinks known = peers.get(id);
+        return known != null ? known : peers.computeIfAbsent(id, key -> new PeerLinks());
+    }
+
+    /** Returns the live map of all known peers. */
+    Map<Peer, PeerLinks> peers() {
+        return peers;
+    }
+
+    List<Link> links() {
+        return peers.values().stream().flatMap(peer -> peer.links().stream()).toList();
+    }
+
+    ExecutorService writers() {
+        return writers;
+    }
+
+    /** Creates the link for a completed handshake, and sends everything that was waiting for a link to this peer. */
+    Link establish(Handshake.Agreement agreement, boolean dialled, Wire wire) {
+        Backlog.Account account = backlog.of(agreement.peer());
+        Link link = new Link(
+                agreement,
+                dialled,
+                wire,
+                account,
+                writers,
+                settings,
+                codec,
+                receiver,
+                served,
+                listener,
+                System::nanoTime);
+        PeerLinks peer = peer(link.peer());
+        List<PendingCall> waiting = peer.add(link);
+        if (waiting == null || closed.get()) {
+            link.close(CloseCode.GOING_AWAY, STOPPING);
+            return link;
+        }
+        log.debug("Established {}", link);
+        if (leaving) {
+            link.send(new Frame.GoAway());
+        }
+        if (peer.awaitedStatistics() != null) {
+            link.send(new Frame.Poll());
+        }
+        waiting.stream().filter(call -> !call.outcome().isDone()).forEach(link::call);
+        return link;
+    }
+
+    /** Sends {@link Frame.GoAway} over all current and future links. */
+    void goAway() {
+        leaving = true;
+        links().forEach(link -> link.send(new Frame.GoAway()));
+    }
+
+    boolean isLeaving() {
+        return leaving;
+    }
+
+    boolean isClosed() {
+        return closed.get();
+    }
+
+    /** Fails the waiting calls and closes all links. Returns false if the registry was already closed. */
+    boolean close() {
+        if (!closed.compareAndSet(false, true)) {
+            return false;
+        }
+        peers.values().forEach(peer -> peer.close().forEach(call -> call.notSent(STOPPING)));
+        flushAndClose(links());
+        writers.shutdown();
+        return true;
+    }
+
+    /** Closes the links once their queued frames are sent, or after the flush timeout. */
+    void flushAndClose(List<Link> links) {
+        CompletableFuture<?>[] flushed = links.stream().map(Link::flushed).toArray(CompletableFuture<?>[]::new);
+        try {
+            CompletableFuture.allOf(flushed).get(settings.flushTimeout().toMillis(), TimeUnit.MILLISECONDS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        } catch (ExecutionException | TimeoutException e) {
+            log.debug("Closing links that still have unsent frames");
+        }
+        links.forEach(link -> link.close(CloseCode.GOING_AWAY, STOPPING));
+    }
+}

@@ -1,0 +1,183 @@
+package org.hatask.internal.link;
+
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.BiConsumer;
+import java.util.function.Supplier;
+import org.hatask.internal.cluster.Node;
+import org.hatask.internal.link.Handshake.Peer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Detects dead peers. Sends heartbeats, closes silent links, reconnects to members and watched nodes, and cleans up after nodes that
+ * have left the cluster.
+ *
+ * <p>The link timer calls {@link #tick} and owns the heartbeat schedule. The members and the watched nodes are immutable snapshots,
+ * which their setters replace. All other methods may run on any thread.
+ */
+final class PeerMonitor {
+
+    private static final Logger log = LoggerFactory.getLogger(PeerMonitor.class);
+
+    private record Watch(Map<Peer, Node> targets, LinkTransport.@Nullable Attendant watcher) {}
+
+    private final LinkSettings settings;
+    private final LinkRegistry registry;
+    private final LinkDialler dialler;
+    private final ServedCalls served;
+    private final TaskReceiver receiver;
+    private final Supplier<NodeReport> report;
+    private final Heartbeats heartbeats;
+
+    /** Null until the first cluster view. */
+    private volatile @Nullable Map<Peer, Node> members;
+
+    private volatile Watch watch = new Watch(Map.of(), null);
+
+    PeerMonitor(
+            LinkSettings settings,
+            LinkRegistry registry,
+            LinkDialler dialler,
+            ServedCalls served,
+            TaskReceiver receiver,
+            Supplier<NodeReport> report) {
+        this.settings = settings;
+        this.registry = registry;
+        this.dialler = dialler;
+        this.served = served;
+        this.receiver = receiver;
+        this.report = report;
+        this.heartbeats = new Heartbeats(settings.heartbeatInterval(), System.nanoTime());
+    }
+
+    long tickPeriodNanos() {
+        return heartbeats.periodNanos();
+    }
+
+    void tick(long now) {
+        List<Link> links = registry.links();
+        if (heartbeats.wasPaused(now)) {
+            log.info(
+                    "This process was paused; other nodes get another {} ms to send a heartbeat",
+                    settings.silenceLimit().toMillis());
+            links.forEach(link -> link.forgive(now));
+        }
+        if (heartbeats.isDue(now) && !links.isEmpty()) {
+            byte[] heartbeat = encodeHeartbeat();
+            links.forEach(link -> link.beat(heartbeat));
+        }
+        links.forEach(link -> link.judge(now));
+        Map<Peer, Node> current = members;
+        if (current != null) {
+            reconcileLinks(current, now);
+            cancelOrphanedCalls(current);
+        }
+        watch.targets().values().forEach(target -> dialler.ensureLink(target, false));
+    }
+
+    /** Encodes the part of a heartbeat that all links share. */
+    byte[] encodeHeartbeat() {
+        try {
+            return FrameCodec.beat(report.get());
+        } catch (RuntimeException e) {
+            log.error("Failed to build this node's report; the heartbeat is sent without load and running tasks", e);
+            return FrameCodec.beat(NodeReport.ofThisProcess(0, List.of(), null, List.of()));
+        }
+    }
+
+    void onLinkClosed(Link link, boolean silent) {
+        PeerLinks peer = registry.peers().get(link.peer());
+        if (peer == null) {
+            return;
+        }
+        peer.remove(link);
+        if (silent) {
+            long now = System.nanoTime();
+            peer.silent(now);
+            // Accepted links have a longer silence limit, which is pointless once another link has shown that the peer
+            // is silent.
+            peer.links().forEach(other -> other.closeIfSilentToo(now));
+        } else {
+            redialIfWatched(link.peer(), true);
+        }
+    }
+
+    // --- members
+
+    void setMembers(Collection<Node> nodes) {
+        Map<Peer, Node> before = members;
+        Map<Peer, Node> current = byPeer(nodes);
+        members = current;
+        // Dialling a frozen master takes seconds, in which its successor could already answer.
+        registry.peers().forEach((id, peer) -> {
+            if (before != null && before.containsKey(id) && !current.containsKey(id)) {
+                peer.takeWaiting().forEach(call -> call.notSent(id.nodeId() + " has left the cluster"));
+            }
+        });
+    }
+
+    private void reconcileLinks(Map<Peer, Node> current, long now) {
+        registry.peers().forEach((id, peer) -> {
+            Node member = current.get(id);
+            if (member == null) {
+                peer.links().stream()
+                        .filter(link -> link.isIdle(now, settings.departedIdle()))
+                        .forEach(link -> link.close(CloseCode.NORMAL_CLOSURE, id.nodeId() + " is no member any more"));
+                if (peer.isUnused()) {
+                    registry.peers().remove(id, peer);
+                }
+            } else if (peer.isLost()) {
+                // Without a new link, the member would count as unreachable until the next call.
+                dialler.ensureLink(member, false);
+            }
+        });
+    }
+
+    /**
+     * Cancels the calls of a caller that is neither a member nor connected. One condition alone is not enough: a member reconnects
+     * after a broken link, and a node that shuts down normally waits for its last answers after leaving.
+     */
+    private void cancelOrphanedCalls(Map<Peer, Node> current) {
+        for (Peer caller : served.callers()) {
+            PeerLinks peer = registry.peers().get(caller);
+            if (!current.containsKey(caller) && (peer == null || peer.firstOpen() == null)) {
+                receiver.callerGone(served.underWay(caller));
+            }
+        }
+    }
+
+    // --- watched nodes
+
+    void watch(Collection<Node> targets, LinkTransport.Attendant watcher) {
+        Map<Peer, Node> before = watch.targets();
+        Map<Peer, Node> current = byPeer(targets);
+        watch = new Watch(current, watcher);
+        if (!List.copyOf(current.values()).equals(List.copyOf(before.values()))) {
+            current.values().forEach(target -> dialler.ensureLink(target, true));
+        }
+    }
+
+    void redialIfWatched(Peer id, boolean ignoreBackoff) {
+        Node target = watch.targets().get(id);
+        if (target != null) {
+            dialler.ensureLink(target, ignoreBackoff);
+        }
+    }
+
+    void notifyWatcher(Node target, BiConsumer<LinkTransport.Attendant, Node> event) {
+        Watch current = watch;
+        if (current.watcher() != null && current.targets().containsKey(Peer.of(target))) {
+            event.accept(current.watcher(), target);
+        }
+    }
+
+    private static Map<Peer, Node> byPeer(Collection<Node> nodes) {
+        Map<Peer, Node> byPeer = new LinkedHashMap<>();
+        nodes.forEach(node -> byPeer.putIfAbsent(Peer.of(node), node));
+        return byPeer;
+    }
+}
