@@ -1,6 +1,6 @@
 package org.hatask.internal.link;
 
-import java.io.ByteArrayOutputStream;
+import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -14,8 +14,8 @@ import org.hatask.internal.execute.Refusal;
 import org.hatask.internal.failure.Overdue;
 
 /**
- * Frames as bytes and back: {@code int length | byte type | fields}, big-endian. Reading checks every length against what
- * is there before it allocates, so that no input costs more memory than it has bytes. Stateless.
+ * Encodes and decodes frames: {@code int length | byte type | fields}, big-endian. Decoding checks every length against the remaining
+ * input before allocating, so the memory used is proportional to the input. Stateless.
  */
 final class FrameCodec {
 
@@ -39,10 +39,10 @@ final class FrameCodec {
     private static final byte STATISTICS = 13;
     private static final byte GO_AWAY_ACK = 14;
 
-    /** Length, type and correlation id. */
+    /** Bytes of the length, the type and the correlation id. */
     static final int HEAD = 4 + 1 + 8;
 
-    /** Before the bytes of a part. */
+    /** Bytes that precede the content of a part. */
     static final int PART_HEAD = 4 + 1 + 1;
 
     private static final int PULSE = 8 + 8 + 8;
@@ -51,133 +51,87 @@ final class FrameCodec {
     private FrameCodec() {}
 
     /**
-     * @throws IllegalArgumentException when a name is longer than the protocol allows
+     * Encodes one frame.
+     *
+     * @throws IllegalArgumentException if a name is longer than the protocol allows
      */
     static byte[] encode(Frame frame) {
+        FieldWriter out = new FieldWriter();
         if (frame instanceof Frame.Call call) {
-            return encode(call);
+            return out.putLong(call.correlationId())
+                    .putBlock(name(call.task(), MAX_NAME, "name of the task"))
+                    .putBlock(name(call.signature(), MAX_SIGNATURE, "signature of the task"))
+                    .putBlock(name(call.taskId(), MAX_NAME, "task id"))
+                    .putInt(call.attempt())
+                    .putInt(call.partition())
+                    .putLong(call.epoch())
+                    .putLong(call.remainingMillis())
+                    .putBlock(TraceHeaders.encode(call.headers()))
+                    .toFrame(CALL, call.arguments());
         } else if (frame instanceof Frame.Result result) {
-            return withJson(RESULT, result.correlationId(), result.json());
+            return out.putLong(result.correlationId()).toFrame(RESULT, result.json());
         } else if (frame instanceof Frame.Error error) {
-            return withJson(ERROR, error.correlationId(), error.json());
+            return out.putLong(error.correlationId()).toFrame(ERROR, error.json());
         } else if (frame instanceof Frame.Refused refused) {
-            byte[] text = text(refused.message());
-            return start(REFUSED, refused.correlationId(), 1 + 4 + 2 + text.length)
-                    .put(code(refused.refusal()))
+            return out.putLong(refused.correlationId())
+                    .putByte(code(refused.refusal()))
                     .putInt(refused.comeBackMillis())
-                    .putShort((short) text.length)
-                    .put(text)
-                    .array();
+                    .putBlock(text(refused.message()))
+                    .toFrame(REFUSED);
         } else if (frame instanceof Frame.Unknown unknown) {
-            byte[] text = text(unknown.message());
-            return start(UNKNOWN, unknown.correlationId(), 1 + 2 + text.length)
-                    .put((byte) unknown.cause().ordinal())
-                    .putShort((short) text.length)
-                    .put(text)
-                    .array();
+            return out.putLong(unknown.correlationId())
+                    .putByte(unknown.cause().ordinal())
+                    .putBlock(text(unknown.message()))
+                    .toFrame(UNKNOWN);
         } else if (frame instanceof Frame.Cancelled cancelled) {
-            return start(CANCELLED, cancelled.correlationId(), 0).array();
+            return out.putLong(cancelled.correlationId()).toFrame(CANCELLED);
         } else if (frame instanceof Frame.Cancel cancel) {
-            return start(CANCEL, cancel.correlationId(), 0).array();
+            return out.putLong(cancel.correlationId()).toFrame(CANCEL);
         } else if (frame instanceof Frame.Ask ask) {
-            return start(ASK, ask.correlationId(), 0).array();
+            return out.putLong(ask.correlationId()).toFrame(ASK);
         } else if (frame instanceof Frame.Heartbeat heartbeat) {
             return withPulse(beat(heartbeat.report()), heartbeat.pulse());
         } else if (frame instanceof Frame.Part part) {
-            return ByteBuffer.allocate(PART_HEAD + part.bytes().length)
-                    .put(partHead(part.bytes().length, part.last()))
-                    .put(part.bytes())
-                    .array();
+            return out.putByte(part.last() ? 1 : 0).toFrame(PART, part.bytes());
         } else if (frame instanceof Frame.Statistics statistics) {
-            return withoutId(STATISTICS, statistics.json());
+            return out.toFrame(STATISTICS, statistics.json());
         } else if (frame instanceof Frame.Poll) {
-            return withoutId(POLL, new byte[0]);
+            return out.toFrame(POLL);
         }
-        return withoutId(frame instanceof Frame.GoAway ? GO_AWAY : GO_AWAY_ACK, new byte[0]);
-    }
-
-    private static byte[] withoutId(byte type, byte[] rest) {
-        return ByteBuffer.allocate(5 + rest.length)
-                .putInt(1 + rest.length)
-                .put(type)
-                .put(rest)
-                .array();
+        return out.toFrame(frame instanceof Frame.GoAway ? GO_AWAY : GO_AWAY_ACK);
     }
 
     static boolean isCall(byte type) {
         return type == CALL;
     }
 
-    private static byte[] encode(Frame.Call call) {
-        byte[] task = name(call.task(), MAX_NAME, "name of the task");
-        byte[] signature = name(call.signature(), MAX_SIGNATURE, "signature of the task");
-        byte[] taskId = name(call.taskId(), MAX_NAME, "task id");
-        byte[] headers = TraceHeaders.encode(call.headers());
-        return start(
-                        CALL,
-                        call.correlationId(),
-                        6
-                                + task.length
-                                + signature.length
-                                + taskId.length
-                                + 4
-                                + 4
-                                + 8
-                                + 8
-                                + 2
-                                + headers.length
-                                + call.arguments().length)
-                .putShort((short) task.length)
-                .put(task)
-                .putShort((short) signature.length)
-                .put(signature)
-                .putShort((short) taskId.length)
-                .put(taskId)
-                .putInt(call.attempt())
-                .putInt(call.partition())
-                .putLong(call.epoch())
-                .putLong(call.remainingMillis())
-                .putShort((short) headers.length)
-                .put(headers)
-                .put(call.arguments())
-                .array();
-    }
-
-    /** A heartbeat that all links share; each adds its own {@linkplain #withPulse pulse}. */
+    /** Encodes the part of a heartbeat that all links share. Each link adds its own {@linkplain #withPulse pulse}. */
     static byte[] beat(NodeReport report) {
-        List<byte[]> names = new ArrayList<>();
-        int size = 1 + 8 + 8 + 8 + 8 + 4 + 2;
-        for (NodeReport.RunningTask task : report.running()) {
-            byte[] name = name(task.task(), MAX_NAME, "name of the task");
-            byte[] taskId = name(task.taskId(), MAX_NAME, "task id");
-            names.add(name);
-            names.add(taskId);
-            size += 2 + name.length + 2 + taskId.length + 8;
-        }
-        byte[] fitness = fitness(report);
-        size += fitness.length + EPOCH;
-        ByteBuffer out = ByteBuffer.allocate(4 + size)
-                .putInt(size)
-                .put(HEARTBEAT)
+        FieldWriter out = new FieldWriter()
                 .putLong(report.uptimeMillis())
-                .putDouble(report.load())
+                .putLong(Double.doubleToRawLongBits(report.load()))
                 .putLong(report.heapUsed())
                 .putLong(report.heapMax())
                 .putInt(report.inFlight())
-                .putShort((short) report.running().size());
-        for (int i = 0; i < report.running().size(); i++) {
-            byte[] name = names.get(2 * i);
-            byte[] taskId = names.get(2 * i + 1);
-            out.putShort((short) name.length)
-                    .put(name)
-                    .putShort((short) taskId.length)
-                    .put(taskId)
-                    .putLong(report.running().get(i).runningMillis());
+                .putShort(report.running().size());
+        for (NodeReport.RunningTask task : report.running()) {
+            out.putBlock(name(task.task(), MAX_NAME, "name of the task"))
+                    .putBlock(name(task.taskId(), MAX_NAME, "task id"))
+                    .putLong(task.runningMillis());
         }
-        return out.put(fitness).putLong(report.epoch()).array();
+        String suspect = report.suspect();
+        out.putByte(suspect == null ? 0 : 1).putBlock(text(suspect == null ? "" : suspect));
+        out.putShort(report.overdue().size());
+        for (Overdue entry : report.overdue()) {
+            out.putBlock(name(entry.task(), MAX_NAME, "name of the task"))
+                    .putBlock(name(entry.taskId(), MAX_NAME, "task id"))
+                    .putBlock(name(entry.nodeId(), MAX_NODE_ID, "node id"))
+                    .putLong(entry.runningMillis());
+        }
+        return out.putLong(report.epoch()).toFrame(HEARTBEAT);
     }
 
-    /** What stands before some bytes of an encoded frame, so that they travel by themselves. */
+    /** Returns the header of a {@link Frame.Part}, so that the content need not be copied. */
     static ByteBuffer partHead(int length, boolean last) {
         return ByteBuffer.allocate(PART_HEAD)
                 .putInt(PART_HEAD - 4 + length)
@@ -186,7 +140,7 @@ final class FrameCodec {
                 .flip();
     }
 
-    /** The heartbeat that all links share, with the pulse of one before its epoch, which came later. */
+    /** Inserts one link's pulse into the shared heartbeat, before the epoch, which is the last field. */
     static byte[] withPulse(byte[] heartbeat, Frame.Pulse pulse) {
         int size = heartbeat.length + PULSE;
         return ByteBuffer.allocate(size)
@@ -199,51 +153,16 @@ final class FrameCodec {
                 .array();
     }
 
-    /** Whether the node is suspect and what is overdue: the second part of a heartbeat. */
-    private static byte[] fitness(NodeReport report) {
-        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        String suspect = report.suspect();
-        bytes.write(suspect == null ? 0 : 1);
-        putText(bytes, text(suspect == null ? "" : suspect));
-        bytes.write(report.overdue().size() >> 8);
-        bytes.write(report.overdue().size());
-        for (Overdue entry : report.overdue()) {
-            putText(bytes, name(entry.task(), MAX_NAME, "name of the task"));
-            putText(bytes, name(entry.taskId(), MAX_NAME, "task id"));
-            putText(bytes, name(entry.nodeId(), MAX_NODE_ID, "node id"));
-            bytes.writeBytes(
-                    ByteBuffer.allocate(8).putLong(entry.runningMillis()).array());
-        }
-        return bytes.toByteArray();
-    }
-
-    private static void putText(ByteArrayOutputStream bytes, byte[] text) {
-        bytes.write(text.length >> 8);
-        bytes.write(text.length);
-        bytes.writeBytes(text);
-    }
-
-    private static byte[] withJson(byte type, long correlationId, byte[] json) {
-        return start(type, correlationId, json.length).put(json).array();
-    }
-
-    private static ByteBuffer start(byte type, long correlationId, int rest) {
-        return ByteBuffer.allocate(HEAD + rest)
-                .putInt(HEAD - 4 + rest)
-                .put(type)
-                .putLong(correlationId);
-    }
-
-    private static byte[] name(String value, int max, String what) {
+    private static byte[] name(String value, int max, String field) {
         byte[] bytes = value.getBytes(StandardCharsets.UTF_8);
         if (bytes.length > max) {
             throw new IllegalArgumentException(
-                    "The " + what + " has " + bytes.length + " bytes; " + max + " can travel");
+                    "The " + field + " has " + bytes.length + " bytes; " + max + " can travel");
         }
         return bytes;
     }
 
-    /** Messages for people are cut rather than refused. */
+    /** Encodes a message, and truncates a message that is too long. */
     private static byte[] text(String value) {
         byte[] bytes = value.getBytes(StandardCharsets.UTF_8);
         if (bytes.length <= MAX_TEXT) {
@@ -256,38 +175,40 @@ final class FrameCodec {
         return value.substring(0, end).getBytes(StandardCharsets.UTF_8);
     }
 
-    /** Reads all frames of a message, from the buffer's position to its limit. */
+    /** Decodes all frames of a message, from the buffer's position to its limit. */
     static List<Frame> decodeAll(ByteBuffer in) throws MalformedFrameException {
         List<Frame> frames = new ArrayList<>(2);
-        do {
-            need(in, 5, "frame");
-            int length = in.getInt();
-            if (length < 1 || length > in.remaining()) {
-                throw new MalformedFrameException("length of a frame");
-            }
-            frames.add(decode(in.slice(in.position(), length)));
-            in.position(in.position() + length);
-        } while (in.hasRemaining());
+        try {
+            do {
+                frames.add(decode(slice(in, in.getInt(), "length of a frame")));
+            } while (in.hasRemaining());
+        } catch (BufferUnderflowException e) {
+            throw new MalformedFrameException("a truncated frame");
+        }
         return frames;
     }
 
     private static Frame decode(ByteBuffer in) throws MalformedFrameException {
-        byte type = in.get();
         Frame frame =
-                switch (type) {
+                switch (in.get()) {
                     case CALL -> call(in);
-                    case RESULT -> new Frame.Result(correlationId(in), rest(in));
-                    case ERROR -> new Frame.Error(correlationId(in), rest(in));
-                    case REFUSED -> refused(in);
-                    case UNKNOWN -> new Frame.Unknown(correlationId(in), cause(in), string(in, MAX_TEXT));
-                    case CANCELLED -> new Frame.Cancelled(correlationId(in));
-                    case CANCEL -> new Frame.Cancel(correlationId(in));
+                    case RESULT -> new Frame.Result(in.getLong(), rest(in));
+                    case ERROR -> new Frame.Error(in.getLong(), rest(in));
+                    case REFUSED ->
+                        new Frame.Refused(
+                                in.getLong(),
+                                refusal(in.get()),
+                                inRange(in.getInt(), 0, Integer.MAX_VALUE, "time to come back"),
+                                string(in, MAX_TEXT));
+                    case UNKNOWN -> new Frame.Unknown(in.getLong(), cause(in.get()), string(in, MAX_TEXT));
+                    case CANCELLED -> new Frame.Cancelled(in.getLong());
+                    case CANCEL -> new Frame.Cancel(in.getLong());
                     case HEARTBEAT -> heartbeat(in);
                     case GO_AWAY -> new Frame.GoAway();
                     case GO_AWAY_ACK -> new Frame.GoAwayAck();
                     case POLL -> new Frame.Poll();
                     case STATISTICS -> new Frame.Statistics(rest(in));
-                    case ASK -> new Frame.Ask(correlationId(in));
+                    case ASK -> new Frame.Ask(in.getLong());
                     case PART -> new Frame.Part(bool(in), rest(in));
                     default -> throw new MalformedFrameException("unknown type of frame");
                 };
@@ -298,127 +219,69 @@ final class FrameCodec {
     }
 
     private static Frame call(ByteBuffer in) throws MalformedFrameException {
-        long correlationId = correlationId(in);
+        long correlationId = in.getLong();
         String task = string(in, MAX_NAME);
         String signature = string(in, MAX_SIGNATURE);
         String taskId = string(in, MAX_NAME);
-        need(in, 4 + 4 + 8 + 8, "call");
-        int attempt = in.getInt();
-        if (attempt < 1) {
-            throw new MalformedFrameException("number of an attempt");
-        }
-        int partition = in.getInt();
-        if (partition < 0 || partition >= Partition.MOST) {
-            throw new MalformedFrameException("number of a partition");
-        }
+        int attempt = inRange(in.getInt(), 1, Integer.MAX_VALUE, "number of an attempt");
+        int partition = inRange(in.getInt(), 0, Partition.MOST - 1, "number of a partition");
         long epoch = in.getLong();
         long remainingMillis = in.getLong();
-        Map<String, String> headers = headers(in);
+        Map<String, String> headers =
+                TraceHeaders.decode(slice(in, Short.toUnsignedInt(in.getShort()), "length of the headers"));
         return new Frame.Call(
                 correlationId, task, signature, taskId, attempt, partition, epoch, remainingMillis, headers, rest(in));
     }
 
-    private static Map<String, String> headers(ByteBuffer in) throws MalformedFrameException {
-        need(in, 2, "call");
-        int length = Short.toUnsignedInt(in.getShort());
-        need(in, length, "call");
-        ByteBuffer headers = in.slice(in.position(), length);
-        in.position(in.position() + length);
-        return TraceHeaders.decode(headers);
-    }
-
-    private static Frame.Refused refused(ByteBuffer in) throws MalformedFrameException {
-        long correlationId = correlationId(in);
-        Refusal refusal = refusal(in);
-        need(in, 4, "refusal");
-        int comeBackMillis = in.getInt();
-        if (comeBackMillis < 0) {
-            throw new MalformedFrameException("time to come back");
-        }
-        return new Frame.Refused(correlationId, refusal, comeBackMillis, string(in, MAX_TEXT));
-    }
-
     private static Frame heartbeat(ByteBuffer in) throws MalformedFrameException {
-        NodeReport report = report(in);
-        need(in, PULSE, "heartbeat");
-        Frame.Pulse pulse = new Frame.Pulse(in.getLong(), in.getLong(), in.getLong());
-        long epoch = in.remaining() < EPOCH ? NodeReport.UNKNOWN_EPOCH : in.getLong();
-        // What a later version adds is not understood here, and does no harm.
-        in.position(in.limit());
-        return new Frame.Heartbeat(report.withEpoch(epoch), pulse);
-    }
-
-    private static NodeReport report(ByteBuffer in) throws MalformedFrameException {
-        need(in, 8 + 8 + 8 + 8 + 4 + 2, "heartbeat");
         long uptime = in.getLong();
         double load = in.getDouble();
         long heapUsed = in.getLong();
         long heapMax = in.getLong();
         int inFlight = in.getInt();
-        int count = Short.toUnsignedInt(in.getShort());
-        if (count > NodeReport.MAX_RUNNING) {
-            throw new MalformedFrameException("number of running tasks");
-        }
         List<NodeReport.RunningTask> running = new ArrayList<>();
-        for (int i = 0; i < count; i++) {
-            String task = string(in, MAX_NAME);
-            String taskId = string(in, MAX_NAME);
-            need(in, 8, "running task");
-            running.add(new NodeReport.RunningTask(task, taskId, in.getLong()));
+        int runningCount = inRange(in.getShort(), 0, NodeReport.MAX_RUNNING, "number of running tasks");
+        while (running.size() < runningCount) {
+            running.add(new NodeReport.RunningTask(string(in, MAX_NAME), string(in, MAX_NAME), in.getLong()));
         }
-        boolean suspected = bool(in);
+        boolean isSuspect = bool(in);
         String reason = string(in, MAX_TEXT);
-        List<Overdue> overdue = overdue(in);
-        return new NodeReport(
-                uptime,
-                load,
-                heapUsed,
-                heapMax,
-                inFlight,
-                running,
-                suspected ? reason : null,
-                overdue,
-                NodeReport.UNKNOWN_EPOCH);
-    }
-
-    private static List<Overdue> overdue(ByteBuffer in) throws MalformedFrameException {
-        need(in, 2, "heartbeat");
-        int count = Short.toUnsignedInt(in.getShort());
-        if (count > NodeReport.MAX_RUNNING) {
-            throw new MalformedFrameException("number of overdue tasks");
-        }
         List<Overdue> overdue = new ArrayList<>();
-        for (int i = 0; i < count; i++) {
-            String task = string(in, MAX_NAME);
-            String taskId = string(in, MAX_NAME);
-            String nodeId = string(in, MAX_NODE_ID);
-            need(in, 8, "overdue task");
-            overdue.add(new Overdue(task, taskId, nodeId, in.getLong()));
+        int overdueCount = inRange(in.getShort(), 0, NodeReport.MAX_RUNNING, "number of overdue tasks");
+        while (overdue.size() < overdueCount) {
+            overdue.add(new Overdue(string(in, MAX_NAME), string(in, MAX_NAME), string(in, MAX_NODE_ID), in.getLong()));
         }
-        return overdue;
+        Frame.Pulse pulse = new Frame.Pulse(in.getLong(), in.getLong(), in.getLong());
+        long epoch = in.remaining() < EPOCH ? NodeReport.UNKNOWN_EPOCH : in.getLong();
+        // Skip the fields that a later version may append.
+        in.position(in.limit());
+        String suspect = isSuspect ? reason : null;
+        return new Frame.Heartbeat(
+                new NodeReport(uptime, load, heapUsed, heapMax, inFlight, running, suspect, overdue, epoch), pulse);
     }
 
-    private static long correlationId(ByteBuffer in) throws MalformedFrameException {
-        need(in, 8, "correlation id");
-        return in.getLong();
-    }
-
-    private static Outcome.Unknown.Cause cause(ByteBuffer in) throws MalformedFrameException {
-        need(in, 1, "cause");
-        int code = Byte.toUnsignedInt(in.get());
-        if (code >= Outcome.Unknown.Cause.values().length) {
-            throw new MalformedFrameException("cause");
-        }
-        return Outcome.Unknown.Cause.values()[code];
+    private static Outcome.Unknown.Cause cause(byte code) throws MalformedFrameException {
+        Outcome.Unknown.Cause[] causes = Outcome.Unknown.Cause.values();
+        return causes[inRange(code, 0, causes.length - 1, "cause")];
     }
 
     private static boolean bool(ByteBuffer in) throws MalformedFrameException {
-        need(in, 1, "flag");
-        return switch (in.get()) {
-            case 0 -> false;
-            case 1 -> true;
-            default -> throw new MalformedFrameException("flag");
-        };
+        return inRange(in.get(), 0, 1, "flag") == 1;
+    }
+
+    /** Returns the value if it is between the inclusive bounds. */
+    private static int inRange(int value, int min, int max, String field) throws MalformedFrameException {
+        if (value < min || value > max) {
+            throw new MalformedFrameException("an invalid " + field);
+        }
+        return value;
+    }
+
+    /** Consumes {@code length} bytes and returns a view of them. */
+    private static ByteBuffer slice(ByteBuffer in, int length, String field) throws MalformedFrameException {
+        ByteBuffer slice = in.slice(in.position(), inRange(length, 0, in.remaining(), field));
+        in.position(in.position() + length);
+        return slice;
     }
 
     static byte[] rest(ByteBuffer in) {
@@ -427,30 +290,24 @@ final class FrameCodec {
         return bytes;
     }
 
-    /** Reads a length of two bytes and that many bytes of UTF-8. Replaces control characters, because the text may be logged. */
+    /**
+     * Reads a two-byte length and that many bytes of UTF-8. Replaces control characters, because the text may be logged.
+     *
+     * @throws BufferUnderflowException if the input ends within the length
+     */
     static String string(ByteBuffer in, int max) throws MalformedFrameException {
-        need(in, 2, "text");
         int length = Short.toUnsignedInt(in.getShort());
-        if (length > max || length > in.remaining()) {
-            throw new MalformedFrameException("length of a text");
-        }
-        byte[] bytes = new byte[length];
+        byte[] bytes = new byte[inRange(length, 0, Math.min(max, in.remaining()), "length of a text")];
         in.get(bytes);
         String text = new String(bytes, StandardCharsets.UTF_8);
-        // What is not UTF-8 has been replaced; a replacement that was sent is written as the very same bytes again.
+        // Invalid UTF-8 decodes to the replacement character. One that was really sent encodes to the same bytes again.
         if (text.indexOf('\uFFFD') >= 0 && !Arrays.equals(bytes, text.getBytes(StandardCharsets.UTF_8))) {
             throw new MalformedFrameException("text that is not UTF-8");
         }
         return OneLine.of(text);
     }
 
-    static void need(ByteBuffer in, int bytes, String what) throws MalformedFrameException {
-        if (in.remaining() < bytes) {
-            throw new MalformedFrameException("truncated " + what);
-        }
-    }
-
-    /** Codes of the wire, which stay as they are when the enum grows or is reordered. */
+    /** Returns the wire code, which does not depend on the order of the enum constants. */
     private static byte code(Refusal refusal) {
         return switch (refusal) {
             case BUSY -> 1;
@@ -466,20 +323,12 @@ final class FrameCodec {
         };
     }
 
-    private static Refusal refusal(ByteBuffer in) throws MalformedFrameException {
-        need(in, 1, "refusal");
-        return switch (in.get()) {
-            case 1 -> Refusal.BUSY;
-            case 2 -> Refusal.DRAINING;
-            case 3 -> Refusal.NOT_MASTER;
-            case 4 -> Refusal.STALE_EPOCH;
-            case 5 -> Refusal.NOT_ACCEPTING;
-            case 6 -> Refusal.UNKNOWN_TASK;
-            case 7 -> Refusal.BAD_ARGUMENTS;
-            case 8 -> Refusal.TOO_LATE;
-            case 9 -> Refusal.SUSPECT;
-            case 10 -> Refusal.NOT_RECEIVED;
-            default -> throw new MalformedFrameException("code of a refusal");
-        };
+    private static Refusal refusal(byte code) throws MalformedFrameException {
+        for (Refusal refusal : Refusal.values()) {
+            if (code(refusal) == code) {
+                return refusal;
+            }
+        }
+        throw new MalformedFrameException("an invalid refusal code");
     }
 }

@@ -1,6 +1,7 @@
 package org.hatask.internal.link;
 
 import java.io.ByteArrayOutputStream;
+import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
@@ -187,7 +188,7 @@ final class Handshake {
                     throw new FailedException("it sent no proper greeting");
                 }
                 check(theirCluster, from, target, address, cluster, self);
-            } catch (MalformedFrameException e) {
+            } catch (MalformedFrameException | BufferUnderflowException e) {
                 throw new FailedException("it sent no proper greeting");
             }
             HandshakeState noise = read(first, concat(LABEL, prologue), keys);
@@ -314,10 +315,8 @@ final class Handshake {
     }
 
     /** The acceptor's best version among those offered. */
-    private static byte choose(ByteBuffer in) throws MalformedFrameException, FailedException {
-        FrameCodec.need(in, 1, "versions");
+    private static byte choose(ByteBuffer in) throws FailedException {
         byte[] offered = new byte[Byte.toUnsignedInt(in.get())];
-        FrameCodec.need(in, offered.length, "versions");
         in.get(offered);
         for (byte own : VERSIONS) {
             if (contains(offered, own)) {

@@ -36,8 +36,10 @@ final class LargeFrame {
      * @param largest length that a frame may have
      */
     static LargeFrame begin(byte[] first, int largest, Room room) throws MalformedFrameException {
+        if (first.length < FrameCodec.HEAD) {
+            throw new MalformedFrameException("a truncated part of a frame");
+        }
         ByteBuffer head = ByteBuffer.wrap(first);
-        FrameCodec.need(head, FrameCodec.HEAD, "part of a frame");
         long length = 4L + head.getInt();
         if (length < first.length || length > largest) {
             throw new MalformedFrameException(

@@ -109,8 +109,7 @@ abstract class LinkEndpoint {
         }
         if (tooLate) {
             // Closed in between, so that closed() has not seen the link.
-            created.close(
-                    CloseCode.GOING_AWAY, "the connection to " + created.peer().nodeId() + " was closed");
+            closeLink(created);
         }
     }
 
@@ -156,15 +155,17 @@ abstract class LinkEndpoint {
             abandoned = abandoned || first;
         }
         if (established != null) {
-            established.close(
-                    CloseCode.GOING_AWAY,
-                    "the connection to " + established.peer().nodeId() + " was closed");
+            closeLink(established);
         } else if (first) {
             failed(
                     code == CloseCode.VIOLATED_POLICY.number()
                             ? "it refused the handshake, its log says why"
                             : "it closed the connection during the handshake");
         }
+    }
+
+    private static void closeLink(Link link) {
+        link.close(CloseCode.GOING_AWAY, "the connection to " + link.peer().nodeId() + " was closed");
     }
 
     /** Something went wrong on the socket; if that was its end, {@link #closed} comes as well. */

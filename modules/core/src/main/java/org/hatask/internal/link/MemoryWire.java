@@ -2,6 +2,7 @@ package org.hatask.internal.link;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -33,11 +34,7 @@ final class MemoryWire implements Wire {
     }
 
     MemoryWire other() {
-        MemoryWire there = other;
-        if (there == null) {
-            throw new IllegalStateException("a connection has two ends");
-        }
-        return there;
+        return Objects.requireNonNull(other);
     }
 
     @Override

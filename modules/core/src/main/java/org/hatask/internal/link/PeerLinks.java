@@ -15,13 +15,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class PeerLinks {
 
-    private static final Duration FIRST_PAUSE = Duration.ofSeconds(1);
-    private static final Duration LONGEST_PAUSE = Duration.ofSeconds(5);
-    private static final Duration FIRST_PAUSE_REFUSED = Duration.ofMillis(250);
-    private static final Duration LONGEST_PAUSE_REFUSED = Duration.ofSeconds(1);
-    private static final Duration LONGEST_PAUSE_NO_HTTP = Duration.ofMinutes(1);
-    private static final Duration FIRST_PAUSE_BROKEN = Duration.ofMillis(20);
-
     private final List<Link> links = new ArrayList<>();
     private final List<PendingCall> waiting = new ArrayList<>();
     private volatile @Nullable Link preferred;
@@ -35,22 +28,31 @@ final class PeerLinks {
     private boolean leaving;
     private boolean closed;
 
-    /** Why there is no link after a dial. */
+    /** Why a dial failed, with the range of the exponential backoff before the next dial. */
     enum Failure {
-        /** Something at the address said that nobody listens there. Another try is cheap. */
-        REFUSED,
+        /** No process listens at the address. Another dial is cheap. */
+        REFUSED(250, 1_000),
         /**
-         * The connection was accepted and then broken off. A dying process does so as well: its connections are closed before
-         * it stops to listen. So the next try is worth making at once.
+         * The connection was accepted and then broke. A dying process closes its connections before it stops listening, so the next
+         * dial follows quickly.
          */
-        BROKEN,
-        /**
-         * The answer was no HTTP. Java keeps such a connection for as long as the process lives, so a next one had better be
-         * late.
-         */
-        NO_HTTP,
-        /** No answer, or none that helps. */
-        OTHER
+        BROKEN(20, 5_000),
+        /** The response was not HTTP. The JDK's client never releases such a connection, so further dials are rare. */
+        NO_HTTP(1_000, 60_000),
+        /** There was no response, or none that leads to a link. */
+        OTHER(1_000, 5_000);
+
+        private final long firstMillis;
+        private final long maxMillis;
+
+        Failure(long firstMillis, long maxMillis) {
+            this.firstMillis = firstMillis;
+            this.maxMillis = maxMillis;
+        }
+
+        Duration backoff(int earlierFailures) {
+            return Duration.ofMillis(Math.min(maxMillis, firstMillis << Math.min(earlierFailures, 10)));
+        }
     }
 
     /** What to do with a call. */
@@ -157,14 +159,7 @@ final class PeerLinks {
     synchronized List<PendingCall> dialFailed(String reason, Failure failure, long now) {
         dialling = false;
         gone = failure == Failure.REFUSED;
-        Duration pause =
-                switch (failure) {
-                    case REFUSED -> pause(FIRST_PAUSE_REFUSED, LONGEST_PAUSE_REFUSED);
-                    case BROKEN -> pause(FIRST_PAUSE_BROKEN, LONGEST_PAUSE);
-                    case NO_HTTP -> pause(FIRST_PAUSE, LONGEST_PAUSE_NO_HTTP);
-                    case OTHER -> pause(FIRST_PAUSE, LONGEST_PAUSE);
-                };
-        avoid(reason, pause, now);
+        backOff(reason, failure, now);
         return takeWaiting();
     }
 
@@ -175,18 +170,12 @@ final class PeerLinks {
 
     /** The process gave no sign of life over a link. */
     synchronized void silent(long now) {
-        avoid("it gave no sign of life", pause(FIRST_PAUSE, LONGEST_PAUSE), now);
+        backOff("it gave no sign of life", Failure.OTHER, now);
     }
 
-    private void avoid(String reason, Duration pause, long now) {
-        failures++;
+    private void backOff(String reason, Failure failure, long now) {
         unreachable = reason;
-        unreachableUntil = now + pause.toNanos();
-    }
-
-    private Duration pause(Duration first, Duration longest) {
-        Duration pause = first.multipliedBy(1L << Math.min(failures, 10));
-        return pause.compareTo(longest) < 0 ? pause : longest;
+        unreachableUntil = now + failure.backoff(failures++).toNanos();
     }
 
     /** The answer to the next poll, or to one that is under way. */
