@@ -25,7 +25,7 @@ class BulkChangeTest {
 
     private void submit(String task, int count) {
         store.submit(IntStream.range(0, count)
-                .mapToObj(i -> TaskStoreConformanceTest.task(task).build(store))
+                .mapToObj(i -> BuiltInStoreConformanceTest.task(task).build(store))
                 .toList());
     }
 

@@ -3,18 +3,18 @@ package org.hatask.internal.durable;
 import java.time.Clock;
 import org.hatask.spi.TaskStore;
 
-class MemoryTaskStoreTest extends TaskStoreConformanceTest {
+class MemoryTaskStoreTest extends BuiltInStoreConformanceTest {
 
     private TaskStore newest;
 
     @Override
-    TaskStore newStore() {
+    protected TaskStore newStore() {
         newest = new MemoryTaskStore(Clock.systemUTC(), 1_000_000);
         return newest;
     }
 
     @Override
-    TaskStore sameStore() {
+    protected TaskStore sameStore() {
         return newest;
     }
 }

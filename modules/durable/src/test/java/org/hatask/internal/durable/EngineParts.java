@@ -1,0 +1,64 @@
+package org.hatask.internal.durable;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.mockito.Mockito.mock;
+
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
+import org.hatask.internal.execute.TaskDefinition;
+import org.hatask.spi.TaskRecord;
+import org.hatask.spi.TaskStore;
+
+/** Lets the tests of a store use package-private parts of the engine. */
+public final class EngineParts {
+
+    public static final String SCHEDULE_KEY = Schedules.KEY;
+
+    private EngineParts() {}
+
+    public static String contextOf(TaskRecord task) {
+        return RecordedCall.of(task).context();
+    }
+
+    public static String argumentsOf(TaskRecord task) {
+        return RecordedCall.of(task).arguments();
+    }
+
+    /** Passes the name of the outcome to the action when the current transaction completes. */
+    public static void onCompletion(Consumer<String> action) {
+        Transaction.onCompletion(completion -> action.accept(completion.name()));
+    }
+
+    /** Writes a change as a worker does, checks that it counts as written, and returns the worker's copy of the record. */
+    public static TaskRecord writeAsWorker(TaskStore store, TaskRecord running, UnaryOperator<TaskRecord> change)
+            throws Exception {
+        ClaimedTask claimed = new ClaimedTask(running.lease().worker(), mock(TaskDefinition.class), running, 0);
+        try (ChangeWriter writer = new ChangeWriter(store, "ha-durable-writer")) {
+            assertThat(writer.change(claimed, change::apply).get(30, TimeUnit.SECONDS))
+                    .isEqualTo(ChangeWriter.Result.WRITTEN);
+        }
+        return claimed.record();
+    }
+
+    /** Waits for the results of tasks, with a clock that the test advances. */
+    public static final class Results {
+        private final AtomicLong nanos = new AtomicLong();
+        private final ResultWatch watch;
+
+        public Results(TaskStore store) {
+            watch = new ResultWatch(store, Runnable::run, nanos::get);
+        }
+
+        /** Starts to wait for a task, and polls the store once after the given time. */
+        public CompletableFuture<TaskRecord> pollAfter(Duration time, String taskId) {
+            CompletableFuture<TaskRecord> result = watch.end(taskId);
+            nanos.addAndGet(time.toNanos());
+            watch.poll();
+            return result;
+        }
+    }
+}

@@ -1,0 +1,241 @@
+package org.hatask.internal.jdbc.tasks;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.hatask.internal.durable.BuiltInStoreConformanceTest.ALL;
+import static org.hatask.internal.durable.BuiltInStoreConformanceTest.SIGNATURE;
+import static org.hatask.internal.durable.BuiltInStoreConformanceTest.request;
+
+import com.zaxxer.hikari.HikariDataSource;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
+import javax.sql.DataSource;
+import org.assertj.core.api.SoftAssertions;
+import org.hatask.Misfire;
+import org.hatask.NodeLoss;
+import org.hatask.TaskState;
+import org.hatask.Timing;
+import org.hatask.internal.durable.BuiltInStoreConformanceTest;
+import org.hatask.internal.durable.EngineParts;
+import org.hatask.internal.durable.Recurrence;
+import org.hatask.internal.durable.TaskJson;
+import org.hatask.internal.durable.Transitions;
+import org.hatask.internal.jdbc.Database;
+import org.hatask.spi.TaskAttempt;
+import org.hatask.spi.TaskCounts;
+import org.hatask.spi.TaskQuery;
+import org.hatask.spi.TaskRecord;
+import org.hatask.spi.TaskStore;
+import org.hatask.support.jdbc.DatabaseServer;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.slf4j.LoggerFactory;
+import org.springframework.core.io.ByteArrayResource;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.init.ResourceDatabasePopulator;
+
+/**
+ * Counts the rows that the database reads for each operation of the store while large backlogs of every kind are stored. The system
+ * property {@code backlog} sets the size of each backlog, at most a million.
+ */
+@Timeout(900)
+abstract class BoundedWorkConformanceTest {
+
+    private static final int BACKLOG = Integer.getInteger("backlog", 15_000);
+    private static final long NOW = System.currentTimeMillis();
+    private static final long TOMORROW = NOW + Duration.ofDays(1).toMillis();
+
+    /** When the tables were last analyzed. */
+    enum Statistics {
+        NEVER,
+        WHILE_EMPTY,
+        WHILE_SMALL,
+        CURRENT
+    }
+
+    final DataSource dataSource;
+    final JdbcTemplate jdbc;
+    private final Database database;
+    private final SoftAssertions softly = new SoftAssertions();
+
+    BoundedWorkConformanceTest(DatabaseServer server, Database database) {
+        this.database = database;
+        dataSource = server.dataSource("");
+        jdbc = new JdbcTemplate(dataSource);
+    }
+
+    /** Returns how many rows and index entries the server has read so far, by sessions that are now closed. */
+    abstract long rowsRead();
+
+    /** Returns a table expression with the column n, from 1 to the given number. */
+    abstract String numbers(int count);
+
+    abstract void disableAutomaticStatistics(String table);
+
+    abstract void analyze();
+
+    @ParameterizedTest
+    @EnumSource
+    void noOperationReadsABacklog(Statistics statistics) {
+        createTables();
+        if (statistics == Statistics.WHILE_EMPTY) {
+            insert("ha_task", "gone", 1000, "PENDING", Map.of("task", "'gone'"));
+            jdbc.execute("DELETE FROM ha_task");
+            analyze();
+        }
+        insert(
+                "ha_task",
+                "held",
+                10,
+                "RUNNING",
+                Map.of(
+                        "worker",
+                        "'w.2'",
+                        "node_id",
+                        "'n2'",
+                        "attempts",
+                        "'"
+                                + TaskJson.writeAttempts(
+                                        List.of(TaskAttempt.begun(1, "n2", 0, Instant.EPOCH, NodeLoss.RERUN)))
+                                + "'"));
+        measure("preparation", 1000, store -> {
+            store.register("w.1", Duration.ofHours(1));
+            store.register("w.2", Duration.ofHours(1));
+            store.pause("bill");
+            Instant longAgo = Instant.ofEpochMilli(1);
+            Recurrence never = Recurrence.beginning(
+                    List.of(Timing.atRate(Duration.ofDays(1))), ZoneOffset.UTC, Misfire.SKIP, "[]", store.now(), null);
+            store.submit(List.of(
+                    Transitions.recurring("s", "mail", SIGNATURE, never, longAgo, "n1", EngineParts.SCHEDULE_KEY, 1)));
+        });
+        if (statistics == Statistics.WHILE_SMALL) {
+            analyze();
+        }
+        insert("ha_task", "other", BACKLOG, "PENDING", Map.of("task", "'other'"));
+        insert("ha_task", "paused", BACKLOG, "PENDING", Map.of("task", "'bill'"));
+        insert("ha_task", "signature", BACKLOG, "PENDING", Map.of("signature", "'(int)void'"));
+        insert(
+                "ha_task",
+                "future",
+                BACKLOG,
+                "PENDING",
+                Map.of("due_at", "" + TOMORROW, "expires_at", TOMORROW + " + 1"));
+        insert("ha_task", "expired", BACKLOG, "PENDING", Map.of("task", "'stale'", "expires_at", "n"));
+        insert("ha_task", "live", 5, "PENDING", Map.of("task", "'stale'", "due_at", "" + (NOW - 1000)));
+        insert("ha_task", "due", 20, "PENDING", Map.of("due_at", "" + (NOW - 1000)));
+        insert("ha_task_history", "ended", BACKLOG, "SUCCEEDED", Map.of("ended_at", "n"));
+        insert(
+                "ha_task_history",
+                "failed",
+                BACKLOG,
+                "FAILED",
+                Map.of("task", "'other'", "ended_at", "0", "failed_at", "n"));
+        // The rows of another cluster come first in every index.
+        insert("ha_task", "foreign", BACKLOG, "PENDING", Map.of("cluster", "'bank'", "expires_at", "0"));
+        insert("ha_task_history", "foreign", BACKLOG, "FAILED", Map.of("cluster", "'bank'", "ended_at", "0"));
+        if (statistics == Statistics.CURRENT) {
+            analyze();
+        }
+
+        measureClaims();
+        measureQueries();
+        measure("takeover", 100, store -> assertThat(store.abandoned(200)).isEmpty());
+        measure("claimed tasks", 100, store -> assertThat(store.heldBy("w.2")).hasSize(10));
+        measure("expiry", 500, store -> assertThat(store.outdated(8)).hasSize(8));
+        measure("startup", 1000, store -> ((JdbcTaskStore) store).afterPropertiesSet());
+        measure("failures", 500, store -> assertThat(store.failedRuns(20)).hasSize(20));
+        measure("tidy", 100, TaskStore::tidy);
+        measure("prune", 500, store -> assertThat(store.prune(store.now(), 50)).isEqualTo(50));
+        softly.assertAll();
+    }
+
+    private void measureClaims() {
+        measure("claim beside backlogs", 200, store -> assertThat(store.claim(request("w.1", ALL, 10)))
+                .hasSize(10));
+        measure("claim of the rest", 200, store -> assertThat(store.claim(request("w.1", ALL, 16)))
+                .hasSize(10));
+        measure("claim of nothing", 50, store -> assertThat(store.claim(request("w.1", ALL, 10)))
+                .isEmpty());
+        measure("claim from a backlog", 200, store -> assertThat(claim(store, "other"))
+                .hasSize(10));
+        measure("claim behind expired tasks", 1000, store -> assertThat(claim(store, "stale"))
+                .hasSize(5));
+    }
+
+    private static List<TaskRecord> claim(TaskStore store, String task) {
+        return store.claim(request("w.1", Map.of(task, BuiltInStoreConformanceTest.WANTED), 10));
+    }
+
+    private void measureQueries() {
+        TaskQuery.Position middle = new TaskQuery.Position(Instant.ofEpochMilli(BACKLOG / 2), "x");
+        measure("first page", 1500, store -> assertThat(store.list(new TaskQuery(null, Set.of(), null, 20)))
+                .hasSize(20));
+        measure("later page", 1500, store -> assertThat(store.list(new TaskQuery(null, Set.of(), middle, 20)))
+                .hasSize(20));
+        measure("page of a rare state", 200, store -> assertThat(
+                        store.list(new TaskQuery(null, Set.of(TaskState.CANCELLED), null, 20)))
+                .isEmpty());
+        measure("page of a rare name", 200, store -> assertThat(store.list(new TaskQuery("none", Set.of(), null, 20)))
+                .isEmpty());
+        measure("schedules", 300, store -> assertThat(store.schedules(50)).hasSize(1));
+        // At most six large ranges. MySQL counts a row again when it reads it from a derived table.
+        int capped = 6 * (TaskCounts.CAP + 500) * (database == Database.MYSQL ? 3 : 1);
+        measure("counts", capped, store -> assertThat(store.counts().byTask().get("mail"))
+                .containsEntry(TaskState.PENDING, (long) TaskCounts.CAP)
+                .containsEntry(TaskState.RUNNING, 30L));
+        measure("waiting", capped, store -> assertThat(store.waiting())
+                .hasSize(5)
+                .allMatch(queue -> queue.count() == TaskCounts.CAP));
+    }
+
+    private void measure(String operation, long rowsAtMost, Consumer<TaskStore> action) {
+        long first = rowsRead();
+        long before = rowsRead();
+        try (HikariDataSource pool = JdbcTaskStoreConformanceTest.newPool(dataSource);
+                TaskStore store = new JdbcTaskStore(pool, JdbcTaskStoreConformanceTest.settings())) {
+            action.accept(store);
+        }
+        // In MySQL, reading the counters reads rows too.
+        long rows = rowsRead() - before - (before - first);
+        LoggerFactory.getLogger(getClass()).info("{}: {} rows read", operation, rows);
+        softly.assertThat(rows).as("rows read for: " + operation).isLessThanOrEqualTo(rowsAtMost);
+    }
+
+    private void createTables() {
+        List.of("", "_history", "_key", "_worker", "_paused")
+                .forEach(table -> jdbc.execute("DROP TABLE IF EXISTS ha_task" + table));
+        byte[] script = JdbcTaskStoreConformanceTest.settings()
+                .schema()
+                .script(database)
+                .getBytes(StandardCharsets.UTF_8);
+        new ResourceDatabasePopulator(new ByteArrayResource(script)).execute(dataSource);
+        List.of("ha_task", "ha_task_history").forEach(this::disableAutomaticStatistics);
+    }
+
+    /** Inserts tasks named "mail" that have been due since 1970, unless the given SQL expressions say otherwise. */
+    private void insert(String table, String prefix, int count, String state, Map<String, String> special) {
+        Map<String, String> columns = new HashMap<>(Map.of(
+                "id", "CONCAT('" + prefix + "', n)",
+                "task", "'mail'",
+                "signature", "'" + SIGNATURE + "'",
+                "state", "'" + state + "'",
+                "submitted_at", "n",
+                "submitted_by", "'n1'",
+                "due_at", "n",
+                "cancel_requested", "FALSE",
+                "arguments", "'[]'",
+                "attempts", "'[]'"));
+        columns.putAll(Map.of("version", "1", "max_attempts", "1", "attempts_before", "0", "node_deaths", "0"));
+        columns.put("cluster", "'shop'");
+        columns.putAll(special);
+        jdbc.execute("INSERT INTO " + table + " (" + String.join(", ", columns.keySet()) + ") SELECT "
+                + String.join(", ", columns.values()) + " FROM " + numbers(count));
+    }
+}

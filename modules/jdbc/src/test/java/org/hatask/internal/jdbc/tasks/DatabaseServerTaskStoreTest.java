@@ -1,0 +1,129 @@
+package org.hatask.internal.jdbc.tasks;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+
+import com.zaxxer.hikari.HikariDataSource;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.awaitility.Awaitility;
+import org.hatask.NodeLoss;
+import org.hatask.TaskState;
+import org.hatask.internal.durable.EngineParts;
+import org.hatask.internal.durable.Transitions;
+import org.hatask.internal.jdbc.ConnectionPool;
+import org.hatask.internal.jdbc.ConnectionSource;
+import org.hatask.spi.Lease;
+import org.hatask.spi.StoreUnavailableException;
+import org.hatask.spi.TaskRecord;
+import org.hatask.spi.TaskStore;
+import org.hatask.support.Proof;
+import org.hatask.support.jdbc.DatabaseProxy;
+import org.hatask.support.jdbc.DatabaseServer;
+import org.junit.jupiter.api.Test;
+
+/** What else holds where the database is a process of its own. */
+abstract class DatabaseServerTaskStoreTest extends JdbcTaskStoreConformanceTest {
+
+    final DatabaseServer server;
+
+    DatabaseServerTaskStoreTest(DatabaseServer server) {
+        this.server = server;
+    }
+
+    /** As it goes over the network. */
+    abstract String commit();
+
+    /** What is in the request with which the server has changed the task. */
+    String lastRequestOfAChange(TaskRecord task) {
+        return commit();
+    }
+
+    @Test
+    void aServerThatHangsKeepsNobodyForEver() throws Exception {
+        JdbcTaskStore hasty = open(pool, settings(Duration.ofSeconds(1)));
+        TaskRecord task = submit(task("mail").build(newest));
+        awaitFound(hasty, task);
+        AutoCloseable frozen = server.freeze();
+        try {
+            assertThatExceptionOfType(StoreUnavailableException.class)
+                    .isThrownBy(() -> hasty.find(List.of(task.id())))
+                    .withMessageContaining("ledger");
+        } finally {
+            frozen.close();
+        }
+        awaitFound(hasty, task);
+    }
+
+    @Test
+    @Proof
+    void aNodeThatFreezesInATransactionOfTheStoreLosesItsLocks() {
+        TaskRecord task = submit(task("mail").build(newest));
+        try (ConnectionPool frozen =
+                new ConnectionPool(new ConnectionSource(pool, "ledger"), 1, ConnectionPool.Kind.RESERVED)) {
+            assertThatExceptionOfType(SQLException.class)
+                    .isThrownBy(() -> frozen.execute(
+                            Duration.ofMinutes(1),
+                            connection -> connection.inTransaction(same -> {
+                                connection.jdbc().createStatement().execute("UPDATE ha_task SET version = version + 1");
+                                return newest.replace(List.of(Transitions.cancel(task, newest.now())));
+                            })));
+        }
+
+        assertThat(find(task.id()).state()).isEqualTo(TaskState.CANCELLED);
+    }
+
+    /** To a hasty store a busy machine is a server that hangs. */
+    private static void awaitFound(TaskStore hasty, TaskRecord task) {
+        Awaitility.await().ignoreException(StoreUnavailableException.class).until(() -> hasty.find(List.of(task.id()))
+                .equals(List.of(task)));
+    }
+
+    @Test
+    void anEndWhoseAnswerIsLostWithTheConnectionIsRecognizedAndWrittenOnce() throws Exception {
+        register("w.1");
+        TaskRecord task = submit(task("mail").build(newest));
+        TaskRecord running =
+                change(change(task.leasedTo(new Lease("w.1", "n1"))).started(newest.now(), 0, NodeLoss.RERUN));
+        TaskRecord held;
+        try (DatabaseProxy relay = new DatabaseProxy(server);
+                HikariDataSource lossy = newPool(relay.dataSource())) {
+            JdbcTaskStore store = open(lossy, settings());
+            assertThat(store.find(List.of(task.id()))).containsExactly(running);
+            CompletableFuture<Void> lost = relay.loseAnswerTo(lastRequestOfAChange(task));
+            held = EngineParts.writeAsWorker(
+                    store, running, record -> Transitions.succeeded(record, newest.now(), "1"));
+            lost.get(30, TimeUnit.SECONDS);
+        }
+        TaskRecord kept = find(task.id());
+        assertThat(kept.state()).isEqualTo(TaskState.SUCCEEDED);
+        assertThat(kept.version()).isEqualTo(running.version() + 1);
+        assertThat(held).isEqualTo(kept);
+    }
+
+    @Test
+    void aSubmissionWhoseAnswerIsLostWithTheConnectionSaysThatNobodyKnows() throws Exception {
+        TaskRecord plain = task("mail").build(newest);
+        TaskRecord keyed = task("mail").key("k").build(newest);
+        try (DatabaseProxy relay = new DatabaseProxy(server);
+                HikariDataSource lossy = newPool(relay.dataSource())) {
+            JdbcTaskStore store = open(lossy, settings());
+            assertThat(store.find(List.of(plain.id()))).isEmpty();
+            for (TaskRecord task : List.of(plain, keyed)) {
+                // With a key it is a transaction.
+                CompletableFuture<Void> lost = relay.loseAnswerTo(task == plain ? plain.id() : commit());
+                assertThatExceptionOfType(StoreUnavailableException.class)
+                        .isThrownBy(() -> store.submit(List.of(task)))
+                        .withMessageContaining("Whether it did what it was asked for is not known");
+                lost.get(30, TimeUnit.SECONDS);
+                eventually(() -> assertThat(store.find(List.of(task.id()))).hasSize(1));
+            }
+            assertThat(store.submit(List.of(task("mail").key("k").build(store))))
+                    .extracting(TaskRecord::id)
+                    .containsExactly(keyed.id());
+        }
+    }
+}

@@ -1,0 +1,23 @@
+package org.hatask.internal.jdbc.tasks;
+
+import javax.sql.DataSource;
+import org.hatask.support.Proof;
+import org.hatask.support.jdbc.DatabaseKind;
+import org.hatask.support.jdbc.DatabaseServer;
+import org.hatask.support.jdbc.NeedsDatabase;
+
+@NeedsDatabase(DatabaseKind.MARIADB)
+@Proof
+class EncryptedMariaDbStoreTest extends EncryptedStoreConformanceTest {
+
+    private final DatabaseServer server;
+
+    EncryptedMariaDbStoreTest(DatabaseServer server) {
+        this.server = server;
+    }
+
+    @Override
+    DataSource dataSource() {
+        return server.dataSource("");
+    }
+}

@@ -1,0 +1,327 @@
+package org.hatask.internal.jdbc.tasks;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.zaxxer.hikari.HikariDataSource;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import javax.sql.DataSource;
+import org.hatask.Misfire;
+import org.hatask.NodeLoss;
+import org.hatask.Timing;
+import org.hatask.internal.durable.BuiltInStoreConformanceTest;
+import org.hatask.internal.durable.EngineParts;
+import org.hatask.internal.durable.Recurrence;
+import org.hatask.internal.durable.TaskJson;
+import org.hatask.internal.durable.Transitions;
+import org.hatask.internal.jdbc.tasks.Encryption.Mode;
+import org.hatask.spi.TaskAttempt;
+import org.hatask.spi.TaskFailure;
+import org.hatask.spi.TaskQuery;
+import org.hatask.spi.TaskRecord;
+import org.hatask.spi.TaskStore;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.transaction.support.TransactionTemplate;
+
+/** An encrypting store keeps the promises of every store, and resists readers and writers of its tables. */
+@ExtendWith(OutputCaptureExtension.class)
+abstract class EncryptedStoreConformanceTest extends BuiltInStoreConformanceTest {
+
+    private static final byte[] OLD = "the key that was until last week".getBytes(StandardCharsets.US_ASCII);
+    private static final byte[] KEY = "the key that is since last week.".getBytes(StandardCharsets.US_ASCII);
+    private static final String SECRET = "IBAN-DE02";
+    private static final String ARGUMENTS = "#context-" + SECRET + "\n[\"" + SECRET + "\"]";
+    private static final TaskQuery EVERYTHING = new TaskQuery(null, Set.of(), null, 100);
+
+    private final List<JdbcTaskStore> opened = new CopyOnWriteArrayList<>();
+    private HikariDataSource pool;
+    private JdbcTemplate jdbc;
+    private JdbcTaskStore store;
+
+    abstract DataSource dataSource();
+
+    @Override
+    protected TaskStore newStore() {
+        pool = JdbcTaskStoreConformanceTest.newPool(dataSource());
+        jdbc = new JdbcTemplate(pool);
+        store = open(Mode.ON, KEY);
+        Stream.of("", "_history", "_key", "_worker", "_paused")
+                .forEach(table -> jdbc.execute("DELETE FROM ha_task" + table));
+        return store;
+    }
+
+    @Override
+    protected TaskStore sameStore() {
+        return open(Mode.ON, KEY);
+    }
+
+    @Override
+    protected Instant exactTime() {
+        return sameStore().now();
+    }
+
+    @AfterEach
+    void closePool() {
+        opened.forEach(JdbcTaskStore::close);
+        pool.close();
+    }
+
+    private JdbcTaskStore open(Mode mode, byte[]... keys) {
+        return open("shop", mode, keys);
+    }
+
+    private JdbcTaskStore open(String cluster, Mode mode, byte[]... keys) {
+        JdbcTaskStore made = new JdbcTaskStore(
+                pool,
+                new JdbcStoreSettings(
+                        "ledger",
+                        "ha_task",
+                        cluster,
+                        1 << 20,
+                        Duration.ofSeconds(30),
+                        true,
+                        new Encryption(mode, List.of(keys))));
+        opened.add(made);
+        made.afterPropertiesSet();
+        return made;
+    }
+
+    private static List<TaskRecord> claim(TaskStore from) {
+        String worker = UUID.randomUUID() + ".1";
+        from.register(worker, LEASE);
+        return from.claim(request(worker, ALL, 10));
+    }
+
+    private static TaskRecord submitSecret(TaskStore to) {
+        return to.submit(List.of(task("mail").arguments(ARGUMENTS).build(to))).get(0);
+    }
+
+    /** Stores a result, a failure, a running task, two equal schedules and a task due next month, all with the secret. */
+    private static List<TaskRecord> fill(TaskStore to) {
+        IntStream.range(0, 3).forEach(i -> submitSecret(to));
+        List<TaskRecord> running = claim(to);
+        Instant now = to.now();
+        TaskFailure failure = new TaskFailure(TaskFailure.Kind.THREW, SECRET + "€".repeat(500), SECRET.repeat(2000));
+        List<TaskRecord> changed = List.of(
+                Transitions.succeeded(running.get(0), now, "\"" + SECRET + "\""),
+                Transitions.failed(running.get(1), now, failure, null),
+                Transitions.reported(running.get(2), "at " + SECRET, "\"" + SECRET + "\""));
+        assertThat(to.replace(changed)).containsOnly(true);
+        to.tidy();
+        Recurrence monthly = Recurrence.beginning(
+                List.of(Timing.atRate(Duration.ofDays(30))), ZoneOffset.UTC, Misfire.RUN_ONCE, ARGUMENTS, now, null);
+        List<TaskRecord> all = new ArrayList<>(to.submit(List.of(
+                Transitions.recurring("s1", "bill", SIGNATURE, monthly, now, "n1", "one", 1),
+                Transitions.recurring("s2", "bill", SIGNATURE, monthly, now, "n1", "two", 1))));
+        all.addAll(to.submit(List.of(
+                task("bill").arguments(ARGUMENTS).delay(Duration.ofDays(30)).build(to))));
+        changed.forEach(task -> all.add(task.withVersion(task.version() + 1)));
+        return all;
+    }
+
+    private static void assertHas(TaskStore reader, List<TaskRecord> tasks) {
+        assertThat(reader.find(tasks.stream().map(TaskRecord::id).toList())).containsExactlyInAnyOrderElementsOf(tasks);
+        assertThat(reader.list(EVERYTHING))
+                .containsExactlyInAnyOrderElementsOf(
+                        tasks.stream().map(TaskRecord::summary).toList());
+    }
+
+    /** Returns both tables as a reader of a backup sees them, with Base64 decoded as well. */
+    private String dump() {
+        String tables = jdbc.queryForList("SELECT * FROM ha_task ORDER BY id") + ""
+                + jdbc.queryForList("SELECT * FROM ha_task_history ORDER BY id");
+        return tables
+                + Pattern.compile("(?:[A-Za-z0-9+/]{4}){6,}+")
+                        .matcher(tables)
+                        .results()
+                        .map(found ->
+                                new String(Base64.getDecoder().decode(found.group()), StandardCharsets.ISO_8859_1))
+                        .toList();
+    }
+
+    private String column(String name, TaskRecord task) {
+        return jdbc.queryForObject("SELECT " + name + " FROM ha_task WHERE id = ?", String.class, task.id());
+    }
+
+    private void set(String name, Object value, TaskRecord task) {
+        assertThat(jdbc.update("UPDATE ha_task SET " + name + " = ? WHERE id = ?", value, task.id()))
+                .isOne();
+    }
+
+    private static void scan(TaskStore scanning) {
+        for (int batch = 0; scanning.checkKeys(); batch++) {
+            assertThat(batch).isLessThan(100);
+        }
+    }
+
+    @Test
+    void aReaderOfTheTablesSeesNoValue() {
+        assertHas(store, fill(store));
+        new TransactionTemplate(new DataSourceTransactionManager(pool)).executeWithoutResult(status -> {
+            assertThat(store.joinsTransaction()).isTrue();
+            submitSecret(store);
+        });
+
+        assertThat(dump()).contains("mail").doesNotContain(SECRET);
+        assertThat(claim(store)).extracting(TaskRecord::arguments).containsExactly(ARGUMENTS);
+    }
+
+    @Test
+    void aPlantedUnencryptedTaskIsReportedAndNotClaimed(CapturedOutput output) {
+        TaskRecord planted = submitSecret(open(Mode.OFF));
+        TaskRecord real = submitSecret(store);
+
+        assertThat(claim(store)).extracting(TaskRecord::id).containsExactly(real.id());
+        scan(store);
+
+        assertThat(store.find(List.of(planted.id()))).isEmpty();
+        assertThat(column("state", planted)).isEqualTo("PENDING");
+        assertThat(column("arguments_key", planted)).isNull();
+        assertThat(store.counts().unreadable()).isOne();
+        assertThat(output).contains("At least 1 tasks", "ha.task-store.accept-unencrypted");
+    }
+
+    @Test
+    void aValueThatWasChangedOrMovedIsNeverClaimed(CapturedOutput output) {
+        TaskRecord source = store.submit(
+                        List.of(task("mail").delay(Duration.ofDays(1)).build(store)))
+                .get(0);
+        set("arguments", column("arguments", source), submitSecret(store));
+        set("arguments", "[\"planted\"]", submitSecret(store));
+        set("task", "bill", submitSecret(store));
+        set("idempotency_key", "another", submitSecret(store));
+        set("id", "another", submitSecret(store));
+        set("cluster", "shop", submitSecret(open("bank", Mode.ON, KEY)));
+        TaskRecord otherColumn = submitSecret(store);
+        set("checkpoint", column("arguments", otherColumn), otherColumn);
+        TaskRecord downgraded = submitSecret(store);
+        set("checkpoint", "\"planted\"", downgraded);
+        set("update_key", null, downgraded);
+        TaskAttempt attempt = TaskAttempt.begun(1, "n2", 0, store.now(), NodeLoss.RERUN)
+                .ended(store.now(), TaskAttempt.End.FAILED, "planted");
+        set("attempts", TaskJson.writeAttempts(List.of(attempt)), submitSecret(store));
+        set("progress", "planted", submitSecret(store));
+        TaskRecord real = submitSecret(store);
+
+        assertThat(claim(store)).extracting(TaskRecord::id).containsExactly(real.id());
+
+        assertThat(output)
+                .contains("was changed or copied without the encryption key")
+                .doesNotContain(SECRET);
+        assertThat(store.counts().unreadable()).isEqualTo(8);
+    }
+
+    @Test
+    void waitingForAChangedResultFails() {
+        TaskRecord task = change(Transitions.cancel(submitSecret(store), store.now()));
+        store.tidy();
+        jdbc.update("UPDATE ha_task_history SET result = 'planted'");
+        EngineParts.Results results = new EngineParts.Results(store);
+
+        assertThat(results.pollAfter(Duration.ZERO, task.id())).isCompletedExceptionally();
+
+        CompletableFuture<TaskRecord> afterQuarantine = results.pollAfter(Duration.ofSeconds(5), task.id());
+        assertThat(afterQuarantine).isCompletedExceptionally();
+    }
+
+    @Test
+    void aRedirectedIdempotencyKeyFindsNoOtherTask() {
+        submit(task("mail").key("mine").build(store));
+        submit(task("bill").key("theirs").build(store));
+        TaskRecord theirs = submit(task("mail").key("theirs").build(store));
+
+        jdbc.update("UPDATE ha_task_key SET id = ?", theirs.id());
+
+        assertThat(store.find("mail", "mine")).isEmpty();
+        assertThat(store.find("bill", "theirs")).isEmpty();
+        assertThat(store.find("mail", "theirs")).contains(theirs);
+    }
+
+    @Test
+    void aNodeWithoutTheKeyChangesNothingAndReportsIt() {
+        List<TaskRecord> tasks = new ArrayList<>(fill(store));
+        tasks.add(submitSecret(store));
+        tasks.add(submit(task("mail").timeToLive(Duration.ZERO).build(store)));
+        store.workers().forEach(store::release);
+        String before = dump();
+
+        for (JdbcTaskStore stranger : List.of(open(Mode.OFF), open(Mode.ON, OLD), open(Mode.ACCEPT_UNENCRYPTED, OLD))) {
+            assertThat(claim(stranger)).isEmpty();
+            assertThat(stranger.list(EVERYTHING)).isEmpty();
+            assertThat(stranger.abandoned(10)).isEmpty();
+            assertThat(stranger.outdated(10)).isEmpty();
+            scan(stranger);
+            assertThat(stranger.withoutKey()).isEqualTo(6);
+        }
+
+        assertThat(dump()).isEqualTo(before);
+        assertHas(store, tasks);
+    }
+
+    @Test
+    void turningEncryptionOnEncryptsWaitingEndedAndQuarantinedTasks() {
+        JdbcTaskStore plain = open(Mode.OFF, KEY);
+        List<TaskRecord> tasks = fill(plain);
+        set("state", "UNREADABLE:PENDING", submitSecret(plain));
+        assertThat(dump()).contains(SECRET);
+
+        JdbcTaskStore accepting = open(Mode.ACCEPT_UNENCRYPTED, KEY);
+        assertHas(accepting, tasks);
+        scan(accepting);
+
+        assertThat(dump()).doesNotContain(SECRET);
+        assertHas(store, tasks);
+        assertHas(plain, tasks);
+    }
+
+    @Test
+    void nodesInNeighbouringModesFinishEachOthersTasks() {
+        JdbcTaskStore accepting = open(Mode.ACCEPT_UNENCRYPTED, KEY);
+        for (JdbcTaskStore other : List.of(open(Mode.OFF, KEY), store)) {
+            for (List<JdbcTaskStore> pair : List.of(List.of(accepting, other), List.of(other, accepting))) {
+                TaskRecord task = submitSecret(pair.get(0));
+                TaskRecord ended = Transitions.succeeded(claim(pair.get(1)).get(0), store.now(), "42");
+                assertThat(pair.get(1).replace(List.of(ended))).containsExactly(true);
+                assertThat(pair.get(0).find(List.of(task.id())))
+                        .containsExactly(ended.withVersion(ended.version() + 1));
+            }
+        }
+    }
+
+    @Test
+    void afterARotationNoRowNeedsTheOldKey(CapturedOutput output) {
+        JdbcTaskStore before = open(Mode.ON, OLD);
+        List<TaskRecord> tasks = new ArrayList<>(fill(before));
+        tasks.addAll(before.submit(IntStream.range(0, 60)
+                .mapToObj(i -> task("bill").delay(Duration.ofDays(30)).build(before))
+                .toList()));
+        TaskRecord foreign = submitSecret(open("bank", Mode.ON, OLD));
+        String foreignArguments = column("arguments", foreign);
+
+        scan(open(Mode.ON, KEY, OLD));
+        assertThat(output).doesNotContain("All tasks in table");
+        scan(open(Mode.ON, KEY, OLD));
+
+        assertThat(output).contains("All tasks in table ha_task and its history are encrypted with ha.security.key");
+        assertHas(store, tasks);
+        assertThat(column("arguments", foreign)).isEqualTo(foreignArguments);
+    }
+}

@@ -1,0 +1,51 @@
+package org.hatask.internal.jdbc.tasks;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+
+import java.time.Duration;
+import java.util.List;
+import javax.sql.DataSource;
+import org.hatask.internal.jdbc.Database;
+import org.hatask.spi.StoreUnavailableException;
+import org.hatask.spi.TaskRecord;
+import org.junit.jupiter.api.Test;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
+
+class H2TaskStoreTest extends JdbcTaskStoreConformanceTest {
+
+    @Override
+    Database database() {
+        return Database.H2;
+    }
+
+    @Override
+    DataSource dataSource() {
+        return new DriverManagerDataSource(
+                "jdbc:h2:mem:tasks;DB_CLOSE_DELAY=-1;LOCK_TIMEOUT=10000;TIME ZONE=Asia/Tokyo", "sa", "");
+    }
+
+    @Test
+    void theTablesAreMadeByThemselvesWithAnyName() {
+        jdbc.execute("CREATE SCHEMA IF NOT EXISTS ops");
+        JdbcTaskStore store =
+                open(pool, new JdbcStoreSettings("ledger", "ops.job$1", "shop", 1000, Duration.ofSeconds(30), false));
+        store.afterPropertiesSet();
+        store.afterPropertiesSet();
+        TaskRecord task =
+                store.submit(List.of(task("mail").key("k").build(store))).get(0);
+        assertThat(pending(store)).containsExactly(task);
+        assertThat(pending(newest)).isEmpty();
+        assertThat(jdbc.queryForObject("SELECT COUNT(*) FROM ops.job$1_key", Integer.class))
+                .isEqualTo(1);
+    }
+
+    @Test
+    void aDatabaseThatCannotBeReachedYetDoesNotEndTheStart() {
+        JdbcTaskStore store = open(new DriverManagerDataSource("jdbc:h2:tcp://127.0.0.1:1/none"), settings());
+        store.afterPropertiesSet();
+        assertThatExceptionOfType(StoreUnavailableException.class)
+                .isThrownBy(store::now)
+                .withMessageContaining("ledger");
+    }
+}

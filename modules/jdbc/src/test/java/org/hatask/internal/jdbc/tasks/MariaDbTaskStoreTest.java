@@ -1,0 +1,119 @@
+package org.hatask.internal.jdbc.tasks;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+
+import com.zaxxer.hikari.HikariDataSource;
+import java.util.List;
+import java.util.stream.IntStream;
+import javax.sql.DataSource;
+import org.hatask.internal.durable.Transitions;
+import org.hatask.internal.jdbc.Database;
+import org.hatask.spi.StoreUnavailableException;
+import org.hatask.spi.TaskRecord;
+import org.hatask.support.Proof;
+import org.hatask.support.jdbc.DatabaseKind;
+import org.hatask.support.jdbc.DatabaseServer;
+import org.hatask.support.jdbc.NeedsDatabase;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
+
+@NeedsDatabase(DatabaseKind.MARIADB)
+@Proof
+class MariaDbTaskStoreTest extends DatabaseServerTaskStoreTest {
+
+    MariaDbTaskStoreTest(DatabaseServer server) {
+        super(server);
+    }
+
+    @Override
+    Database database() {
+        return Database.MYSQL;
+    }
+
+    @Override
+    String commit() {
+        return "\u0003COMMIT"; // Not "READ COMMITTED".
+    }
+
+    @Override
+    DataSource dataSource() {
+        return server.dataSource("sessionVariables=time_zone='-09:30'");
+    }
+
+    /** As at a failover: then what ends meanwhile is written afterwards. */
+    @Test
+    void aServerThatIsReadOnlyForNowDoesNotAnswer() {
+        jdbc.execute("CREATE USER IF NOT EXISTS app");
+        jdbc.execute("GRANT SELECT, INSERT, UPDATE, DELETE ON *.* TO app");
+        try (HikariDataSource ofApp = newPool(new DriverManagerDataSource(server.url(), "app", ""))) {
+            JdbcTaskStore store = open(ofApp, settings());
+            TaskRecord task = submit(task("mail").build(store));
+            jdbc.execute("SET GLOBAL read_only = 1");
+            try {
+                assertThatExceptionOfType(StoreUnavailableException.class)
+                        .isThrownBy(() -> store.replace(List.of(Transitions.cancel(task, store.now()))))
+                        .withMessageContaining("read-only");
+            } finally {
+                jdbc.execute("SET GLOBAL read_only = 0");
+            }
+            assertThat(store.replace(List.of(Transitions.cancel(task, store.now()))))
+                    .containsExactly(true);
+        }
+    }
+
+    @Test
+    void theStoreWorksThroughTheDriverOfMySql() {
+        String url = server.url().replace("jdbc:mariadb:", "jdbc:mysql:");
+        try (HikariDataSource other = newPool(new DriverManagerDataSource(url, server.user(), ""))) {
+            JdbcTaskStore store = open(other, settings());
+            store.afterPropertiesSet();
+            store.register("w.1", LEASE);
+            store.submit(
+                    List.of(task("mail").key("k").build(store), task("mail").build(store)));
+
+            List<TaskRecord> ended = store.claim(request("w.1", ALL, 10)).stream()
+                    .map(task -> Transitions.succeeded(task, store.now(), "1"))
+                    .toList();
+
+            assertThat(store.replace(ended)).containsExactly(true, true);
+            store.tidy();
+            assertThat(ids("ha_task_history")).hasSize(2);
+        }
+    }
+
+    /** In bulks, the driver does not tell which changes hit a row; or it counts only rows that differ afterwards. */
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "useBulkStmts=true",
+                "useBulkStmts=true&useServerPrepStmts=true",
+                "useAffectedRows=true",
+                "disablePipeline=true"
+            })
+    void everyChangeCountsForItselfWhateverTheDriverTells(String parameters) {
+        try (HikariDataSource other = newPool(server.dataSource(parameters))) {
+            JdbcTaskStore store = open(other, settings());
+            List<TaskRecord> kept = store.submit(IntStream.range(0, 4)
+                    .mapToObj(i -> task("mail").key("k" + i).build(store))
+                    .toList());
+            change(Transitions.cancel(kept.get(2), store.now()));
+            assertThat(store.replace(kept.stream()
+                            .map(task -> Transitions.cancel(task, store.now()))
+                            .toList()))
+                    .containsExactly(true, true, false, true);
+            assertThat(store.submit(List.of(
+                            task("mail").key("k0").build(store),
+                            task("mail").key("k9").build(store))))
+                    .extracting(TaskRecord::version)
+                    .containsExactly(2L, 1L);
+            register("w.1");
+            assertThat(store.claim(request("w.1", ALL, 10))).hasSize(1);
+            store.pause("mail");
+            store.pause("mail");
+            assertThat(store.renew("w.1", LEASE)).isTrue();
+        }
+    }
+}

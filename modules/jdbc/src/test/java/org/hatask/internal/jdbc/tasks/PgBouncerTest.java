@@ -1,0 +1,95 @@
+package org.hatask.internal.jdbc.tasks;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+import static org.hatask.internal.durable.BuiltInStoreConformanceTest.ALL;
+import static org.hatask.internal.durable.BuiltInStoreConformanceTest.request;
+import static org.hatask.internal.durable.BuiltInStoreConformanceTest.task;
+
+import com.zaxxer.hikari.HikariDataSource;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.hatask.internal.durable.Transitions;
+import org.hatask.internal.jdbc.coordination.JdbcCoordinationSettings;
+import org.hatask.internal.jdbc.coordination.JdbcStore;
+import org.hatask.spi.TaskRecord;
+import org.hatask.spi.TaskStore;
+import org.hatask.support.jdbc.DatabaseKind;
+import org.hatask.support.jdbc.DatabaseServer;
+import org.hatask.support.jdbc.NeedsDatabase;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.transaction.support.TransactionTemplate;
+
+/** PgBouncer has one server session here, so the application sees every change that HA Task makes to its session. */
+@NeedsDatabase(DatabaseKind.PGBOUNCER)
+class PgBouncerTest {
+
+    private static final int TASKS = 100;
+    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final String SESSION_SETTINGS =
+            "SELECT name, setting FROM pg_settings WHERE name LIKE '%transaction%'"
+                    + " OR name LIKE '%timeout' OR name = 'search_path' ORDER BY name";
+
+    @ParameterizedTest(name = "auto-commit {0}")
+    @ValueSource(booleans = {true, false})
+    void theApplicationKeepsItsIsolationLevelAndItsOtherSessionSettings(boolean autoCommit) throws Exception {
+        try (DatabaseServer server = DatabaseServer.postgreSql()) {
+            new JdbcTemplate(server.dataSource(""))
+                    .execute("ALTER DATABASE postgres SET default_transaction_isolation = 'serializable'");
+            try (DatabaseServer bouncer = server.pgBouncer(1);
+                    HikariDataSource pool = new HikariDataSource()) {
+                pool.setJdbcUrl(bouncer.url() + "?prepareThreshold=0");
+                pool.setUsername(bouncer.user());
+                pool.setAutoCommit(autoCommit);
+                submitAndComplete(pool);
+            }
+        }
+    }
+
+    private static void submitAndComplete(HikariDataSource pool) throws Exception {
+        JdbcTemplate jdbc = new JdbcTemplate(pool);
+        TransactionTemplate transaction = new TransactionTemplate(new DataSourceTransactionManager(pool));
+        List<Map<String, Object>> before = transaction.execute(status -> jdbc.queryForList(SESSION_SETTINGS));
+        assertThat(before).contains(Map.of("name", "transaction_isolation", "setting", "serializable"));
+
+        try (JdbcTaskStore store =
+                        new JdbcTaskStore(pool, new JdbcStoreSettings("app", "ha_task", "shop", 1000, PATIENCE, true));
+                JdbcStore coordination = JdbcStore.over(
+                        pool,
+                        new JdbcCoordinationSettings("c", "n1", "app", "db", "ha_coordination", PATIENCE, true))) {
+            coordination.start();
+            store.register("w.1", PATIENCE);
+            await().until(() -> coordination.session() != null);
+            CompletableFuture<Void> worker = CompletableFuture.runAsync(() -> completeAll(store.reserved()));
+
+            for (int i = 0; i < TASKS; i++) {
+                TaskRecord task = task("mail").key("k" + i).build(store);
+                transaction.executeWithoutResult(status -> {
+                    assertThat(jdbc.queryForList(SESSION_SETTINGS)).isEqualTo(before);
+                    store.submit(List.of(task));
+                });
+            }
+
+            worker.get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+        }
+    }
+
+    private static void completeAll(TaskStore store) {
+        AtomicInteger completed = new AtomicInteger();
+        await().atMost(PATIENCE).pollInterval(Duration.ofMillis(1)).until(() -> {
+            List<TaskRecord> ended = store.claim(request("w.1", ALL, 10)).stream()
+                    .map(task -> Transitions.succeeded(task, store.now(), "1"))
+                    .toList();
+            assertThat(store.replace(ended)).doesNotContain(false);
+            store.tidy();
+            return completed.addAndGet(ended.size()) == TASKS;
+        });
+    }
+}

@@ -1,0 +1,292 @@
+package org.hatask.internal.jdbc.tasks;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.zaxxer.hikari.HikariDataSource;
+import java.sql.Connection;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
+import javax.sql.DataSource;
+import org.hatask.TaskState;
+import org.hatask.internal.durable.Transitions;
+import org.hatask.internal.jdbc.Database;
+import org.hatask.spi.Lease;
+import org.hatask.spi.StoreUnavailableException;
+import org.hatask.spi.TaskRecord;
+import org.hatask.spi.TaskStore;
+import org.hatask.support.jdbc.DatabaseKind;
+import org.hatask.support.jdbc.DatabaseProxy;
+import org.hatask.support.jdbc.DatabaseServer;
+import org.hatask.support.jdbc.NeedsDatabase;
+import org.hatask.support.jdbc.ReadOnlySessions;
+import org.junit.jupiter.api.Test;
+import org.springframework.boot.test.system.CapturedOutput;
+
+@NeedsDatabase(DatabaseKind.POSTGRESQL)
+class PostgreSqlTaskStoreTest extends DatabaseServerTaskStoreTest {
+
+    PostgreSqlTaskStoreTest(DatabaseServer server) {
+        super(server);
+    }
+
+    @Override
+    Database database() {
+        return Database.POSTGRESQL;
+    }
+
+    @Override
+    String commit() {
+        return "\0COMMIT\0";
+    }
+
+    @Override
+    String lastRequestOfAChange(TaskRecord task) {
+        return task.id(); // One statement, which commits by itself.
+    }
+
+    @Override
+    DataSource dataSource() {
+        // Else the driver tries for ten seconds to cancel a statement at a server that hangs.
+        return server.dataSource("options=-c%20TimeZone=Asia/Tokyo&cancelSignalTimeout=3");
+    }
+
+    @Test
+    void batchesThatTheDriverWritesAnewAreKeptAsTheyAre() {
+        try (HikariDataSource rewriting = newPool(server.dataSource("reWriteBatchedInserts=true"))) {
+            JdbcTaskStore store = open(rewriting, settings());
+            submit(task("mail").key("k2").build(newest));
+            List<TaskRecord> kept = store.submit(IntStream.range(0, 5)
+                    .mapToObj(i -> task("mail").key("k" + i).build(store))
+                    .toList());
+            assertThat(pending(newest)).containsExactlyInAnyOrderElementsOf(kept);
+            assertThat(store.replace(kept.stream()
+                            .map(task -> Transitions.cancel(task, store.now()))
+                            .toList()))
+                    .containsOnly(true);
+        }
+    }
+
+    @Test
+    void tasksOfOneStatementKeepWhatTheyShareAndWhatTheyDoNot() {
+        Builder plain = task("mail");
+        Builder other = task("report").arguments("[1]").maxAttempts(3).timeToLive(Duration.ofDays(1));
+        for (List<Builder> bulk : List.of(List.of(other, other), List.of(plain, plain, other), List.of(other, plain))) {
+            List<TaskRecord> kept =
+                    newest.submit(bulk.stream().map(task -> task.build(newest)).toList());
+            assertThat(newest.find(kept.stream().map(TaskRecord::id).toList()))
+                    .containsExactlyInAnyOrderElementsOf(kept);
+        }
+    }
+
+    @Test
+    void theTablesCanHaveOtherNamesInASchemaOfTheirOwn() {
+        jdbc.execute("CREATE SCHEMA IF NOT EXISTS ops");
+        JdbcTaskStore store =
+                open(pool, new JdbcStoreSettings("ledger", "ops.job", "shop", 1000, Duration.ofSeconds(30), true));
+        store.afterPropertiesSet();
+        TaskRecord task = store.submit(List.of(task("mail").build(store))).get(0);
+        assertThat(pending(store)).containsExactly(task);
+        assertThat(pending(newest)).isEmpty();
+    }
+
+    @Test
+    void aChangeThatWaitedForAnotherOfTheSameTaskIsTooLate() throws Exception {
+        List<TaskRecord> tasks = newest.submit(IntStream.range(0, 3000)
+                .mapToObj(i -> task("mail").build(newest))
+                .toList());
+        jdbc.execute("ANALYZE ha_task");
+        for (UnaryOperator<TaskRecord> step : List.<UnaryOperator<TaskRecord>>of(
+                task -> Transitions.cancel(task, newest.now()), task -> task.leasedTo(new Lease("w.1", "n1")))) {
+            TaskRecord task = newest.find(List.of(tasks.get(0).id())).get(0);
+            ExecutorService thread = Executors.newSingleThreadExecutor();
+            try (Connection other = pool.getConnection()) {
+                other.setAutoCommit(false);
+                other.createStatement()
+                        .execute("UPDATE ha_task SET version = version + 1 WHERE id = '" + task.id() + "'");
+                Future<List<Boolean>> waiting = thread.submit(() -> newest.replace(List.of(step.apply(task))));
+                eventually(() -> assertThat(jdbc.queryForObject(
+                                "SELECT count(*) FROM pg_stat_activity WHERE wait_event_type = 'Lock'", Integer.class))
+                        .isPositive());
+                other.commit();
+                other.setAutoCommit(true);
+
+                assertThat(waiting.get(30, TimeUnit.SECONDS)).containsExactly(false);
+            } finally {
+                thread.shutdownNow();
+            }
+            assertThat(newest.find(List.of(task.id())).get(0).state()).isEqualTo(TaskState.PENDING);
+        }
+    }
+
+    @Test
+    void allWhoShareACommitInWhichTheConnectionIsKilledAreToldThatNobodyKnows() {
+        jdbc.execute("CREATE OR REPLACE FUNCTION die() RETURNS trigger LANGUAGE plpgsql AS"
+                + " 'BEGIN PERFORM pg_terminate_backend(pg_backend_pid()), pg_sleep(60); RETURN NULL; END'");
+        jdbc.execute("CREATE CONSTRAINT TRIGGER at_commit AFTER INSERT ON ha_task INITIALLY DEFERRED"
+                + " FOR EACH ROW WHEN (NEW.task = 'fatal') EXECUTE FUNCTION die()");
+        List<TaskRecord> group =
+                List.of(task("mail").build(newest), task("fatal").build(newest));
+
+        assertOnlyTheSharedCommitFails(newest, group);
+
+        assertThat(newest.find(group.stream().map(TaskRecord::id).toList())).isEmpty();
+    }
+
+    @Test
+    void allWhoShareACommitWhoseAnswerIsLostAreToldThatNobodyKnows() {
+        List<TaskRecord> group =
+                List.of(task("mail").build(newest), task("mail").build(newest));
+        try (DatabaseProxy relay = new DatabaseProxy(server);
+                HikariDataSource lossy = newPool(relay.dataSource())) {
+            relay.loseAnswerTo(group.get(1).id());
+
+            JdbcTaskStore store = open(lossy, settings());
+            store.afterPropertiesSet();
+            assertOnlyTheSharedCommitFails(store, group);
+        }
+
+        eventually(
+                () -> assertThat(newest.find(group.stream().map(TaskRecord::id).toList()))
+                        .hasSameSizeAs(group));
+    }
+
+    @Test
+    void aNodeThatStartsDoesNotWaitForAnOpenSubmission(CapturedOutput output) {
+        JdbcStoreSettings creating =
+                new JdbcStoreSettings("ledger", "ha_task", "shop", 1000, Duration.ofSeconds(30), true);
+        transaction.executeWithoutResult(status -> {
+            submit(task("mail").build(newest));
+            assertThat(inOtherThread(() -> open(pool, creating).paused())).isEmpty();
+        });
+
+        assertThat(output).doesNotContain("Indexes for");
+    }
+
+    @Test
+    void aMissingIndexIsReportedWhileItsTableIsBusyAndCreatedLater(CapturedOutput output) {
+        JdbcStoreSettings creating =
+                new JdbcStoreSettings("ledger", "ha_task", "shop", 1000, Duration.ofSeconds(30), true);
+        jdbc.execute("DROP INDEX ha_task_held");
+        transaction.executeWithoutResult(status -> {
+            submit(task("mail").build(newest));
+            assertThat(inOtherThread(() -> open(pool, creating).paused())).isEmpty();
+        });
+        assertThat(output).contains("lock timeout").contains("CREATE INDEX CONCURRENTLY IF NOT EXISTS ha_task_held");
+
+        open(pool, creating).afterPropertiesSet();
+
+        assertThat(jdbc.queryForObject("SELECT to_regclass('ha_task_held') IS NOT NULL", Boolean.class))
+                .isTrue();
+    }
+
+    @Test
+    void leasesResultsAndOtherSubmissionsDoNotWaitBehindSubmissionsOfALockedKey() {
+        register("w.1");
+        submit(task("mail").build(newest));
+        List<Future<?>> blocked = new ArrayList<>();
+        transaction.executeWithoutResult(status -> {
+            submit(task("mail").key("k").build(newest));
+            IntStream.range(0, 20)
+                    .mapToObj(i -> task("mail").key("k").build(newest))
+                    .toList()
+                    .forEach(task -> startSubmitter(newest, task, blocked));
+            eventually(() -> assertThat(jdbc.queryForList("SELECT pid FROM pg_locks WHERE NOT granted"))
+                    .hasSize(3));
+
+            assertThat(inOtherThread(() -> {
+                        TaskStore reserved = newest.reserved();
+                        TaskRecord claimed =
+                                reserved.claim(request("w.1", ALL, 1)).get(0);
+                        return newest.renew("w.1", LEASE)
+                                && reserved.replace(List.of(Transitions.succeeded(claimed, reserved.now(), "1")))
+                                        .get(0);
+                    }))
+                    .isTrue();
+            assertThat(inOtherThread(() -> submit(task("mail").build(newest))).version())
+                    .isEqualTo(1);
+            assertThat(blocked).noneMatch(Future::isDone);
+        });
+        blocked.forEach(answer -> assertThat(answer).succeedsWithin(Duration.ofSeconds(30)));
+    }
+
+    @Test
+    void connectionsThatTurnedReadOnlyAreReplaced() {
+        ReadOnlySessions sessions = new ReadOnlySessions(dataSource());
+        try (HikariDataSource failingOver = newPool(sessions)) {
+            JdbcTaskStore store = open(failingOver, settings());
+            store.register("w.1", LEASE);
+            store.submit(List.of(task("mail").build(store)));
+            assertThat(store.reserved().claim(request("w.1", ALL, 1))).hasSize(1);
+
+            sessions.demoteOpenSessions();
+
+            assertThat(store.renew("w.1", LEASE)).isTrue();
+            store.submit(List.of(task("mail").build(store)));
+            assertThat(store.reserved().claim(request("w.1", ALL, 1))).hasSize(1);
+        }
+    }
+
+    /** Submits each of the group on a thread of its own while all who may write wait for a lock, so that they share a commit. */
+    private void assertOnlyTheSharedCommitFails(TaskStore store, List<TaskRecord> group) {
+        List<TaskRecord> early = IntStream.range(0, 4) // Twice GroupCommit.WRITERS
+                .mapToObj(i -> task("mail").build(newest))
+                .toList();
+        List<Future<?>> alone = new ArrayList<>();
+        List<Future<?>> together = new ArrayList<>();
+        transaction.executeWithoutResult(status -> {
+            jdbc.execute("LOCK TABLE ha_task");
+            String waiting = "SELECT pid FROM pg_locks WHERE relation = 'ha_task'::regclass AND NOT granted";
+            for (TaskRecord task : early) {
+                startSubmitter(store, task, alone);
+                eventually(() -> assertThat(jdbc.queryForList(waiting)).hasSameSizeAs(alone));
+            }
+            for (TaskRecord task : group) {
+                Thread submitter = startSubmitter(store, task, together);
+                eventually(() -> assertThat(LockSupport.getBlocker(submitter)).isNotNull());
+            }
+        });
+
+        together.forEach(answer -> assertThat(answer)
+                .failsWithin(Duration.ofSeconds(30))
+                .withThrowableThat()
+                .withCauseInstanceOf(StoreUnavailableException.class)
+                .withMessageContaining("is not known"));
+        alone.forEach(answer -> assertThat(answer).succeedsWithin(Duration.ofSeconds(30)));
+        assertThat(store.find(early.stream().map(TaskRecord::id).toList())).hasSameSizeAs(early);
+    }
+
+    private static Thread startSubmitter(TaskStore store, TaskRecord task, List<Future<?>> answers) {
+        FutureTask<?> answer = new FutureTask<>(() -> store.submit(List.of(task)));
+        answers.add(answer);
+        Thread thread = new Thread(answer);
+        thread.start();
+        return thread;
+    }
+
+    /** Also in a table of which the database knows nothing, or nothing that is still true. */
+    @Test
+    void theFirstTasksAreFoundWithoutSortingAll() {
+        newest.submit(IntStream.range(0, 3000)
+                .mapToObj(i -> task("mail").build(newest))
+                .toList());
+        register("w.1");
+        jdbc.execute("SELECT pg_stat_reset()");
+        newest.claim(request("w.1", ALL, 5));
+        eventually(() -> {
+            jdbc.execute("SELECT pg_stat_clear_snapshot()");
+            assertThat(jdbc.queryForObject(
+                            "SELECT idx_tup_read FROM pg_stat_user_indexes WHERE indexrelname = 'ha_task_ready'",
+                            Long.class))
+                    .isBetween(5L, 100L);
+        });
+    }
+}

@@ -1,0 +1,171 @@
+package org.hatask.internal.jdbc.tasks;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
+
+import com.code_intelligence.jazzer.junit.DictionaryEntries;
+import com.code_intelligence.jazzer.junit.FuzzTest;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.zaxxer.hikari.HikariDataSource;
+import io.micrometer.context.ContextRegistry;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Function;
+import org.hatask.HaTask;
+import org.hatask.NodeLoss;
+import org.hatask.TaskResultException;
+import org.hatask.TaskState;
+import org.hatask.internal.durable.BuiltInStoreConformanceTest;
+import org.hatask.internal.durable.EngineParts;
+import org.hatask.internal.durable.Transitions;
+import org.hatask.internal.execute.CodecException;
+import org.hatask.internal.execute.TaskDefinition;
+import org.hatask.internal.execute.Tasks;
+import org.hatask.internal.tracing.PropagatedContext;
+import org.hatask.spi.ClaimRequest;
+import org.hatask.spi.TaskQuery;
+import org.hatask.spi.TaskRecord;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
+
+/**
+ * Overwrites one column of a stored task, and does with the row what a node does. The first byte of the input selects the column, and
+ * the rest is its value. The row is processed or refused within the time limit.
+ */
+@Tag("fuzz")
+class RowFuzz {
+
+    record Pair(Object left, Set<Pair> others, JsonNode tree) {}
+
+    static class Desk {
+
+        @HaTask
+        public Object work(Object value) {
+            return value;
+        }
+    }
+
+    private static final TaskDefinition TASK = Tasks.of(Desk.class, "work");
+    private static final PropagatedContext CONTEXT =
+            new PropagatedContext(new ContextRegistry().registerThreadLocalAccessor("tenant", new ThreadLocal<>()));
+
+    /** The columns with a format of their own come first, so that the seeds keep their meaning when columns are added. */
+    private static final String FIRST = "'ARGUMENTS', 'RESULT', 'CHECKPOINT', 'FAILURE', 'ATTEMPTS', 'RECURRENCE'";
+
+    private static HikariDataSource database;
+    private static JdbcTemplate jdbc;
+    private static JdbcTaskStore store;
+    private static List<Map<String, Object>> columns;
+
+    @BeforeAll
+    static void open() {
+        database = JdbcTaskStoreConformanceTest.newPool(
+                new DriverManagerDataSource("jdbc:h2:mem:rows;DB_CLOSE_DELAY=-1;QUERY_CACHE_SIZE=200", "sa", ""));
+        jdbc = new JdbcTemplate(database);
+        store = new JdbcTaskStore(database, JdbcTaskStoreConformanceTest.settings());
+        store.afterPropertiesSet();
+        store.register("w.1", Duration.ofDays(1));
+        columns = jdbc.queryForList("SELECT column_name, data_type FROM information_schema.columns"
+                + " WHERE table_name = 'HA_TASK' AND is_generated = 'NEVER'"
+                + " ORDER BY column_name NOT IN (" + FIRST + "), column_name");
+    }
+
+    @AfterAll
+    static void close() {
+        store.close();
+        database.close();
+    }
+
+    @DictionaryEntries({
+        "{\".ref\":3}",
+        "{\".type\":\"java.util.HashSet\",\".value\":[",
+        "{\".type\":\"java.util.Map.of\",\".value\":[",
+        "{\".type\":\"java.util.TreeSet\",\".value\":[null,",
+        "{\".type\":\"org.hatask.internal.jdbc.tasks.RowFuzz$Pair\",\"others\":[",
+        "{\".type\":\"java.sql.SQLException\",\".with\":[\"m\",\"s\",1],\".next\":",
+        "\"tree\":[",
+        "1e999999999",
+        "9999-12-31T23:59:59Z",
+        "RUNNING",
+        "SUCCEEDED",
+        "PARKED"
+    })
+    @FuzzTest(maxDuration = "20s")
+    void aRowIsProcessedOrRefusedInTime(byte[] input) {
+        assertTimeoutPreemptively(Duration.ofSeconds(10), () -> process(input));
+    }
+
+    private static void process(byte[] input) {
+        if (input.length == 0) {
+            return;
+        }
+        jdbc.update("DELETE FROM ha_task");
+        jdbc.update("DELETE FROM ha_task_history");
+        Instant before = store.now().minusSeconds(1);
+        store.submit(
+                List.of(TaskRecord.submitted("t1", "work", "()", "[1]", before, "n1", null, Duration.ZERO, null, 2)));
+        Map<String, Object> column = columns.get(Byte.toUnsignedInt(input[0]) % columns.size());
+        jdbc.update(
+                "UPDATE ha_task SET " + column.get("column_name") + " = ?",
+                value((String) column.get("data_type"), Arrays.copyOfRange(input, 1, input.length)));
+
+        store.counts();
+        store.waiting();
+        store.schedules(10).forEach(TaskRecord::view);
+        store.list(new TaskQuery(null, EnumSet.allOf(TaskState.class), null, 10))
+                .forEach(TaskRecord::view);
+        store.find(List.of("t1")).forEach(RowFuzz::decode);
+        Map<String, ClaimRequest.Claimable> wanted =
+                Map.of("work", new ClaimRequest.Claimable("()", 0, Set.of(), NodeLoss.RERUN));
+        store.claim(BuiltInStoreConformanceTest.request("w.1", wanted, 1)).forEach(RowFuzz::run);
+    }
+
+    private static Object value(String type, byte[] bytes) {
+        ByteBuffer number = ByteBuffer.wrap(Arrays.copyOf(bytes, Long.BYTES));
+        return switch (type) {
+            case "BIGINT" -> number.getLong();
+            case "INTEGER" -> number.getInt();
+            case "BOOLEAN" -> number.get() != 0;
+            default -> new String(bytes, UTF_8);
+        };
+    }
+
+    private static void run(TaskRecord claimed) {
+        Instant now = store.now();
+        TaskRecord running = claimed.state() == TaskState.RUNNING ? claimed : claimed.started(now, 0, NodeLoss.RERUN);
+        store.replace(List.of(Transitions.succeeded(running, now, "[1]")));
+    }
+
+    private static void decode(TaskRecord task) {
+        task.view();
+        CONTEXT.restore(EngineParts.contextOf(task));
+        CONTEXT.clear();
+        decode(EngineParts.argumentsOf(task), json -> Tasks.CODEC.readArguments(TASK, json)[0]);
+        decode(task.result(), json -> Tasks.CODEC.readResult(TASK, json));
+        decode(task.checkpoint(), json -> Tasks.CODEC.readCheckpoint(TASK, json, Object.class));
+        decode(
+                task.failure() == null ? null : task.failure().error(),
+                json -> Tasks.CODEC.readError(TASK, json, "n1").error());
+    }
+
+    private static void decode(String json, Function<byte[], Object> reader) {
+        try {
+            Object value = json == null ? null : reader.apply(json.getBytes(UTF_8));
+            // A task may return what it got.
+            if (!Tasks.CODEC.mayBeShared(value)) {
+                Tasks.CODEC.writeResult(TASK, value);
+            }
+        } catch (CodecException | TaskResultException refused) {
+            // The expected answer to most inputs.
+        }
+    }
+}
