@@ -432,7 +432,7 @@ public class HaAutoConfiguration {
             Dispatcher dispatcher,
             HaProperties properties,
             Environment environment) {
-        cluster.addListener((before, after) -> transport.retainOnly(after.members()));
+        cluster.addListener((before, after) -> transport.setMembers(after.members()));
         return new NodeLifecycle(
                 name.value(),
                 cluster,

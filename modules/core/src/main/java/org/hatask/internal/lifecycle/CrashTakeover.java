@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Called on the threads that deliver the changes. The monitor guards the state and the order of the attended nodes.
  */
-public final class CrashTakeover implements LinkTransport.Attendant {
+public final class CrashTakeover implements LinkTransport.PeerWatcher {
 
     private static final Logger log = LoggerFactory.getLogger(CrashTakeover.class);
 
@@ -58,10 +58,10 @@ public final class CrashTakeover implements LinkTransport.Attendant {
     /** Who was last the master of the cluster; its member record may go before its own. */
     private @Nullable Node master;
 
-    /** What it needs of the links: see {@link LinkTransport#attend}. */
+    /** What it needs of the links: see {@link LinkTransport#watch}. */
     @FunctionalInterface
     public interface Links {
-        void attend(Collection<Node> targets, LinkTransport.Attendant attendant);
+        void attend(Collection<Node> targets, LinkTransport.PeerWatcher attendant);
     }
 
     /**
@@ -73,7 +73,7 @@ public final class CrashTakeover implements LinkTransport.Attendant {
             Consumer<Node> groups,
             CrashWitnesses witnesses,
             LinkTransport transport) {
-        this(cluster, election, groups, witnesses::report, transport::attend, node -> transport.links().stream()
+        this(cluster, election, groups, witnesses::report, transport::watch, node -> transport.links().stream()
                 .anyMatch(link -> link.dialled() && link.incarnation().equals(node.incarnation())));
     }
 

@@ -28,7 +28,7 @@ interface Connector {
      *
      * @throws ConnectException when not; whatever else is wrong {@link #connect} finds out itself
      */
-    void knock(URI uri) throws ConnectException;
+    void probe(URI uri) throws ConnectException;
 
     /** No other node is to come in by it any more. */
     void close();

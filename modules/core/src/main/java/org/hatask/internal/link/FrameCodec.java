@@ -90,7 +90,7 @@ final class FrameCodec {
         } else if (frame instanceof Frame.Ask ask) {
             return out.putLong(ask.correlationId()).toFrame(ASK);
         } else if (frame instanceof Frame.Heartbeat heartbeat) {
-            return withPulse(beat(heartbeat.report()), heartbeat.pulse());
+            return withPulse(encodeHeartbeat(heartbeat.report()), heartbeat.pulse());
         } else if (frame instanceof Frame.Part part) {
             return out.putByte(part.last() ? 1 : 0).toFrame(PART, part.bytes());
         } else if (frame instanceof Frame.Statistics statistics) {
@@ -106,7 +106,7 @@ final class FrameCodec {
     }
 
     /** Encodes the part of a heartbeat that all links share. Each link adds its own {@linkplain #withPulse pulse}. */
-    static byte[] beat(NodeReport report) {
+    static byte[] encodeHeartbeat(NodeReport report) {
         FieldWriter out = new FieldWriter()
                 .putLong(report.uptimeMillis())
                 .putLong(Double.doubleToRawLongBits(report.load()))

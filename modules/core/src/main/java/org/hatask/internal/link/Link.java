@@ -498,9 +498,9 @@ final class Link {
     /**
      * Gives a sign of life.
      *
-     * @param heartbeat what {@link FrameCodec#beat} made
+     * @param heartbeat what {@link FrameCodec#encodeHeartbeat} made
      */
-    void beat(byte[] heartbeat) {
+    void sendHeartbeat(byte[] heartbeat) {
         long now = age();
         Heard last = heard;
         send(FrameCodec.withPulse(
@@ -537,12 +537,12 @@ final class Link {
     }
 
     /** Begins a new period of grace: this process was paused itself and could hear nothing. */
-    void forgive(long now) {
+    void resetSilence(long now) {
         lastReceivedNanos = now;
     }
 
     /** Closes the link if the peer has been silent for too long. */
-    void judge(long now) {
+    void closeIfSilent(long now) {
         Duration limit =
                 dialled ? settings.silenceLimit() : settings.silenceLimit().multipliedBy(ACCEPTED_PATIENCE);
         if (now - lastReceivedNanos > limit.toNanos() && end(dialled)) {

@@ -93,7 +93,7 @@ final class LinkClient implements Connector {
             throw e;
         } catch (ExecutionException e) {
             if (e.getCause() instanceof ConnectException) {
-                knock(uri);
+                probe(uri);
             } else if (isClosed(e)) {
                 discard(client);
             }
@@ -116,7 +116,7 @@ final class LinkClient implements Connector {
      * connection, which tells a dead process from a lost machine. A plain socket says it at once.
      */
     @Override
-    public void knock(URI uri) throws ConnectException {
+    public void probe(URI uri) throws ConnectException {
         if (!ProxySelector.getDefault().select(uri).equals(List.of(Proxy.NO_PROXY))) {
             return;
         }

@@ -131,7 +131,7 @@ final class LinkDialler {
                 URI uri = linkUri(target.uri());
                 if (peer.wasConnected()) {
                     // The peer may have died. Callers are waiting, and a plain socket detects that fastest.
-                    connector.knock(uri);
+                    connector.probe(uri);
                 }
                 ClientTls clientTls = tls.get();
                 if (clientTls.required() && !"https".equals(target.uri().getScheme())) {

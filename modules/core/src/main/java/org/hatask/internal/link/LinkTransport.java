@@ -38,7 +38,7 @@ public final class LinkTransport implements TaskTransport {
     private static final Logger log = LoggerFactory.getLogger(LinkTransport.class);
 
     /** Receives the results of dials to watched nodes. Called on link threads, and must not block. */
-    public interface Attendant {
+    public interface PeerWatcher {
 
         /** Reports that a new connection was refused, so no process listens at the node's address. Called for every such dial. */
         void gone(Node target);
@@ -192,7 +192,7 @@ public final class LinkTransport implements TaskTransport {
      *
      * @param targets most important first; when the list changes, missing links are dialled without backoff
      */
-    public void attend(Collection<Node> targets, Attendant watcher) {
+    public void watch(Collection<Node> targets, PeerWatcher watcher) {
         monitor.watch(targets, watcher);
     }
 
@@ -200,7 +200,7 @@ public final class LinkTransport implements TaskTransport {
      * Sets the current members. Broken links to members are reopened. Links to other nodes are closed once they are idle, and the
      * running calls of those nodes are cancelled once they have no link. Does not block.
      */
-    public void retainOnly(Collection<Node> members) {
+    public void setMembers(Collection<Node> members) {
         monitor.setMembers(members);
     }
 
@@ -326,7 +326,7 @@ public final class LinkTransport implements TaskTransport {
         public void polled(Link link) {
             try {
                 registry.writers().execute(() -> {
-                    link.beat(monitor.encodeHeartbeat());
+                    link.sendHeartbeat(monitor.encodeHeartbeat());
                     link.answerPoll(statistics);
                 });
             } catch (RejectedExecutionException e) {
@@ -344,12 +344,12 @@ public final class LinkTransport implements TaskTransport {
 
         @Override
         public void dialSucceeded(Node target) {
-            monitor.notifyWatcher(target, Attendant::reached);
+            monitor.notifyWatcher(target, PeerWatcher::reached);
         }
 
         @Override
         public void dialRefused(Node target) {
-            monitor.notifyWatcher(target, Attendant::gone);
+            monitor.notifyWatcher(target, PeerWatcher::gone);
         }
 
         /** Does not wait for the next tick, so that the death of a process that is just exiting is detected quickly. */

@@ -92,7 +92,7 @@ public final class MemoryPort implements Connector {
     public void prepare() {}
 
     @Override
-    public void knock(URI uri) throws ConnectException {
+    public void probe(URI uri) throws ConnectException {
         if (!cut) {
             network.at(uri);
         }

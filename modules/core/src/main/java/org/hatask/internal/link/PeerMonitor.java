@@ -23,7 +23,7 @@ final class PeerMonitor {
 
     private static final Logger log = LoggerFactory.getLogger(PeerMonitor.class);
 
-    private record Watch(Map<Peer, Node> targets, LinkTransport.@Nullable Attendant watcher) {}
+    private record Watch(Map<Peer, Node> targets, LinkTransport.@Nullable PeerWatcher watcher) {}
 
     private final LinkSettings settings;
     private final LinkRegistry registry;
@@ -64,13 +64,13 @@ final class PeerMonitor {
             log.info(
                     "This process was paused; other nodes get another {} ms to send a heartbeat",
                     settings.silenceLimit().toMillis());
-            links.forEach(link -> link.forgive(now));
+            links.forEach(link -> link.resetSilence(now));
         }
         if (heartbeats.isDue(now) && !links.isEmpty()) {
             byte[] heartbeat = encodeHeartbeat();
-            links.forEach(link -> link.beat(heartbeat));
+            links.forEach(link -> link.sendHeartbeat(heartbeat));
         }
-        links.forEach(link -> link.judge(now));
+        links.forEach(link -> link.closeIfSilent(now));
         Map<Peer, Node> current = members;
         if (current != null) {
             reconcileLinks(current, now);
@@ -82,10 +82,10 @@ final class PeerMonitor {
     /** Encodes the part of a heartbeat that all links share. */
     byte[] encodeHeartbeat() {
         try {
-            return FrameCodec.beat(report.get());
+            return FrameCodec.encodeHeartbeat(report.get());
         } catch (RuntimeException e) {
             log.error("Failed to build this node's report; the heartbeat is sent without load and running tasks", e);
-            return FrameCodec.beat(NodeReport.ofThisProcess(0, List.of(), null, List.of()));
+            return FrameCodec.encodeHeartbeat(NodeReport.ofThisProcess(0, List.of(), null, List.of()));
         }
     }
 
@@ -152,7 +152,7 @@ final class PeerMonitor {
 
     // --- watched nodes
 
-    void watch(Collection<Node> targets, LinkTransport.Attendant watcher) {
+    void watch(Collection<Node> targets, LinkTransport.PeerWatcher watcher) {
         Map<Peer, Node> before = watch.targets();
         Map<Peer, Node> current = byPeer(targets);
         watch = new Watch(current, watcher);
@@ -168,7 +168,7 @@ final class PeerMonitor {
         }
     }
 
-    void notifyWatcher(Node target, BiConsumer<LinkTransport.Attendant, Node> event) {
+    void notifyWatcher(Node target, BiConsumer<LinkTransport.PeerWatcher, Node> event) {
         Watch current = watch;
         if (current.watcher() != null && current.targets().containsKey(Peer.of(target))) {
             event.accept(current.watcher(), target);

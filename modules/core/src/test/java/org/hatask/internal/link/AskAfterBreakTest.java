@@ -290,14 +290,14 @@ class AskAfterBreakTest {
 
     @Test
     void aTaskGoesOnWithoutALinkToItsCallerAndEndsWhenThatHasLeftTheClusterToo() {
-        b.transport.retainOnly(List.of(a.node(), b.node()));
+        b.transport.setMembers(List.of(a.node(), b.node()));
         call("x");
         awaitExecuted(1);
 
         a.transport.close();
         await().until(() -> b.transport.links().isEmpty());
         await().during(Duration.ofSeconds(1)).until(() -> b.tasks.abandoned.isEmpty());
-        b.transport.retainOnly(List.of(b.node(), TestNode.node("a", 1)));
+        b.transport.setMembers(List.of(b.node(), TestNode.node("a", 1)));
 
         await().until(() -> !b.tasks.abandoned.isEmpty());
         assertThat(b.tasks.abandoned).allMatch(attempt -> attempt.endsWith("#1"));
@@ -309,7 +309,7 @@ class AskAfterBreakTest {
         CompletableFuture<Object> result = call("x");
         awaitExecuted(1);
 
-        b.transport.retainOnly(List.of(b.node()));
+        b.transport.setMembers(List.of(b.node()));
         await().during(Duration.ofSeconds(1)).until(() -> b.tasks.abandoned.isEmpty());
         ending.complete(new Outcome.Succeeded("done"));
 

@@ -341,7 +341,7 @@ class LinkTransportTest {
         });
 
         // A member is tried again and again, and so avoided for longer than one pause.
-        a.transport.retainOnly(List.of(behindProxy));
+        a.transport.setMembers(List.of(behindProxy));
         toA.freeze();
         toB.freeze();
 
@@ -358,7 +358,7 @@ class LinkTransportTest {
         TestNode b = start("b", QUICK);
         TcpProxy proxy = keep(new TcpProxy(b.port()));
         Node behindProxy = b.behind(proxy.port());
-        a.transport.retainOnly(List.of(a.node(), behindProxy));
+        a.transport.setMembers(List.of(a.node(), behindProxy));
         a.awaitLink(behindProxy);
         proxy.freeze();
         await().until(() -> !a.transport.isReachable(behindProxy));
@@ -396,10 +396,10 @@ class LinkTransportTest {
         TcpProxy proxy = keep(new TcpProxy(b.port()));
         Node frozen = b.behind(proxy.port());
         proxy.freeze();
-        a.transport.retainOnly(List.of(frozen));
+        a.transport.setMembers(List.of(frozen));
         CompletableFuture<Outcome> waiting = a.call(frozen, "x");
 
-        a.transport.retainOnly(List.of());
+        a.transport.setMembers(List.of());
 
         assertThat(waiting).isCompletedWithValue(new Outcome.NotSent("b has left the cluster"));
     }
@@ -500,7 +500,7 @@ class LinkTransportTest {
         Node target = TestNode.node("b", dying.getLocalPort());
         CompletableFuture<Node> gone = new CompletableFuture<>();
 
-        a.transport.attend(List.of(target), new LinkTransport.Attendant() {
+        a.transport.watch(List.of(target), new LinkTransport.PeerWatcher() {
             @Override
             public void gone(Node found) {
                 gone.complete(found);
@@ -647,7 +647,7 @@ class LinkTransportTest {
         CompletableFuture<Outcome> running = a.call(b, "x");
         await().until(() -> b.tasks.executed.size() == 1);
 
-        a.transport.retainOnly(List.of(a.node()));
+        a.transport.setMembers(List.of(a.node()));
         await().pollDelay(Duration.ofMillis(700))
                 .until(() -> a.transport.links().size() == 1);
         result.complete(new Outcome.Succeeded("done"));

@@ -72,7 +72,7 @@ class RoundTripTest {
         }
 
         Frame beat() throws Exception {
-            link.beat(FrameCodec.beat(REPORT));
+            link.sendHeartbeat(FrameCodec.encodeHeartbeat(REPORT));
             return FrameCodec.decodeAll(reader.decrypt(sent.get(sent.size() - 1)))
                     .get(0);
         }

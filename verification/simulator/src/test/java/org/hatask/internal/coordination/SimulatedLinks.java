@@ -9,7 +9,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.hatask.internal.cluster.Node;
-import org.hatask.internal.link.LinkTransport.Attendant;
+import org.hatask.internal.link.LinkTransport.PeerWatcher;
 import org.jspecify.annotations.Nullable;
 
 /** What nodes see of each other by connecting: a process that answers, one that does not, or nobody. */
@@ -27,10 +27,10 @@ final class SimulatedLinks {
 
     private static final class Attended {
         private final Node target;
-        private final Attendant attendant;
+        private final PeerWatcher attendant;
         private boolean linked;
 
-        Attended(Node target, Attendant attendant) {
+        Attended(Node target, PeerWatcher attendant) {
             this.target = target;
             this.attendant = attendant;
         }
@@ -41,7 +41,7 @@ final class SimulatedLinks {
         this.unreachable = unreachable;
     }
 
-    void attend(SimulatedNode who, Collection<Node> targets, Attendant attendant) {
+    void attend(SimulatedNode who, Collection<Node> targets, PeerWatcher attendant) {
         Map<String, Attended> now = attended.computeIfAbsent(who, any -> new TreeMap<>());
         now.keySet().retainAll(targets.stream().map(Node::incarnation).collect(Collectors.toSet()));
         for (Node target : targets) {
