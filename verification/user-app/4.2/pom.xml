@@ -25,6 +25,9 @@
     <jackson-bom.version>3.1.10</jackson-bom.version>
     <maven.deploy.skip>true</maven.deploy.skip>
     <excludedGroups>proof</excludedGroups>
+    <skipTests>false</skipTests>
+    <!-- Failsafe 3.6 ignores skipTests. -->
+    <skipITs>${skipTests}</skipITs>
   </properties>
 
   <dependencies>

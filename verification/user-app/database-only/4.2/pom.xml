@@ -23,6 +23,8 @@
     <jackson-bom.version>3.1.10</jackson-bom.version>
     <maven.deploy.skip>true</maven.deploy.skip>
     <skipTests>false</skipTests>
+    <!-- Failsafe 3.6 ignores skipTests. -->
+    <skipITs>${skipTests}</skipITs>
     <spring-boot.aot.skip>${skipTests}</spring-boot.aot.skip>
   </properties>
 
