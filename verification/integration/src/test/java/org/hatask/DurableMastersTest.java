@@ -15,7 +15,7 @@ import java.util.concurrent.TimeUnit;
 import org.apache.zookeeper.ZooKeeper;
 import org.hatask.internal.durable.TaskManager;
 import org.hatask.support.zookeeper.ZooKeeperProxy;
-import org.hatask.support.zookeeper.ZooKeeperProxy.LostSession;
+import org.hatask.support.zookeeper.ZooKeeperProxy.SessionCredentials;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -102,15 +102,15 @@ class DurableMastersTest {
     @AfterEach
     void rise() {
         GATES.values().forEach(CountDownLatch::countDown);
-        WAYS.values().forEach(ZooKeeperProxy::comeBack);
+        WAYS.values().forEach(ZooKeeperProxy::unblock);
         nodes.awaitAgreement();
     }
 
     /** As when its process is killed: it has no time to say anything. Its sessions end at once, so that nobody waits for that. */
     private static void die(String id) throws Exception {
-        List<LostSession> sessions = WAYS.get(id).sessions();
-        WAYS.get(id).stayAway();
-        for (LostSession session : sessions) {
+        List<SessionCredentials> sessions = WAYS.get(id).sessions();
+        WAYS.get(id).cutAndBlock();
+        for (SessionCredentials session : sessions) {
             ZooKeeper twin = new ZooKeeper(
                     nodes.zooKeeper().getConnectString(), 10_000, event -> {}, session.id(), session.password());
             try {

@@ -27,7 +27,7 @@ import org.hatask.support.Proof;
 import org.hatask.support.TestZooKeeper;
 import org.hatask.support.zookeeper.ZooKeeperProxy;
 import org.hatask.support.zookeeper.ZooKeeperProxy.Lost;
-import org.hatask.support.zookeeper.ZooKeeperProxy.LostSession;
+import org.hatask.support.zookeeper.ZooKeeperProxy.SessionCredentials;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DynamicTest;
@@ -130,9 +130,9 @@ class LostWritesTest {
         try (Scene scene = new Scene(server.getPort(), chroot, write.strategy(), write.strategy() == ASSIGNED)) {
             write.before().play(scene);
             ZooKeeperProxy way = scene.way(write.loser());
-            CompletableFuture<LostSession> lostSession = way.lose(lost, write.which(), expired);
+            CompletableFuture<SessionCredentials> lostSession = way.lose(lost, write.which(), expired);
             write.trigger().play(scene);
-            LostSession session = lostSession.get(BOUND.toSeconds(), TimeUnit.SECONDS);
+            SessionCredentials session = lostSession.get(BOUND.toSeconds(), TimeUnit.SECONDS);
             long begin = System.nanoTime();
             if (expired) {
                 // A session that ends by itself outlives the lease. An early end must find the node warned; who stops
@@ -143,7 +143,7 @@ class LostWritesTest {
                     await().atMost(BOUND).until(() -> loser.store.status().state() != Coordination.State.CONNECTED);
                 }
                 scene.end(session);
-                way.comeBack();
+                way.unblock();
             }
             write.after().play(scene);
             long millis = (System.nanoTime() - begin) / 1_000_000;

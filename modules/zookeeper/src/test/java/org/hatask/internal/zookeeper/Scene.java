@@ -155,7 +155,7 @@ final class Scene implements AutoCloseable {
     }
 
     /** What a stranger does who knows the session. */
-    void end(ZooKeeperProxy.LostSession session) throws Exception {
+    void end(ZooKeeperProxy.SessionCredentials session) throws Exception {
         ZooKeeper twin = new ZooKeeper(serverAddress, 10_000, event -> {}, session.id(), session.password());
         try {
             // It may have ended by itself meanwhile.

@@ -139,10 +139,10 @@ class ZooKeeperMembershipTest {
                 TestNode n2 = start("n2", 2, "127.0.0.1:" + way.port())) {
             awaitMembers(n1, "n1", "n2");
             ZooKeeper victim = n2.handle();
-            way.stayAway();
+            way.cutAndBlock();
             TestZooKeeper.endSession(victim, server.getConnectString());
             awaitMembers(n1, "n1");
-            way.comeBack();
+            way.unblock();
             awaitMembers(n1, "n1", "n2");
             awaitMembers(n2, "n1", "n2");
         }
@@ -235,13 +235,13 @@ class ZooKeeperMembershipTest {
             awaitMembers(n2, "n1", "n2");
             List<List<String>> seen = recordMembers(n1);
 
-            way.stayAway();
+            way.cutAndBlock();
             server.close();
             server = TestZooKeeper.start(100, port);
             await().until(() -> n1.store.status().state() == Coordination.State.CONNECTED
                     && n1.write(Op.check(paths.member("n1"), -1)) == Code.OK);
             assertThat(n1.write(Op.check(paths.member("n2"), -1))).isEqualTo(Code.NONODE);
-            way.comeBack();
+            way.unblock();
 
             await().until(() -> n1.write(Op.check(paths.member("n2"), -1)) == Code.OK);
             await().during(SESSION).until(() -> n1.memberIds().equals(List.of("n1", "n2")));

@@ -177,7 +177,7 @@ class ConsoleTest {
 
     @BeforeAll
     static void start() throws Exception {
-        assumeTrue(Browser.isThere(), "there is no Chromium on this machine");
+        assumeTrue(Browser.isAvailable(), "there is no Chromium on this machine");
         nodes = new TestNodes(
                         Application.class,
                         "ha.console.enabled=true",
@@ -271,13 +271,13 @@ class ConsoleTest {
         assertThat(browser.evaluate("document.documentElement.scrollWidth").asInt())
                 .as("nothing of " + what + " is beyond the edge")
                 .isLessThanOrEqualTo(width);
-        Axe.judge(browser, what);
+        Axe.assertAccessible(browser, what);
     }
 
     @Test
     void aHealthyClusterIsOneLineAndItsNodesTasksAndMasters() throws Exception {
         nodes.awaitAgreement();
-        int before = browser.complaints().size();
+        int before = browser.errors().size();
         open("n1");
         awaitLevel("OK");
         browser.awaitTrue("document.getElementById('durable-body').innerText.includes('page 7 of 40')");
@@ -300,7 +300,7 @@ class ConsoleTest {
         judge("ok", 1920, false);
         judge("ok");
         // A page that was open before may have asked a node that another test has stopped.
-        assertThat(browser.complaints().stream().skip(before))
+        assertThat(browser.errors().stream().skip(before))
                 .noneMatch(complaint -> complaint.contains("//127.0.0.1:" + nodes.port("n1") + "/"));
     }
 
@@ -325,7 +325,7 @@ class ConsoleTest {
         browser.press("Enter");
         browser.awaitTrue("document.getElementById('confirm').open");
         assertThat(browser.text("#confirm-title")).isEqualTo("Drain " + worker + "?");
-        Axe.judge(browser, "confirmation");
+        Axe.assertAccessible(browser, "confirmation");
         picture("confirmation");
         // The page hears of it some time after the dialog has closed.
         browser.evaluate("document.getElementById('confirm').addEventListener('close', () => window.dismissed = true)");

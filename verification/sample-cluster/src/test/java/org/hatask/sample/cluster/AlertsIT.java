@@ -39,7 +39,8 @@ class AlertsIT extends ProcessTest {
 
     @Test
     void eachAlertFiresForWhatItStandsFor() throws Throwable {
-        assumeTrue(Browser.isThere() && Prometheus.isThere(), "there is no Chromium or no Prometheus on this machine");
+        assumeTrue(
+                Browser.isAvailable() && Prometheus.isThere(), "there is no Chromium or no Prometheus on this machine");
         startCluster(
                 Duration.ofSeconds(6),
                 TIMEOUT,

@@ -61,7 +61,7 @@ class BusyDayIT extends ProcessTest {
 
     @Test
     void theMasterStaysEveryTaskStartsOnceAndNoRequestFails() throws Exception {
-        assumeTrue(Browser.isThere(), "There is no Chromium on this machine");
+        assumeTrue(Browser.isAvailable(), "There is no Chromium on this machine");
         DatabaseServer server = open(DatabaseServer.postgreSql());
         jdbc = new JdbcTemplate(server.dataSource(""));
         jdbc.execute("CREATE TABLE effect (kind TEXT)");

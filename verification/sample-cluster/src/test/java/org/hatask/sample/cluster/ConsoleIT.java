@@ -48,7 +48,7 @@ class ConsoleIT extends ProcessTest {
 
     @Test
     void theEndOfTheMasterAndTheNextOneAreSeenWithinSeconds() throws Exception {
-        assumeTrue(Browser.isThere(), "there is no Chromium on this machine");
+        assumeTrue(Browser.isAvailable(), "there is no Chromium on this machine");
         startCluster(Duration.ofSeconds(6), "--ha.console.enabled=true");
         Observation old = awaitAgreement();
         load.pricing(4, Duration.ofMillis(200)).booking(2, Duration.ofMillis(200));
@@ -81,7 +81,7 @@ class ConsoleIT extends ProcessTest {
             browser.awaitText("#level", "DEGRADED");
             assertThat(browser.text("#concerns")).contains(old.master() + " is gone and did not sign off");
             browser.screenshot(Path.of("target/console/after-kill.png"));
-            assertThat(browser.complaints()).isEmpty();
+            assertThat(browser.errors()).isEmpty();
         }
         stopLoadAndVerify();
         assertThat(log(witness))
@@ -91,7 +91,7 @@ class ConsoleIT extends ProcessTest {
 
     @Test
     void itTellsTheTruthThroughABadNight() throws Exception {
-        assumeTrue(Browser.isThere(), "there is no Chromium on this machine");
+        assumeTrue(Browser.isAvailable(), "there is no Chromium on this machine");
         startClusterWithItsOwnQuorum(
                 Duration.ofSeconds(6), "--ha.console.enabled=true", "--management.endpoint.ha.access=unrestricted");
         String master = awaitAgreement().master();

@@ -17,7 +17,7 @@ public final class Axe {
     private Axe() {}
 
     /** Fails if axe-core reports a serious or critical violation, and prints the other violations. */
-    public static void judge(Browser browser, String pageName) {
+    public static void assertAccessible(Browser browser, String pageName) {
         if (!browser.evaluate("'axe' in window").asBoolean()) {
             browser.evaluate(SCRIPT + "; true");
         }

@@ -46,7 +46,7 @@ public final class Browser implements AutoCloseable {
     private final AtomicInteger lastId = new AtomicInteger();
     private final AtomicInteger loads = new AtomicInteger();
     private final Map<Integer, CompletableFuture<JsonNode>> answers = new ConcurrentHashMap<>();
-    private final List<String> complaints = new CopyOnWriteArrayList<>();
+    private final List<String> errors = new CopyOnWriteArrayList<>();
     private final String session;
 
     private Browser(Process process, Path profile) {
@@ -69,7 +69,7 @@ public final class Browser implements AutoCloseable {
      * Returns whether Chromium is installed. Always true in CI, so that a missing browser fails the tests instead of
      * skipping them.
      */
-    public static boolean isThere() {
+    public static boolean isAvailable() {
         return "true".equals(System.getenv("CI")) || find().isPresent();
     }
 
@@ -213,8 +213,8 @@ public final class Browser implements AutoCloseable {
     }
 
     /** Returns the errors since the start: script errors, policy violations and failed requests. */
-    public List<String> complaints() {
-        return List.copyOf(complaints);
+    public List<String> errors() {
+        return List.copyOf(errors);
     }
 
     private JsonNode command(String method, Map<String, ?> parameters) {
@@ -278,10 +278,10 @@ public final class Browser implements AutoCloseable {
         switch (message.path("method").asText()) {
             case "Page.loadEventFired" -> loads.incrementAndGet();
             case "Runtime.exceptionThrown" ->
-                complaints.add(parameters.path("exceptionDetails").toString());
+                errors.add(parameters.path("exceptionDetails").toString());
             case "Log.entryAdded" -> {
                 if (parameters.path("entry").path("level").asText().equals("error")) {
-                    complaints.add(parameters.path("entry").path("text").asText() + " "
+                    errors.add(parameters.path("entry").path("text").asText() + " "
                             + parameters.path("entry").path("url").asText());
                 }
             }

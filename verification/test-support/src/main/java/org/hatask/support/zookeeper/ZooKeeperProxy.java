@@ -41,10 +41,13 @@ public final class ZooKeeperProxy implements AutoCloseable {
     }
 
     /** The credentials of a client's session, with which a test can expire the session. */
-    public record LostSession(long id, byte[] password) {}
+    public record SessionCredentials(long id, byte[] password) {}
 
     private record Fault(
-            Predicate<List<String>> matches, Lost lost, boolean thenBlock, CompletableFuture<LostSession> injected) {}
+            Predicate<List<String>> matches,
+            Lost lost,
+            boolean thenBlock,
+            CompletableFuture<SessionCredentials> injected) {}
 
     /** A fault whose request was forwarded, and the id of the response to drop. */
     private record PendingFault(Fault fault, int xid) {}
@@ -82,22 +85,22 @@ public final class ZooKeeperProxy implements AutoCloseable {
      * Drops the connection at the next matching request.
      *
      * @param matches tests the operations of a request, such as {@code create /a} or {@code set /a}; a transaction has several
-     * @param thenBlock whether new connections then wait for {@link #comeBack()}
+     * @param thenBlock whether new connections then wait for {@link #unblock()}
      * @return completes when the connection is closed
      */
-    public CompletableFuture<LostSession> lose(Lost lost, Predicate<List<String>> matches, boolean thenBlock) {
+    public CompletableFuture<SessionCredentials> lose(Lost lost, Predicate<List<String>> matches, boolean thenBlock) {
         Fault fault = new Fault(matches, lost, thenBlock, new CompletableFuture<>());
         nextFault.set(fault);
         return fault.injected();
     }
 
-    /** Closes all connections, and makes new ones wait for {@link #comeBack()}. */
-    public void stayAway() {
+    /** Closes all connections, and makes new ones wait for {@link #unblock()}. */
+    public void cutAndBlock() {
         unblocked = new CountDownLatch(1);
         cut();
     }
 
-    public void comeBack() {
+    public void unblock() {
         unblocked.countDown();
     }
 
@@ -107,7 +110,7 @@ public final class ZooKeeperProxy implements AutoCloseable {
     }
 
     /** Returns the sessions of the open connections. */
-    public List<LostSession> sessions() {
+    public List<SessionCredentials> sessions() {
         return accepted.stream()
                 .filter(client -> client.connection.isOpen())
                 .map(client -> client.session)
@@ -172,7 +175,7 @@ public final class ZooKeeperProxy implements AutoCloseable {
         /** Used only by the thread that forwards requests. */
         private boolean sessionRequested;
 
-        private volatile @Nullable LostSession session;
+        private volatile @Nullable SessionCredentials session;
         private volatile @Nullable PendingFault pending;
         private volatile boolean onlyPings;
 
@@ -233,7 +236,7 @@ public final class ZooKeeperProxy implements AutoCloseable {
             if (session == null) {
                 ConnectResponse connected = new ConnectResponse();
                 connected.deserialize(response, "connect");
-                session = new LostSession(connected.getSessionId(), connected.getPasswd());
+                session = new SessionCredentials(connected.getSessionId(), connected.getPasswd());
                 return true;
             }
             PendingFault awaited = pending;

@@ -43,7 +43,7 @@ import org.hatask.spi.TaskRecord;
 import org.hatask.spi.TaskStore;
 import org.hatask.support.zookeeper.ZooKeeperProxy;
 import org.hatask.support.zookeeper.ZooKeeperProxy.Lost;
-import org.hatask.support.zookeeper.ZooKeeperProxy.LostSession;
+import org.hatask.support.zookeeper.ZooKeeperProxy.SessionCredentials;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -277,13 +277,13 @@ class ZooKeeperTaskStoreTest {
         TaskStore store = scene.store(client, StoreScene.PATIENT);
         TaskStore other = node();
         TaskRecord task = submit(store, "mail", null);
-        CompletableFuture<LostSession> lost =
+        CompletableFuture<SessionCredentials> lost =
                 way().lose(Lost.REQUEST, does -> does.contains("set " + LAYOUT.task(task.id())), true);
         CompletableFuture<List<Boolean>> answer =
                 CompletableFuture.supplyAsync(() -> store.replace(List.of(task.leasedTo(W1))));
         lost.get(30, TimeUnit.SECONDS);
         TaskRecord cancelled = changed(other, Transitions.cancel(task, other.now()));
-        way().comeBack();
+        way().unblock();
         assertThat(answer.get(60, TimeUnit.SECONDS)).containsExactly(false);
         assertThat(store.find(List.of(task.id()))).containsExactly(cancelled);
     }
@@ -297,13 +297,13 @@ class ZooKeeperTaskStoreTest {
         TaskRecord goes = changed(store, Transitions.cancel(submit(store, "mail", null), store.now()));
         store.register(W1.worker(), LEASE);
         await().until(() -> other.find(List.of(goes.id())).contains(goes));
-        way().stayAway();
+        way().cutAndBlock();
         TaskRecord cancelled = changed(other, Transitions.cancel(changes, other.now()));
         other.prune(other.now().plusSeconds(60), 10);
         TaskRecord comes = submit(other, "mail", null);
         other.release(W1.worker());
         other.pause("bill");
-        way().comeBack();
+        way().unblock();
         await().atMost(StoreScene.BOUND).ignoreExceptions().untilAsserted(() -> {
             assertThat(pending(store)).containsExactly(comes);
             assertThat(store.workers()).isEmpty();
@@ -333,7 +333,7 @@ class ZooKeeperTaskStoreTest {
         CuratorFramework client = lossyClient();
         TaskStore store = scene.store(client, impatient());
         TaskRecord known = awaitSubmitted(store);
-        way().stayAway();
+        way().cutAndBlock();
         await().atMost(StoreScene.BOUND).untilAsserted(() -> assertThatExceptionOfType(StoreUnavailableException.class)
                 .isThrownBy(() -> store.claim(request(W1)))
                 .withMessageContaining("could not take tasks that are due within 2000 ms")
@@ -343,7 +343,7 @@ class ZooKeeperTaskStoreTest {
                 .isThrownBy(() -> store.submit(List.of(task)))
                 .withMessageContaining("could not record task mail " + task.id())
                 .withMessageContaining("Nothing was done");
-        way().comeBack();
+        way().unblock();
         await().atMost(StoreScene.BOUND).ignoreExceptions().untilAsserted(() -> assertThat(
                         store.find(List.of(task.id(), known.id())))
                 .containsExactly(known));
@@ -355,14 +355,14 @@ class ZooKeeperTaskStoreTest {
         TaskStore store = scene.store(client, impatient());
         awaitSubmitted(store);
         TaskRecord task = task(store, "mail", null);
-        CompletableFuture<LostSession> lost =
+        CompletableFuture<SessionCredentials> lost =
                 way().lose(Lost.ANSWER, does -> does.contains("create " + LAYOUT.task(task.id())), true);
         assertThatExceptionOfType(StoreUnavailableException.class)
                 .isThrownBy(() -> store.submit(List.of(task)))
                 .withMessageContaining(task.id())
                 .withMessageContaining("It is not known whether it was done");
         lost.get(30, TimeUnit.SECONDS);
-        way().comeBack();
+        way().unblock();
         await().atMost(StoreScene.BOUND)
                 .ignoreExceptions()
                 .untilAsserted(() -> assertThat(store.find(List.of(task.id()))).hasSize(1));
@@ -371,10 +371,10 @@ class ZooKeeperTaskStoreTest {
     @Test
     void aStoreThatIsOpenedWithoutZooKeeperWorksWhenThatHasCome() throws Exception {
         CuratorFramework client = lossyClient();
-        way().stayAway();
+        way().cutAndBlock();
         TaskStore store = scene.store(client, impatient());
         assertThatExceptionOfType(StoreUnavailableException.class).isThrownBy(store::now);
-        way().comeBack();
+        way().unblock();
         assertThat(awaitSubmitted(store).version()).isEqualTo(1);
     }
 
@@ -752,12 +752,12 @@ class ZooKeeperTaskStoreTest {
     private <T> T losing(
             Predicate<List<String>> which, Lost lost, boolean sessionEnds, CuratorFramework client, Action<T> action)
             throws Exception {
-        CompletableFuture<LostSession> sprung = way().lose(lost, which, sessionEnds);
+        CompletableFuture<SessionCredentials> sprung = way().lose(lost, which, sessionEnds);
         CompletableFuture<T> result = CompletableFuture.supplyAsync(action::run);
         sprung.get(30, TimeUnit.SECONDS);
         if (sessionEnds) {
             scene.endSession(client);
-            way().comeBack();
+            way().unblock();
         }
         return result.get(60, TimeUnit.SECONDS);
     }

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.extension.ExtensionContext;
  * Raises Awaitility's default timeout, because ten seconds are too short on a loaded machine. JUnit finds this extension
  * through the service loader and applies it to all tests.
  */
-public final class Patience implements BeforeAllCallback {
+public final class AwaitilityDefaults implements BeforeAllCallback {
 
     @Override
     public void beforeAll(ExtensionContext context) {
