@@ -56,7 +56,7 @@ public final class Schedules {
     private final Change change;
     private final Consumer<ScheduleMissedEvent> missed;
 
-    /** Changes a task, as often as somebody else is quicker; empty when there is none or the step cannot be made. */
+    /** Changes a task, and retries on a conflict. Returns empty if there is none, or the step throws {@link IllegalTransitionException}. */
     interface Change {
         Optional<TaskRecord> apply(String taskId, UnaryOperator<TaskRecord> step);
     }
@@ -346,7 +346,7 @@ public final class Schedules {
         }
         Optional<HaSchedule> started = change(task, id, record -> {
             if (time != null && TaskRuns.isInRun(record)) {
-                throw new IllegalStateException(record + " has a run in progress");
+                throw new IllegalTransitionException(record + " has a run in progress");
             }
             return Transitions.runningFor(record, time != null ? time : now, now);
         });
@@ -399,7 +399,7 @@ public final class Schedules {
         return record(task, id)
                 .flatMap(record -> change.apply(record.id(), current -> {
                     if (current.recurrence() == null || current.hasDormantSignature()) {
-                        throw new IllegalStateException(current + " has ended");
+                        throw new IllegalTransitionException(current + " has ended");
                     }
                     return step.apply(current);
                 }))

@@ -462,7 +462,7 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
             TaskRecord changed;
             try {
                 changed = step.apply(task.get());
-            } catch (IllegalStateException e) {
+            } catch (IllegalTransitionException e) {
                 return Optional.empty();
             }
             if (store.replace(List.of(changed)).get(0)) {

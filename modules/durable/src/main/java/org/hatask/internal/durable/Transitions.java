@@ -195,7 +195,7 @@ public final class Transitions {
     /** By anyone: CANCELLED at once, or, where it runs, a request to its worker. */
     public static TaskRecord cancel(TaskRecord task, Instant now) {
         if (task.state().isFinal()) {
-            throw new IllegalStateException("Task " + task.id() + " is " + task.state() + " already");
+            throw new IllegalTransitionException("Task " + task.id() + " is " + task.state() + " already");
         }
         return with(task, change -> {
             if (task.state() == TaskState.RUNNING) {
@@ -314,7 +314,7 @@ public final class Transitions {
     /** By whoever no longer wants the schedule; a run in hand may end. PENDING, PARKED or RETRY_WAIT → CANCELLED. */
     public static TaskRecord recurringNoMore(TaskRecord task, Instant now) {
         if (task.state().isFinal()) {
-            throw new IllegalStateException("Task " + task + " is over already");
+            throw new IllegalTransitionException("Task " + task + " is over already");
         }
         return with(task, change -> {
             change.recurrence = null;
@@ -338,7 +338,7 @@ public final class Transitions {
     /** Resolves the failure on an operator's command. The state and the error stay. */
     public static TaskRecord dismissed(TaskRecord task) {
         if (task.failedAt() == null) {
-            throw new IllegalStateException("Task " + task + " has no unresolved failure");
+            throw new IllegalTransitionException("Task " + task + " has no unresolved failure");
         }
         return with(task, change -> change.failedAt = null);
     }
@@ -359,7 +359,7 @@ public final class Transitions {
     private static void require(TaskRecord task, TaskState first, TaskState... others) {
         EnumSet<TaskState> allowed = EnumSet.of(first, others);
         if (!allowed.contains(task.state())) {
-            throw new IllegalStateException(
+            throw new IllegalTransitionException(
                     "Task " + task + " cannot make this step: it would have to be one of " + allowed);
         }
     }

@@ -60,7 +60,7 @@ final class SchedulingNode {
                     .map(step)
                     .filter(changed -> store.replace(List.of(changed)).get(0))
                     .findFirst();
-        } catch (IllegalStateException e) {
+        } catch (IllegalTransitionException e) {
             return Optional.empty();
         }
     }
