@@ -92,7 +92,7 @@ public final class GroupOrders implements GroupOperations {
                         case DEMOTE -> demoted(seen(command, now, partition), partition, action.node(), order);
                         case DRAIN, RESUME -> drained(now, partition.group(), action);
                     };
-            groups.write(now, next).thenAccept(done -> {
+            loop.onResult(groups.write(now, next), done -> {
                 if (done) {
                     awaitEnd(action, partition, answer);
                 } else if (tries > 1 && !answer.isDone()) {
@@ -203,7 +203,7 @@ public final class GroupOrders implements GroupOperations {
                             : "The order is in force.",
                     loop.now()));
         } else if (!answer.isDone()) {
-            view.changed().thenRun(() -> loop.execute(() -> awaitEnd(action, partition, answer)));
+            loop.onResult(view.changed(), changed -> awaitEnd(action, partition, answer));
         }
     }
 }
