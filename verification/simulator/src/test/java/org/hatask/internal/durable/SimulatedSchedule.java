@@ -198,6 +198,8 @@ public final class SimulatedSchedule {
             if (!lease.isHeldBy(held.lease().worker()) && TaskRuns.mayRunElsewhere(held, now.plusSeconds(1))) {
                 teller.accept(this + " stops its run");
                 run = null;
+                // The lease may still be renewed under the same worker id, and then no supervisor releases the run.
+                write(held, false);
                 return;
             }
             if (onNodeLoss == NodeLoss.RERUN) {
@@ -240,23 +242,25 @@ public final class SimulatedSchedule {
         private void end(TaskRecord ended) {
             if (run == ended) {
                 run = null;
-                write(ended);
+                write(ended, true);
             }
         }
 
-        private void write(TaskRecord ended) {
+        private void write(TaskRecord ended, boolean succeeded) {
             try {
                 // As ChangeWriter does: other nodes may have changed the declarations during the run.
                 TaskStore its = line.store();
                 List<Boolean> written = its.replace(its.find(List.of(ended.id())).stream()
                         .filter(kept -> kept.isHeldBy(ended.lease().worker()) && kept.attempt() == ended.attempt())
-                        .map(kept -> Transitions.succeeded(kept, store.now(), "null"))
+                        .map(kept -> succeeded
+                                ? Transitions.succeeded(kept, store.now(), "null")
+                                : Transitions.interrupted(kept, store.now(), "lease expired"))
                         .toList());
-                if (written.contains(true)) {
+                if (succeeded && written.contains(true)) {
                     unfinished = null;
                 }
             } catch (StoreUnavailableException e) {
-                later(Duration.ofMillis(500), () -> write(ended));
+                later(Duration.ofMillis(500), () -> write(ended, succeeded));
             }
         }
 
