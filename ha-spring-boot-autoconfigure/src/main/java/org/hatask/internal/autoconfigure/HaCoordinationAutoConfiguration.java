@@ -48,6 +48,7 @@ import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.Primary;
 import org.springframework.core.env.Environment;
+import org.springframework.util.ClassUtils;
 import org.springframework.util.function.SingletonSupplier;
 
 /** Who is in the cluster and who leads it, and by what the nodes find that out. */
@@ -85,6 +86,12 @@ public class HaCoordinationAutoConfiguration {
         private final ApplicationDataSource source;
 
         ByDatabase(HaProperties properties, ConfigurableListableBeanFactory beans) {
+            if (!ClassUtils.isPresent("org.springframework.jdbc.core.JdbcTemplate", beans.getBeanClassLoader())) {
+                throw new ApplicationDataSource.NoDataSourceException(
+                        "ha.coordination.type is jdbc, but Spring JDBC is not on the class path.",
+                        "Add spring-boot-starter-jdbc (or spring-boot-starter-data-jpa) and the driver of your database, or set"
+                                + " another ha.coordination.type.");
+            }
             source = ApplicationDataSource.find(
                     "ha.coordination", properties.coordination().dataSource(), beans);
         }

@@ -58,7 +58,7 @@ public final class ConnectionPool implements AutoCloseable {
      *
      * @param timeout limits the wait for a free connection, and each wait for the database's answer
      */
-    public <T> T execute(Duration timeout, SqlCallback<T> callback) throws SQLException {
+    public <T> T execute(Duration timeout, SqlCallback<OwnConnection, T> callback) throws SQLException {
         int needed = kind == Kind.RESERVED && source.borrows() ? size : 1;
         OwnConnection connection = acquire(needed, timeout);
         boolean reusable = false;
@@ -77,6 +77,11 @@ public final class ConnectionPool implements AutoCloseable {
                 permits.release(needed);
             }
         }
+    }
+
+    /** Returns whether the connections are borrowed from the application's pool. */
+    public boolean borrows() {
+        return source.borrows();
     }
 
     private OwnConnection acquire(int needed, Duration timeout) throws SQLException {

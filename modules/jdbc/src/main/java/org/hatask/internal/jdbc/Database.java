@@ -40,29 +40,15 @@ public enum Database {
     }
 
     /**
-     * What follows the insert of a row that may be there. Databases have no common word for it: an ordinary insert that fails on
-     * a duplicate key aborts the whole transaction in PostgreSQL, and leaves a shared lock in MySQL, where two that want to go on
-     * from there lock each other out. There the duplicate gets the exclusive lock instead, and, unlike with IGNORE, no other
-     * error is swallowed.
-     *
-     * @param keyColumns the columns of the key, divided by commas
-     * @param anyColumn one of the table
-     * @return empty where only a failure tells that the row is there
+     * Returns whether an insert can skip an existing row, with {@code ON CONFLICT DO NOTHING} or {@code ON DUPLICATE KEY UPDATE}. A
+     * failed insert would abort the transaction in PostgreSQL, and would leave a shared lock in MySQL, on which two transactions can
+     * deadlock. MySQL's clause takes an exclusive lock instead and, unlike {@code IGNORE}, hides no other error.
      */
-    public String unlessItIsThere(String keyColumns, String anyColumn) {
-        return switch (this) {
-            case POSTGRESQL -> " ON CONFLICT (" + keyColumns + ") DO NOTHING";
-            case MYSQL -> " ON DUPLICATE KEY UPDATE " + anyColumn + " = " + anyColumn;
-            case H2, OTHER -> "";
-        };
-    }
-
-    /** Whether an insert with {@link #unlessItIsThere} leaves a row alone that is there. */
     public boolean ignoresDuplicates() {
         return this == POSTGRESQL || this == MYSQL;
     }
 
-    /** An insert with {@link #unlessItIsThere}. */
+    /** An insert that skips an existing row if the database {@link #ignoresDuplicates}. */
     public interface Insert {
         void run() throws SQLException;
     }
@@ -82,37 +68,6 @@ public enum Database {
             }
             connection.rollback(before);
         }
-    }
-
-    /**
-     * Keeps the optimizer to an index. Without it, it would read the whole of a small table, or of one that was empty when its
-     * statistics were taken, and so lock the rows of others or wait for them.
-     */
-    public String keptTo(String index) {
-        return this == MYSQL ? " FORCE INDEX (" + index + ")" : "";
-    }
-
-    /**
-     * The same end in PostgreSQL, which has no such hint: to it, a case hides how rare it believes the condition to be. If that were
-     * rarer than what is asked for, as it is to its mind in a new table, it would read and sort all that is due to find the first.
-     */
-    public String seldomFalse(String condition) {
-        return this == POSTGRESQL ? "CASE WHEN " + condition + " THEN TRUE ELSE FALSE END" : condition;
-    }
-
-    /** Whether one statement can change rows and return them. */
-    public boolean returnsWhatItChanged() {
-        return this == POSTGRESQL;
-    }
-
-    /** Whether a statement can take the values of many rows as an array for each column. */
-    public boolean takesArrays() {
-        return this == POSTGRESQL;
-    }
-
-    /** Whether a driver may, in a batch, not say which of its statements hit a row. */
-    public boolean countsAreUncertain() {
-        return this == MYSQL;
     }
 
     /** Limits the time of a statement. Does nothing in H2, whose driver would keep the limit for the whole session. */

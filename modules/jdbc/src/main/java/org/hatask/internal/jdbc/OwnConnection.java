@@ -24,12 +24,15 @@ public final class OwnConnection {
     /** Shorter than the default lease of a worker, so that its locks are gone when its tasks are taken over. */
     private static final int IDLE_SECONDS = 10;
 
+    private static final Duration PLAN_LIFETIME = Duration.ofSeconds(2);
+
     private final Connection connection;
     private final Database database;
 
     /** Restores the driver's settings, last change first, before a borrowed connection returns to its pool. */
     private final Deque<Undo> changes = new ArrayDeque<>();
 
+    private long plansDiscardedNanos = System.nanoTime();
     private boolean readCommitted;
     private long waitTimeoutSeconds;
     private boolean supportsNetworkTimeout = true;
@@ -102,7 +105,7 @@ public final class OwnConnection {
      * Runs the callback in one transaction at READ COMMITTED, and rolls back if the callback or the commit fails. If this process freezes
      * during the transaction, the database closes the connection after {@value #IDLE_SECONDS} seconds and so releases its locks.
      */
-    public <T> T inTransaction(SqlCallback<T> callback) throws SQLException {
+    public <T> T inTransaction(SqlCallback<OwnConnection, T> callback) throws SQLException {
         connection.setAutoCommit(false);
         T result;
         try {
@@ -130,6 +133,18 @@ public final class OwnConnection {
         }
         finishTransaction();
         return result;
+    }
+
+    /**
+     * Makes PostgreSQL plan this session's prepared statements again, at most every two seconds. The best plan for an almost empty
+     * table reads the whole table. PostgreSQL would keep that plan while thousands of rows arrive, until it analyzes the table a
+     * minute or more later. Not for borrowed connections, whose plans also belong to the application.
+     */
+    public void discardOldPlans() throws SQLException {
+        if (database == Database.POSTGRESQL && System.nanoTime() - plansDiscardedNanos >= PLAN_LIFETIME.toNanos()) {
+            execute("DISCARD PLANS");
+            plansDiscardedNanos = System.nanoTime();
+        }
     }
 
     private void finishTransaction() throws SQLException {

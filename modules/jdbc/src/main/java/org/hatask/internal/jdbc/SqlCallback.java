@@ -2,8 +2,13 @@ package org.hatask.internal.jdbc;
 
 import java.sql.SQLException;
 
-/** Runs statements on a connection, and does not keep the connection afterwards. */
-public interface SqlCallback<T> {
+/**
+ * Works with a connection, a session or a row, and does not keep a reference to it afterwards.
+ *
+ * @param <R> the database resource
+ * @param <T> the result
+ */
+public interface SqlCallback<R, T> {
 
-    T run(OwnConnection connection) throws SQLException;
+    T run(R resource) throws SQLException;
 }

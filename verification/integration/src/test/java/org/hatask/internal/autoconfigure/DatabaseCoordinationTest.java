@@ -92,6 +92,14 @@ class DatabaseCoordinationTest {
     }
 
     @Test
+    void withoutSpringJdbcStartupFailsAndNamesTheStarter() {
+        bare.withClassLoader(new FilteredClassLoader("org.springframework.jdbc", "org.springframework.transaction"))
+                .withPropertyValues(TestNodes.KEY, "ha.task-store.type=memory")
+                .run(context -> assertThat(cure(context.getStartupFailure()))
+                        .contains("spring-boot-starter-jdbc", "ha.coordination.type"));
+    }
+
+    @Test
     void withoutADataSourceTheStartEndsAndTellsWhatToSet() {
         bare.run(context -> assertThat(cure(context.getStartupFailure()))
                 .contains("spring.datasource.url")

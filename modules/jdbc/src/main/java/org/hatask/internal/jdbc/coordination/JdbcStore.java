@@ -30,7 +30,7 @@ import org.hatask.internal.coordination.Store;
 import org.hatask.internal.coordination.StoreSession;
 import org.hatask.internal.coordination.Watches;
 import org.hatask.internal.coordination.Write;
-import org.hatask.internal.jdbc.coordination.SqlExecutor.Question;
+import org.hatask.internal.jdbc.SqlCallback;
 import org.hatask.internal.jdbc.coordination.Tables.VersionProbe;
 import org.hatask.internal.supervision.FirstError;
 import org.hatask.internal.supervision.GuardedScheduler;
@@ -73,7 +73,7 @@ public final class JdbcStore implements Store, Coordination {
 
     private final JdbcCoordinationSettings settings;
     private final Loop loop;
-    private final SqlExecutor line;
+    private final SqlExecutor executor;
     private final Runnable end;
     private final RandomGenerator random;
     private final Paths paths;
@@ -119,13 +119,13 @@ public final class JdbcStore implements Store, Coordination {
                     settings.cluster(),
                     e.getMessage());
         }
-        SqlExecutor line = new SqlExecutor() {
+        SqlExecutor executor = new SqlExecutor() {
             @Override
-            public <T> CompletableFuture<T> execute(Question<T> question) {
+            public <T> CompletableFuture<T> execute(SqlCallback<Tables, T> callback) {
                 CompletableFuture<T> answer = new CompletableFuture<>();
                 statements.execute(() -> {
                     try {
-                        T value = question.to(tables);
+                        T value = callback.run(tables);
                         Heap.awaitRoom();
                         answer.complete(value);
                     } catch (SQLException | RuntimeException e) {
@@ -140,7 +140,7 @@ public final class JdbcStore implements Store, Coordination {
                 return answer;
             }
         };
-        return new JdbcStore(settings, loop, line, new SecureRandom(), () -> {
+        return new JdbcStore(settings, loop, executor, new SecureRandom(), () -> {
             loop.close();
             statements.close();
             tables.close();
@@ -150,10 +150,11 @@ public final class JdbcStore implements Store, Coordination {
     /**
      * @param end of the loop and the line
      */
-    JdbcStore(JdbcCoordinationSettings settings, Loop loop, SqlExecutor line, RandomGenerator random, Runnable end) {
+    JdbcStore(
+            JdbcCoordinationSettings settings, Loop loop, SqlExecutor executor, RandomGenerator random, Runnable end) {
         this.settings = settings;
         this.loop = loop;
-        this.line = line;
+        this.executor = executor;
         this.random = random;
         this.end = end;
         this.paths = new Paths(settings.cluster());
@@ -182,7 +183,7 @@ public final class JdbcStore implements Store, Coordination {
         long asked = loop.nanoTime();
         JdbcSession former = last;
         JdbcSession next = former != null ? former : new JdbcSession(this, 1 + random.nextLong(LARGEST_ID), asked);
-        ask(tables -> {
+        execute(tables -> {
                     if (former != null) {
                         return tables.renew(former.id());
                     }
@@ -260,10 +261,10 @@ public final class JdbcStore implements Store, Coordination {
 
     // ---- what the database has
 
-    private <T> CompletableFuture<T> ask(Question<T> question) {
+    private <T> CompletableFuture<T> execute(SqlCallback<Tables, T> callback) {
         askedNanos = loop.nanoTime();
         CompletableFuture<T> answer = new CompletableFuture<>();
-        line.execute(question)
+        executor.execute(callback)
                 .handleAsync(
                         (value, error) -> {
                             askedNanos = null;
@@ -280,23 +281,23 @@ public final class JdbcStore implements Store, Coordination {
 
     /** Sees to it that what is known here is not older than this question. */
     private CompletableFuture<Boolean> refresh() {
-        return ask(Tables::probeVersion).thenCompose(seen -> {
-            VersionProbe glance = seen.orElse(null);
-            if (glance == null) {
+        return execute(Tables::probeVersion).thenCompose(seen -> {
+            VersionProbe probe = seen.orElse(null);
+            if (probe == null) {
                 return reload().thenCompose(made -> refresh());
             }
-            signedAt = glance.signedAt();
-            clock = glance.now();
+            signedAt = probe.signedAt();
+            clock = probe.now();
             clockNanos = loop.nanoTime();
-            if (glance.expired() > 0) {
-                return ask(tables -> {
+            if (probe.expired() > 0) {
+                return execute(tables -> {
                             tables.expire();
                             return true;
                         })
                         .thenCompose(expired -> reload());
             }
-            boolean same = glance.revision() == watches.contents().revision()
-                    && glance.sessions()
+            boolean same = probe.revision() == watches.contents().revision()
+                    && probe.sessions()
                             == sessions.stream().mapToLong(Long::longValue).sum();
             return same ? DONE : reload();
         });
@@ -304,17 +305,17 @@ public final class JdbcStore implements Store, Coordination {
 
     /** Records first: then who owns one of them and has no session any more has none for ever. */
     private CompletableFuture<Boolean> reload() {
-        return ask(Tables::contents).thenCompose(read -> {
+        return execute(Tables::contents).thenCompose(read -> {
             Contents contents = read.orElse(null);
             if (contents == null) {
                 Contents first = new Contents(nextRevision(), Contents.NOTHING.records());
-                return ask(tables -> {
+                return execute(tables -> {
                             tables.create(first);
                             return true;
                         })
                         .thenCompose(made -> reload());
             }
-            return ask(Tables::sessions).thenApply(alive -> {
+            return execute(Tables::sessions).thenApply(alive -> {
                 sessions = alive;
                 learn(contents.ofLiving(alive));
                 JdbcSession current = session;
@@ -360,7 +361,7 @@ public final class JdbcStore implements Store, Coordination {
             return DONE;
         }
         long asked = loop.nanoTime();
-        return ask(tables -> tables.renew(current.id())).thenCompose(stands -> {
+        return execute(tables -> tables.renew(current.id())).thenCompose(stands -> {
             if (stands) {
                 current.renewed(asked);
                 return DONE;
@@ -451,7 +452,7 @@ public final class JdbcStore implements Store, Coordination {
                                     outcome.failed(),
                                     outcome.result().name()));
         }
-        return ask(tables -> outcome.changes()
+        return execute(tables -> outcome.changes()
                         ? tables.replace(before.revision(), outcome.contents(), by.id())
                         : tables.heartbeat(before.revision(), by.id()))
                 .thenCompose(done -> {
@@ -609,7 +610,7 @@ public final class JdbcStore implements Store, Coordination {
                 ended.complete(true);
                 return;
             }
-            line.execute(tables -> {
+            executor.execute(tables -> {
                         tables.end(current.id());
                         return true;
                     })

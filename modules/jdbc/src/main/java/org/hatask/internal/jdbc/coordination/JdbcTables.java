@@ -1,20 +1,24 @@
 package org.hatask.internal.jdbc.coordination;
 
-import java.sql.Connection;
-import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.hatask.internal.coordination.Contents;
 import org.hatask.internal.jdbc.ConnectionPool;
 import org.hatask.internal.jdbc.ConnectionSource;
 import org.hatask.internal.jdbc.Database;
+import org.hatask.internal.jdbc.SqlCallback;
+import org.hatask.internal.jdbc.SqlDialect;
+import org.hatask.internal.jdbc.SqlSession;
 import org.hatask.internal.jdbc.SqlStates;
 import org.jspecify.annotations.Nullable;
 
@@ -23,43 +27,46 @@ final class JdbcTables implements Tables, AutoCloseable {
 
     private static final Duration LONGER_THAN_STATEMENT = Duration.ofSeconds(1);
 
+    /** Queries that fail unless the tables have the expected columns. */
+    private static final List<String> PROBES = List.of(
+            "SELECT cluster, revision, signed_at, records FROM {clusters} WHERE 1 = 0",
+            "SELECT id, cluster, node_id, expires_at FROM {sessions} WHERE 1 = 0");
+
     private final ConnectionPool pool;
     private final JdbcCoordinationSettings settings;
-    private final String clusters;
-    private final String sessions;
     private final int timeoutSeconds;
 
     /** False until the tables were checked, and again after an error about a table. */
     private boolean tablesChecked;
 
-    /** Found out at the first connection, always to the same value. */
-    private @Nullable Database database;
+    /** Set by the first connection. */
+    private @Nullable SqlDialect dialect;
 
     JdbcTables(DataSource dataSource, JdbcCoordinationSettings settings) {
         this.pool = new ConnectionPool(
                 new ConnectionSource(dataSource, settings.dataSourceName()), 1, ConnectionPool.Kind.RESERVED);
         this.settings = settings;
-        this.clusters = settings.table();
-        this.sessions = settings.table() + "_session";
-        // One that hangs must leave time for others before the session is over.
+        // A statement that hangs must leave time for another one before the session expires.
         this.timeoutSeconds =
                 (int) Math.max(1, settings.sessionTimeout().dividedBy(4).toSeconds());
     }
 
-    /** Something to do with a connection on which every statement commits by itself. */
-    private interface Work<T> {
-        T in(Connection connection, Database kind) throws SQLException;
-    }
-
-    private <T> T run(Work<T> work) throws SQLException {
+    /** Runs the callback in auto-commit mode. */
+    private <T> T run(SqlCallback<SqlSession, T> callback) throws SQLException {
         try {
             return pool.execute(LONGER_THAN_STATEMENT.plusSeconds(timeoutSeconds), connection -> {
-                database = connection.database();
+                SqlDialect known = dialect == null ? newDialect(connection.database()) : dialect;
+                dialect = known;
                 if (!tablesChecked) {
-                    settings.schema().ensure(connection, settings.createTables(), probes());
+                    settings.schema()
+                            .ensure(
+                                    connection,
+                                    settings.createTables(),
+                                    PROBES.stream().map(known::sql).toList());
                     tablesChecked = true;
                 }
-                return work.in(connection.jdbc(), connection.database());
+                // These tables stay small, so a cached plan stays good.
+                return callback.run(new SqlSession(connection.jdbc(), known, timeoutSeconds, true));
             });
         } catch (SQLException e) {
             if (SqlStates.isAboutTables(e)) {
@@ -69,53 +76,28 @@ final class JdbcTables implements Tables, AutoCloseable {
         }
     }
 
-    private List<String> probes() {
-        return List.of(
-                "SELECT cluster, revision, signed_at, records FROM " + clusters + " WHERE 1 = 0",
-                "SELECT id, cluster, node_id, expires_at FROM " + sessions + " WHERE 1 = 0");
+    private SqlDialect newDialect(Database database) {
+        String table = settings.table();
+        return new SqlDialect(
+                database, table, Map.of("clusters", table, "sessions", table + "_session", "now", database.now()));
     }
 
-    private int update(String sql, Object... values) throws SQLException {
-        return run((connection, kind) -> {
-            try (PreparedStatement statement = prepare(connection, kind, sql, values)) {
-                return statement.executeUpdate();
-            }
-        });
+    /** Runs a query with the parameter {@code cluster}. */
+    private <T> Stream<T> query(String sql, SqlCallback<ResultSet, T> mapper) throws SQLException {
+        return run(session -> session.query(sql, Map.of("cluster", settings.cluster()), mapper)).stream();
     }
 
-    private interface Reader<T> {
-        T read(ResultSet rows) throws SQLException;
+    /** Runs a statement with the given parameters and {@code cluster}. Returns whether a row was changed. */
+    private boolean update(String sql, Map<String, ?> parameters) throws SQLException {
+        Map<String, Object> all = new HashMap<>(parameters);
+        all.put("cluster", settings.cluster());
+        return run(session -> session.update(sql, all)) > 0;
     }
 
-    private <T> T query(Reader<T> reader, String sql, Object... values) throws SQLException {
-        return run((connection, kind) -> {
-            try (PreparedStatement statement = prepare(connection, kind, sql, values);
-                    ResultSet rows = statement.executeQuery()) {
-                return reader.read(rows);
-            }
-        });
-    }
-
-    /** {@code {now}} in the statement is the database's time. */
-    private PreparedStatement prepare(Connection connection, Database kind, String sql, Object... values)
-            throws SQLException {
-        PreparedStatement statement = connection.prepareStatement(sql.replace("{now}", kind.now()));
+    /** At a strict isolation level, the database may roll a statement back in favor of a concurrent one. Nothing was changed then. */
+    private boolean tryUpdate(String sql, Map<String, ?> parameters) throws SQLException {
         try {
-            kind.setTimeout(statement, timeoutSeconds);
-            for (int i = 0; i < values.length; i++) {
-                statement.setObject(i + 1, values[i]);
-            }
-            return statement;
-        } catch (SQLException e) {
-            statement.close();
-            throw e;
-        }
-    }
-
-    /** The database may give a statement up in favour of another, with stricter isolation than usual: then nothing was done. */
-    private boolean isDone(String sql, Object... values) throws SQLException {
-        try {
-            return update(sql, values) > 0;
+            return update(sql, parameters);
         } catch (SQLException e) {
             if (SqlStates.isRolledBack(e)) {
                 return false;
@@ -126,114 +108,102 @@ final class JdbcTables implements Tables, AutoCloseable {
 
     @Override
     public Optional<VersionProbe> probeVersion() throws SQLException {
-        return query(
-                rows -> rows.next()
-                        ? Optional.of(new VersionProbe(
-                                rows.getLong(1),
-                                Instant.ofEpochMilli(rows.getLong(2)),
-                                Instant.ofEpochMilli(rows.getLong(3)),
-                                rows.getLong(4),
-                                rows.getInt(5)))
-                        : Optional.empty(),
-                "SELECT c.revision, c.signed_at, {now}, COALESCE(SUM(s.id), 0),"
-                        + " COALESCE(SUM(CASE WHEN s.expires_at <= {now} THEN 1 ELSE 0 END), 0) FROM " + clusters
-                        + " c LEFT JOIN " + sessions
-                        + " s ON s.cluster = c.cluster WHERE c.cluster = ? GROUP BY c.revision, c.signed_at",
-                settings.cluster());
+        String sql = """
+                SELECT c.revision, c.signed_at, {now}, COALESCE(SUM(s.id), 0),
+                       COALESCE(SUM(CASE WHEN s.expires_at <= {now} THEN 1 ELSE 0 END), 0)
+                FROM {clusters} c LEFT JOIN {sessions} s ON s.cluster = c.cluster
+                WHERE c.cluster = :cluster GROUP BY c.revision, c.signed_at
+                """;
+        SqlCallback<ResultSet, VersionProbe> mapper = row -> new VersionProbe(
+                row.getLong(1),
+                Instant.ofEpochMilli(row.getLong(2)),
+                Instant.ofEpochMilli(row.getLong(3)),
+                row.getLong(4),
+                row.getInt(5));
+        return query(sql, mapper).findFirst();
     }
 
     @Override
     public Optional<Contents> contents() throws SQLException {
-        return query(
-                rows -> rows.next()
-                        ? Optional.of(RecordsAsText.read(rows.getLong(1), rows.getString(2)))
-                        : Optional.empty(),
-                "SELECT revision, records FROM " + clusters + " WHERE cluster = ?",
-                settings.cluster());
+        String sql = "SELECT revision, records FROM {clusters} WHERE cluster = :cluster";
+        return query(sql, row -> RecordsAsText.read(row.getLong(1), row.getString(2)))
+                .findFirst();
     }
 
     @Override
     public Set<Long> sessions() throws SQLException {
-        return query(
-                rows -> {
-                    Set<Long> ids = new HashSet<>();
-                    while (rows.next()) {
-                        ids.add(rows.getLong(1));
-                    }
-                    return ids;
-                },
-                "SELECT id FROM " + sessions + " WHERE cluster = ?",
-                settings.cluster());
+        return query("SELECT id FROM {sessions} WHERE cluster = :cluster", row -> row.getLong(1))
+                .collect(Collectors.toSet());
     }
 
     @Override
     public void create(Contents first) throws SQLException {
-        String insert = "INSERT INTO " + clusters + " (cluster, revision, signed_at, records) VALUES (?, ?, 0, ?)";
-        run((connection, kind) -> {
-            String sql = insert + kind.unlessItIsThere("cluster", "cluster");
-            try (PreparedStatement statement =
-                    prepare(connection, kind, sql, settings.cluster(), first.revision(), RecordsAsText.write(first))) {
-                return statement.executeUpdate();
-            } catch (SQLException e) {
-                if (kind.ignoresDuplicates() || !String.valueOf(e.getSQLState()).startsWith("23")) {
-                    throw e;
-                }
-                return 0;
+        String sql = """
+                INSERT INTO {clusters} (cluster, revision, signed_at, records) VALUES (:cluster, :revision, 0, :records)
+                {postgresql ON CONFLICT (cluster) DO NOTHING} {mysql ON DUPLICATE KEY UPDATE cluster = cluster}
+                """;
+        try {
+            update(sql, Map.of("revision", first.revision(), "records", RecordsAsText.write(first)));
+        } catch (SQLException e) {
+            if (database().ignoresDuplicates()
+                    || !String.valueOf(e.getSQLState()).startsWith("23")) {
+                throw e;
             }
-        });
+        }
     }
 
     @Override
     public boolean replace(long revision, Contents next, long session) throws SQLException {
-        return isDone(
-                "UPDATE " + clusters + " SET revision = ?, records = ? WHERE cluster = ? AND revision = ?" + ifStands(),
-                next.revision(),
-                RecordsAsText.write(next),
-                settings.cluster(),
-                revision,
-                session);
+        String sql = """
+                UPDATE {clusters} SET revision = :next, records = :records
+                WHERE cluster = :cluster AND revision = :revision AND EXISTS (SELECT 1 FROM {sessions} WHERE id = :session)
+                """;
+        String records = RecordsAsText.write(next);
+        return tryUpdate(
+                sql, Map.of("next", next.revision(), "records", records, "revision", revision, "session", session));
     }
 
     @Override
     public boolean heartbeat(long revision, long session) throws SQLException {
-        return isDone(
-                "UPDATE " + clusters + " SET signed_at = {now} WHERE cluster = ? AND revision = ?" + ifStands(),
-                settings.cluster(),
-                revision,
-                session);
-    }
-
-    private String ifStands() {
-        return " AND EXISTS (SELECT 1 FROM " + sessions + " WHERE id = ?)";
+        String sql = """
+                UPDATE {clusters} SET signed_at = {now}
+                WHERE cluster = :cluster AND revision = :revision AND EXISTS (SELECT 1 FROM {sessions} WHERE id = :session)
+                """;
+        return tryUpdate(sql, Map.of("revision", revision, "session", session));
     }
 
     @Override
     public void open(long session) throws SQLException {
         update(
-                "INSERT INTO " + sessions + " (id, cluster, node_id, expires_at) VALUES (?, ?, ?, {now} + ?)",
-                session,
-                settings.cluster(),
-                settings.nodeId(),
-                settings.sessionTimeout().toMillis());
+                "INSERT INTO {sessions} (id, cluster, node_id, expires_at) VALUES (:session, :cluster, :node, {now} + :timeout)",
+                Map.of(
+                        "session",
+                        session,
+                        "node",
+                        settings.nodeId(),
+                        "timeout",
+                        settings.sessionTimeout().toMillis()));
     }
 
     @Override
     public boolean renew(long session) throws SQLException {
         return update(
-                        "UPDATE " + sessions + " SET expires_at = {now} + ? WHERE id = ?",
-                        settings.sessionTimeout().toMillis(),
-                        session)
-                > 0;
+                "UPDATE {sessions} SET expires_at = {now} + :timeout WHERE id = :session",
+                Map.of("session", session, "timeout", settings.sessionTimeout().toMillis()));
     }
 
     @Override
     public void expire() throws SQLException {
-        update("DELETE FROM " + sessions + " WHERE cluster = ? AND expires_at <= {now}", settings.cluster());
+        update("DELETE FROM {sessions} WHERE cluster = :cluster AND expires_at <= {now}", Map.of());
     }
 
     @Override
     public void end(long session) throws SQLException {
-        update("DELETE FROM " + sessions + " WHERE id = ?", session);
+        update("DELETE FROM {sessions} WHERE id = :session", Map.of("session", session));
+    }
+
+    private Database database() {
+        return dialect == null ? Database.OTHER : dialect.database();
     }
 
     /**
@@ -243,16 +213,16 @@ final class JdbcTables implements Tables, AutoCloseable {
      */
     void require() throws SQLException {
         try {
-            run((connection, kind) -> true);
+            run(session -> true);
         } catch (SQLException e) {
             if (!SqlStates.isAboutTables(e)) {
                 throw e;
             }
-            Database known = database;
             throw new CoordinationTablesException(
-                    "The coordination tables " + clusters + " and " + sessions + " (data source "
-                            + settings.dataSourceName() + ") cannot be used: " + e.getMessage(),
-                    settings.schema().remedy(known == null ? Database.OTHER : known),
+                    "The coordination tables " + settings.table() + " and " + settings.table()
+                            + "_session (data source " + settings.dataSourceName() + ") cannot be used: "
+                            + e.getMessage(),
+                    settings.schema().remedy(database()),
                     e);
         }
     }

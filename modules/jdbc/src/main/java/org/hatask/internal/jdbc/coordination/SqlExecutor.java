@@ -1,16 +1,11 @@
 package org.hatask.internal.jdbc.coordination;
 
-import java.sql.SQLException;
 import java.util.concurrent.CompletableFuture;
+import org.hatask.internal.jdbc.SqlCallback;
 
-/** The way to the database. */
+/** Runs the statements of coordination asynchronously, one after the other. */
 interface SqlExecutor {
 
-    /** Has one statement carried out, after all before it; the future fails when nobody knows whether it was. */
-    <T> CompletableFuture<T> execute(Question<T> question);
-
-    /** One call of one method. */
-    interface Question<T> {
-        T to(Tables tables) throws SQLException;
-    }
+    /** Queues a callback that runs one statement. If the future fails, it is unknown whether the statement took effect. */
+    <T> CompletableFuture<T> execute(SqlCallback<Tables, T> callback);
 }

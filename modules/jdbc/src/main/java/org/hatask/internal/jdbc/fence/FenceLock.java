@@ -2,16 +2,18 @@ package org.hatask.internal.jdbc.fence;
 
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
-import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalLong;
 import java.util.UUID;
 import org.hatask.internal.jdbc.Database;
+import org.hatask.internal.jdbc.SqlDialect;
+import org.hatask.internal.jdbc.SqlSession;
 import org.hatask.internal.jdbc.fence.FenceWatch.Waiter;
 import org.hatask.internal.jdbc.fence.LockState.Held;
 import org.hatask.internal.jdbc.fence.LockState.Writer;
@@ -28,42 +30,66 @@ final class FenceLock {
 
     private static final int INSPECTION_TIMEOUT_SECONDS = 5;
 
+    /**
+     * The first keys of the two advisory locks. Together they are a hash of the name and the table's object id, because two schemas
+     * may have tables of the same name.
+     */
+    private static final String HIGH_KEY = ":nameHigh # CAST(CAST(CAST('{table}' AS REGCLASS) AS OID) AS INT)";
+
+    private static final String LOW_KEY = HIGH_KEY.replace(":nameHigh", ":nameLow");
+
+    /** Always true. Takes two shared advisory locks before the row lock. Their second keys together are the epoch. */
+    private static final String PUBLISH_IN_POSTGRESQL = """
+            (SELECT CAST(pg_try_advisory_xact_lock_shared(%s, :epochHigh) AS INT)
+                  + CAST(pg_try_advisory_xact_lock_shared(%s, :epochLow) AS INT)) >= 0
+            """.formatted(HIGH_KEY, LOW_KEY);
+
+    private static final String CREATE_IN_POSTGRESQL = """
+            INSERT INTO {table} (name, epoch, passes) SELECT :name, :epoch, 0 WHERE %s
+            ON CONFLICT (name) DO NOTHING
+            """.formatted(PUBLISH_IN_POSTGRESQL);
+
+    private static final String CREATE = """
+            INSERT INTO {table} (name, epoch, passes {mysql , holder} {h2 , holder})
+            VALUES (:name, :epoch, 0 {mysql , CONNECTION_ID()} {h2 , SESSION_ID()})
+            -- A duplicate key locks the row, so this branch must publish the writer too.
+            {mysql ON DUPLICATE KEY UPDATE epoch = GREATEST(epoch, :epoch), passes = passes + 1, holder = CONNECTION_ID()}
+            """;
+
+    private static final String RAISE = """
+            UPDATE {table}
+            SET epoch = :epoch, passes = passes + 1 {mysql , holder = CONNECTION_ID()} {h2 , holder = SESSION_ID()}
+            WHERE name = :name AND epoch <= :epoch {postgresql AND %s}
+            """.formatted(PUBLISH_IN_POSTGRESQL);
+
+    /** Completes a query for the columns {@code pid}, {@code high} and {@code low} of the sessions that have published an epoch. */
+    private static final String FROM_LOCK_OWNERS = """
+            FROM (SELECT pid,
+                         MAX(CAST(objid AS BIGINT)) FILTER (WHERE CAST(classid AS INT) = %s) AS high,
+                         MAX(CAST(objid AS BIGINT)) FILTER (WHERE CAST(classid AS INT) = %s) AS low
+                  FROM pg_locks
+                  WHERE locktype = 'advisory' AND objsubid = 2 AND pid IS NOT NULL
+                    AND database = (SELECT oid FROM pg_database WHERE datname = current_database())
+                  GROUP BY pid) AS owners
+            WHERE high IS NOT NULL AND low IS NOT NULL
+            """.formatted(HIGH_KEY, LOW_KEY);
+
     private final Connection connection;
     private final Database database;
-    private final String table;
+    private final SqlDialect dialect;
     private final String name;
 
     FenceLock(Connection connection, Database database, String table, String name) {
         this.connection = connection;
         this.database = database;
-        this.table = table;
+        this.dialect = new SqlDialect(database, table, Map.of("table", table));
         this.name = name;
     }
 
     /** Inserts the row unless it exists. Waits for another transaction that is inserting it. */
     void create(Waiter waiter, long epoch) throws SQLException {
-        String insert = "INSERT INTO " + table + " (name, epoch, passes";
-        switch (database) {
-            case POSTGRESQL ->
-                update(
-                        waiter,
-                        insert + ") SELECT ?, ?, 0 WHERE " + advisoryLocks() + " ON CONFLICT (name) DO NOTHING",
-                        withAdvisoryKeys(epoch, name, epoch));
-            // A duplicate key locks the row, so this branch must publish the writer too.
-            case MYSQL ->
-                update(
-                        waiter,
-                        insert + ", holder) VALUES (?, ?, 0, CONNECTION_ID()) ON DUPLICATE KEY UPDATE"
-                                + " epoch = GREATEST(epoch, ?), passes = passes + 1, holder = CONNECTION_ID()",
-                        name,
-                        epoch,
-                        epoch);
-            case H2, OTHER -> {
-                String values =
-                        database == Database.H2 ? ", holder) VALUES (?, ?, 0, SESSION_ID())" : ") VALUES (?, ?, 0)";
-                database.insertUnlessThere(connection, () -> update(waiter, insert + values, name, epoch));
-            }
-        }
+        String sql = database == Database.POSTGRESQL ? CREATE_IN_POSTGRESQL : CREATE;
+        database.insertUnlessThere(connection, () -> update(waiter, sql, epoch));
     }
 
     /**
@@ -72,30 +98,17 @@ final class FenceLock {
      * @return false if the row has a newer epoch or is missing
      */
     boolean raise(Waiter waiter, long epoch) throws SQLException {
-        String set = "UPDATE " + table + " SET epoch = ?, passes = passes + 1";
-        String where = " WHERE name = ? AND epoch <= ?";
-        int changed =
-                switch (database) {
-                    case POSTGRESQL ->
-                        update(
-                                waiter,
-                                set + where + " AND " + advisoryLocks(),
-                                withAdvisoryKeys(epoch, epoch, name, epoch));
-                    case MYSQL -> update(waiter, set + ", holder = CONNECTION_ID()" + where, epoch, name, epoch);
-                    case H2 -> update(waiter, set + ", holder = SESSION_ID()" + where, epoch, name, epoch);
-                    case OTHER -> update(waiter, set + where, epoch, name, epoch);
-                };
-        return changed > 0;
+        return update(waiter, RAISE, epoch) > 0;
     }
 
     /** Reads the row's epoch with a lock, because a plain read could return an old snapshot. */
     OptionalLong storedEpoch(Waiter waiter) throws SQLException {
-        try (PreparedStatement statement = prepare(select("epoch") + " FOR UPDATE", name)) {
+        return session(0).withStatement(select("epoch") + " FOR UPDATE", parameters(), statement -> {
             waiter.execute(statement);
             try (ResultSet row = statement.getResultSet()) {
                 return row.next() ? OptionalLong.of(row.getLong(1)) : OptionalLong.empty();
             }
-        }
+        });
     }
 
     /**
@@ -143,7 +156,11 @@ final class FenceLock {
     private void endSession(long session) throws SQLException {
         if (database == Database.POSTGRESQL) {
             // Repeats the check, so that a pause of this node cannot end a later transaction of the session.
-            queryLockOwners("CAST(pg_terminate_backend(pid) AS INT)", " AND pid = " + session);
+            Map<String, Object> parameters = parameters();
+            parameters.put("session", session);
+            query(
+                    "SELECT CAST(pg_terminate_backend(pid) AS INT) " + FROM_LOCK_OWNERS + " AND pid = :session",
+                    parameters);
             return;
         }
         try {
@@ -182,48 +199,18 @@ final class FenceLock {
                 .toList();
     }
 
-    /**
-     * Returns a condition that is always true and takes two shared advisory locks before the row lock. Their first keys together are
-     * a hash of table and name, and their second keys together are the epoch.
-     */
-    private String advisoryLocks() {
-        String lock = "CAST(pg_try_advisory_xact_lock_shared(" + advisoryKey() + ", ?) AS INT)";
-        return "(SELECT " + lock + " + " + lock + ") >= 0";
-    }
-
-    /** Includes the table's object id, because two schemas may have tables of the same name. */
-    private String advisoryKey() {
-        return "? # CAST(CAST(CAST('" + table + "' AS REGCLASS) AS OID) AS INT)";
-    }
-
-    private Object[] withAdvisoryKeys(long epoch, Object... first) {
-        long hash = hash();
-        List<Object> all = new ArrayList<>(List.of(first));
-        all.addAll(List.of((int) (hash >> 32), (int) (epoch >> 32), (int) hash, (int) epoch));
-        return all.toArray();
-    }
-
     /** Returns the transactions that hold the row lock or are queued for it. */
     private List<Writer> advisoryLockOwners() throws SQLException {
-        return queryLockOwners("pid, high, low", "").stream()
+        return query("SELECT pid, high, low " + FROM_LOCK_OWNERS, parameters()).stream()
                 .map(row -> new Writer(row[0], row[1] << 32 | row[2]))
                 .toList();
     }
 
-    private List<long[]> queryLockOwners(String columns, String condition) throws SQLException {
-        String half = "MAX(CAST(objid AS BIGINT)) FILTER (WHERE CAST(classid AS INT) = " + advisoryKey() + ")";
-        long hash = hash();
-        return query(
-                "SELECT " + columns + " FROM (SELECT pid, " + half + " AS high, " + half + " AS low FROM pg_locks"
-                        + " WHERE locktype = 'advisory' AND objsubid = 2 AND pid IS NOT NULL"
-                        + " AND database = (SELECT oid FROM pg_database WHERE datname = current_database())"
-                        + " GROUP BY pid) AS owners WHERE high IS NOT NULL AND low IS NOT NULL" + condition,
-                (int) (hash >> 32),
-                (int) hash);
-    }
-
-    private long hash() {
-        return UUID.nameUUIDFromBytes(name.getBytes(StandardCharsets.UTF_8)).getMostSignificantBits();
+    /** Returns the parameters that identify this fence. */
+    private Map<String, Object> parameters() {
+        long hash =
+                UUID.nameUUIDFromBytes(name.getBytes(StandardCharsets.UTF_8)).getMostSignificantBits();
+        return new HashMap<>(Map.of("name", name, "nameHigh", (int) (hash >> 32), "nameLow", (int) hash));
     }
 
     /** Reads this fence's row at the isolation level, and leaves the level of the session as it was. */
@@ -232,7 +219,7 @@ final class FenceLock {
             int usual = connection.getTransactionIsolation();
             connection.setTransactionIsolation(isolation);
             try {
-                return query(select, name);
+                return query(select, parameters());
             } finally {
                 connection.setTransactionIsolation(usual);
             }
@@ -243,28 +230,21 @@ final class FenceLock {
                     + (isolation == Connection.TRANSACTION_READ_UNCOMMITTED ? "UNCOMMITTED" : "COMMITTED"));
         }
         // In PostgreSQL a single statement reads the latest committed row at every level.
-        return query(select, name);
+        return query(select, parameters());
     }
 
-    private String select(String columns) {
-        return "SELECT " + columns + " FROM " + table + " WHERE name = ?";
+    private static String select(String columns) {
+        return "SELECT " + columns + " FROM {table} WHERE name = :name";
     }
 
-    private List<long[]> query(String sql, Object... values) throws SQLException {
-        try (PreparedStatement statement = prepare(sql, values)) {
-            database.setTimeout(statement, INSPECTION_TIMEOUT_SECONDS);
-            List<long[]> rows = new ArrayList<>();
-            try (ResultSet result = statement.executeQuery()) {
-                while (result.next()) {
-                    long[] row = new long[result.getMetaData().getColumnCount()];
-                    for (int column = 0; column < row.length; column++) {
-                        row[column] = result.getLong(column + 1);
-                    }
-                    rows.add(row);
-                }
+    private List<long[]> query(String sql, Map<String, Object> parameters) throws SQLException {
+        return session(INSPECTION_TIMEOUT_SECONDS).query(sql, parameters, result -> {
+            long[] row = new long[result.getMetaData().getColumnCount()];
+            for (int column = 0; column < row.length; column++) {
+                row[column] = result.getLong(column + 1);
             }
-            return rows;
-        }
+            return row;
+        });
     }
 
     private void execute(String sql) throws SQLException {
@@ -273,23 +253,16 @@ final class FenceLock {
         }
     }
 
-    private int update(Waiter waiter, String sql, Object... values) throws SQLException {
-        try (PreparedStatement statement = prepare(sql, values)) {
+    private int update(Waiter waiter, String sql, long epoch) throws SQLException {
+        Map<String, Object> parameters = parameters();
+        parameters.putAll(Map.of("epoch", epoch, "epochHigh", (int) (epoch >> 32), "epochLow", (int) epoch));
+        return session(0).withStatement(sql, parameters, statement -> {
             waiter.execute(statement);
             return statement.getUpdateCount();
-        }
+        });
     }
 
-    private PreparedStatement prepare(String sql, Object... values) throws SQLException {
-        PreparedStatement statement = connection.prepareStatement(sql);
-        try {
-            for (int i = 0; i < values.length; i++) {
-                statement.setObject(i + 1, values[i]);
-            }
-            return statement;
-        } catch (SQLException e) {
-            statement.close();
-            throw e;
-        }
+    private SqlSession session(int timeoutSeconds) {
+        return new SqlSession(connection, dialect, timeoutSeconds, true);
     }
 }

@@ -3,12 +3,15 @@ package org.hatask.internal.jdbc.tasks;
 import java.sql.Connection;
 import java.sql.DatabaseMetaData;
 import java.sql.SQLException;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import javax.sql.DataSource;
 import org.hatask.TaskStoreException;
 import org.hatask.internal.durable.TransactionScope;
 import org.hatask.internal.jdbc.Database;
+import org.hatask.internal.jdbc.SqlCallback;
+import org.hatask.internal.jdbc.SqlSession;
 import org.jspecify.annotations.Nullable;
 import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
@@ -100,14 +103,14 @@ final class ApplicationTransaction {
         }
 
         /** Runs the work in the transaction. After a failure the transaction cannot commit, even if the exception is caught. */
-        <T> T write(String task, Connections.Work<T> work) {
+        <T> T write(String task, SqlCallback<SqlSession, T> work) {
             holder.requested();
             try {
-                Statements statements = connections.statements(holder.getConnection());
+                SqlSession session = connections.session(holder.getConnection());
                 if (isRouted()) {
-                    requirePolled(task, statements);
+                    requirePolled(task, session);
                 }
-                T result = work.in(statements);
+                T result = work.run(session);
                 TransactionScope.joined(key);
                 return result;
             } catch (SQLException e) {
@@ -132,13 +135,13 @@ final class ApplicationTransaction {
     }
 
     /** Checks the connection and not the routing key, which may have changed since the transaction got its connection. */
-    private void requirePolled(String task, Statements statements) throws SQLException {
+    private void requirePolled(String task, SqlSession session) throws SQLException {
         Location expected = polled;
         if (expected == null) {
             expected = connections.once(this::locate);
             polled = expected.schema() == null && connections.database() == Database.POSTGRESQL ? null : expected;
         }
-        Location actual = locate(statements);
+        Location actual = locate(session);
         if (!actual.equals(expected)) {
             throw new TaskStoreException(
                     "Refused the submission of task " + task + ": the routing data source " + settings.dataSourceName()
@@ -150,26 +153,22 @@ final class ApplicationTransaction {
         }
     }
 
-    private Location locate(Statements statements) throws SQLException {
-        Connection connection = statements.connection();
+    private Location locate(SqlSession session) throws SQLException {
+        Connection connection = session.connection();
         DatabaseMetaData metaData = connection.getMetaData();
         // Parameters and credentials do not identify a database, and must not appear in a message.
         String url =
                 Objects.toString(metaData.getURL()).replaceFirst("[?;].*", "").replaceFirst("//.*@", "//");
-        if (statements.sql().database != Database.POSTGRESQL) {
+        if (session.database() != Database.POSTGRESQL) {
             return new Location(
                     url, connection.getCatalog(), settings.table().contains(".") ? null : connection.getSchema());
         }
         // Different search paths can lead to the same table.
-        String schema = statements
-                .query(
-                        "SELECT relnamespace::regnamespace::text FROM pg_class WHERE oid = to_regclass(?)",
-                        parameters -> parameters.text(settings.table()),
-                        row -> row.getString(1))
-                .stream()
-                .findFirst()
-                .orElse(null);
-        return new Location(url, connection.getCatalog(), schema);
+        List<String> schemas = session.query(
+                "SELECT relnamespace::regnamespace::text FROM pg_class WHERE oid = to_regclass(:table)",
+                Map.of("table", settings.table()),
+                row -> row.getString(1));
+        return new Location(url, connection.getCatalog(), schemas.isEmpty() ? null : schemas.get(0));
     }
 
     /** Identifies the task table that a connection writes to. */

@@ -4,21 +4,26 @@ import java.sql.SQLException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.hatask.internal.durable.TaskJson;
+import org.hatask.internal.jdbc.Database;
+import org.hatask.internal.jdbc.SqlDialect;
+import org.hatask.internal.jdbc.SqlSession;
 import org.hatask.spi.ClaimRequest;
 import org.hatask.spi.TaskRecord;
 
 /**
- * Gives tasks to one worker, and writes that it begins them. Whoever does so at the same time passes over the rows that this one
- * has locked, for as long as the statements take; while a task runs, nothing is locked.
+ * Claims tasks for one worker and starts their attempts. Concurrent claims skip the rows that this claim has locked. The locks last
+ * only as long as the statements; no row is locked while a task runs.
  *
- * <p>A claim reads a limited number of index entries for each name that is wanted and not paused. Tasks of other names or
- * signatures, tasks that are not due and ended tasks are outside these index ranges and cost nothing.
+ * <p>A queue is the waiting tasks of one name and signature: one range of the index {@code ready}. A claim reads a limited number of
+ * index entries for each name that is wanted and not paused. Tasks of other names or signatures,
+ * tasks that are not due and ended tasks are outside these index ranges and cost nothing.
  */
 final class Claim {
 
@@ -39,67 +44,145 @@ final class Claim {
         }
     }
 
+    /** Reads the due tasks of the queue {@code w}, oldest first. */
+    private static final String QUEUE_IN_POSTGRESQL = """
+            SELECT ctid AS row_id, ready_at FROM {tasks}
+            WHERE cluster = {cluster} AND task = w.task AND signature_hash = hashtext(w.signature)
+              AND ready_at BETWEEN {earliest} AND {now}
+            ORDER BY ready_at
+            """;
+
+    /**
+     * Reads the three windows lazily, and locks only as many rows as it claims. Starts only first attempts, because SQL cannot extend
+     * the list of attempts; the worker starts the others. The subqueries around parameters and the outer limits steer the planner, like
+     * {@code {first}} in {@link SqlDialect}.
+     */
+    private static final String CLAIM_IN_POSTGRESQL = """
+            WITH wanted AS (
+                SELECT * FROM unnest((SELECT CAST(:tasks AS text[])), (SELECT CAST(:signatures AS text[])),
+                                     (SELECT CAST(:leftToOthers AS int8[]))) w (task, signature, left_millis)
+                WHERE task NOT IN (SELECT p.task FROM {paused} p WHERE p.cluster = {cluster})
+                  AND EXISTS (SELECT 1 FROM {workers} WHERE cluster = {cluster} AND worker = :worker)),
+            asked AS (SELECT CAST(:atMost AS int8) AS n),
+            oldest AS (
+                SELECT * FROM wanted w,
+                LATERAL (SELECT * FROM ({queue} LIMIT (SELECT n FROM asked)) f LIMIT {estimate}) r),
+            -- The queues that may have more due tasks than their first window.
+            filled AS (
+                SELECT task, signature, left_millis FROM oldest GROUP BY 1, 2, 3 HAVING COUNT(*) = (SELECT n FROM asked))
+            UPDATE {tasks}
+            SET version = LEAST(version, {maxVersion}) + 1, worker = :worker, node_id = :node,
+                state = CASE WHEN {starts} THEN 'RUNNING' ELSE 'LEASED' END,
+                last_node_id = CASE WHEN {starts} THEN :node ELSE last_node_id END,
+                attempts = CASE WHEN {starts}
+                    THEN (CAST(:firstAttempts AS text[]))[array_position(CAST(:tasks AS text[]), task)] ELSE attempts END
+            -- The array makes the inner query run once. A join might run it again and lock more rows.
+            WHERE id = ANY (ARRAY(
+                SELECT l.id FROM (
+                    (SELECT * FROM oldest ORDER BY ready_at)
+                    UNION ALL (SELECT * FROM filled w, LATERAL (
+                        SELECT * FROM ({queue} LIMIT (SELECT {skipped}) OFFSET (SELECT n FROM asked)) f LIMIT {skipped}) r)
+                    UNION ALL (SELECT * FROM filled w, LATERAL (
+                        SELECT * FROM ({queue} DESC LIMIT (SELECT n FROM asked)) f LIMIT {estimate}) r)
+                ) c, LATERAL (SELECT id FROM {tasks} WHERE ctid = c.row_id AND {filter {claimable}} FOR UPDATE SKIP LOCKED) l
+                LIMIT (SELECT n FROM asked)))
+            RETURNING {columns}, worker, node_id
+            """.replace("{queue}", QUEUE_IN_POSTGRESQL)
+            .replace("{claimable}", claimable("c.signature", "c.left_millis"))
+            .replace("{starts}", ":start AND attempts = '" + TaskRows.NO_ATTEMPTS + "'")
+            .replace("{skipped}", Integer.toString(SKIPPED_AT_MOST))
+            .replace("{maxVersion}", Long.toString(TaskRows.MAX_VERSION));
+
+    /** Reads a window of the queue number {@code #}, without locks. */
+    private static final String WINDOW = """
+            (SELECT task, id, version, ready_at, CASE WHEN {claimable} THEN 1 ELSE 0 END AS claimable
+             FROM {tasks} {byDueTime}
+             WHERE cluster = {cluster} AND task = :task# AND signature_hash = {hash} AND ready_at BETWEEN {earliest} AND {now}
+             ORDER BY {h2 cluster, task, signature_hash,} ready_at {direction} LIMIT :size)
+            """.replace("{claimable}", claimable(":signature#", ":leftToOthers#"))
+            .replace("{hash}", TaskTables.hash(":signature#"));
+
+    private static final String OLDEST_FIRST =
+            WINDOW.replace("{byDueTime}", "{index ready}").replace("{direction}", "");
+
+    /** H2 cannot read an index backwards, so it has a second one. */
+    private static final String NEWEST_FIRST = WINDOW.replace("{byDueTime}", "{mysql {index ready}}{h2 {index newest}}")
+            .replace("{direction}", "DESC");
+
+    private static final String LOCK_UNCHANGED = """
+            SELECT {columns}, worker, node_id FROM {tasks} {primaryKey}
+            WHERE id IN (:ids) AND CONCAT(id, '/', version) IN (:idsWithVersions)
+              AND EXISTS (SELECT 1 FROM {workers} w WHERE w.cluster = {cluster} AND w.worker = :worker)
+            ORDER BY id LIMIT :atMost FOR UPDATE SKIP LOCKED
+            """;
+
+    private record Queue(String task, String signature, long leftToOthersMillis, String firstAttempt) {}
+
     private record Candidate(String task, String id, long version, long readyAt, boolean claimable) {}
 
+    private final Connections connections;
     private final ClaimRequest request;
     private final Instant now;
-    private final List<Map.Entry<String, ClaimRequest.Claimable>> tasks;
+    private final List<Queue> queues = new ArrayList<>();
 
-    /** @param now by the database's clock */
-    Claim(ClaimRequest request, Instant now) {
+    /** @param now the time of the store */
+    Claim(Connections connections, ClaimRequest request, Instant now) {
+        this.connections = connections;
         this.request = request;
         this.now = now;
-        tasks = List.copyOf(request.tasks().entrySet());
+        request.tasks()
+                .forEach((name, task) -> queues.add(new Queue(
+                        name,
+                        task.signature(),
+                        task.others().isEmpty() ? 0 : request.leaveToOthers().toMillis(),
+                        TaskJson.writeAttempts(List.of(request.firstAttempt(task, now))))));
     }
 
-    TaskRows run(Connections connections) {
-        return connections.database().returnsWhatItChanged()
+    /** Returns the condition for a task that the node may claim. A retry is left to other nodes for some time. */
+    private static String claimable(String signature, String leftToOthersMillis) {
+        return """
+                ready_at <= {now} AND {notOutdated} AND {decryptable} AND signature = %s
+                AND (last_node_id IS NULL OR last_node_id <> :node OR due_at <= {now} - %s)
+                """.formatted(signature, leftToOthersMillis);
+    }
+
+    TaskRows run() {
+        return connections.database() == Database.POSTGRESQL
                 ? connections.statement(this::inOneStatement)
                 : connections.transaction(this::inSeveralStatements);
     }
 
-    /** First attempts are begun in it. Others, of which there are few, are for the worker: SQL is no place to change their list. */
-    private TaskRows inOneStatement(Statements statements) throws SQLException {
-        String statement = statements
-                .sql()
-                .claim(request.atMost(), request.tasks().values().stream().allMatch(request::startsWithClaim));
-        return TaskRows.of(statements, statement, parameters -> parameters
-                .array(Column.Kind.TEXT, tasks.stream().map(Map.Entry::getKey))
-                .array(Column.Kind.TEXT, tasks.stream().map(task -> task.getValue()
-                        .signature()))
-                .array(Column.Kind.NUMBER, tasks.stream().map(task -> leftToOthersMillis(task.getValue())))
-                .text(request.holder().worker())
-                .number(request.atMost())
-                .text(request.holder().worker())
-                .text(request.holder().nodeId())
-                .array(
-                        Column.Kind.TEXT,
-                        tasks.stream()
-                                .map(task ->
-                                        TaskJson.writeAttempts(List.of(request.firstAttempt(task.getValue(), now)))))
-                .array(Column.Kind.TEXT, tasks.stream().map(Map.Entry::getKey))
-                .text(request.holder().nodeId())
-                .text(request.holder().nodeId()));
+    private TaskRows inOneStatement(SqlSession session) throws SQLException {
+        // The planner must see this limit. A power of ten gives one statement text for all usual sizes.
+        long estimate = 100;
+        while (estimate < request.atMost()) {
+            estimate *= 10;
+        }
+        Map<String, ?> parameters = Map.of(
+                "tasks", queues.stream().map(Queue::task).toArray(String[]::new),
+                "signatures", queues.stream().map(Queue::signature).toArray(String[]::new),
+                "leftToOthers", queues.stream().map(Queue::leftToOthersMillis).toArray(Long[]::new),
+                "firstAttempts", queues.stream().map(Queue::firstAttempt).toArray(String[]::new),
+                "start", request.tasks().values().stream().allMatch(request::startsWithClaim),
+                "worker", request.holder().worker(),
+                "node", request.holder().nodeId(),
+                "atMost", request.atMost());
+        return new TaskRows(session, connections.sealed())
+                .select(CLAIM_IN_POSTGRESQL.replace("{estimate}", Long.toString(estimate)), parameters);
     }
 
-    private long leftToOthersMillis(ClaimRequest.Claimable task) {
-        return task.others().isEmpty() ? 0 : request.leaveToOthers().toMillis();
-    }
-
-    private TaskRows inSeveralStatements(Statements statements) throws SQLException {
-        List<String> paused =
-                statements.query(statements.sql().allPaused, Statements.Binder.NOTHING, row -> row.getString(1));
-        List<Map.Entry<String, ClaimRequest.Claimable>> queues = new ArrayList<>(tasks);
-        queues.removeIf(queue -> paused.contains(queue.getKey()));
-        TaskRows locked = new TaskRows();
+    private TaskRows inSeveralStatements(SqlSession session) throws SQLException {
+        List<String> paused = session.query(TaskQueries.PAUSED, Map.of(), row -> row.getString("task"));
+        List<Queue> remaining = new ArrayList<>(queues);
+        remaining.removeIf(queue -> paused.contains(queue.task()));
+        TaskRows locked = new TaskRows(session, connections.sealed());
         Set<String> tried = new HashSet<>();
         for (Window window : Window.values()) {
-            if (queues.isEmpty() || missing(locked) == 0) {
+            if (remaining.isEmpty() || missing(locked) == 0) {
                 break;
             }
-            List<Candidate> found = candidates(statements, queues, window);
+            List<Candidate> found = candidates(session, remaining, window);
             lock(
-                    statements,
                     found.stream()
                             .filter(task -> task.claimable() && tried.add(task.id()))
                             .sorted(Comparator.comparingLong(Candidate::readyAt))
@@ -107,52 +190,52 @@ final class Claim {
                     locked);
             Map<String, Long> sizes =
                     found.stream().collect(Collectors.groupingBy(Candidate::task, Collectors.counting()));
-            queues.removeIf(queue -> sizes.getOrDefault(queue.getKey(), 0L) < window.size(request.atMost()));
+            remaining.removeIf(queue -> sizes.getOrDefault(queue.task(), 0L) < window.size(request.atMost()));
         }
-        TaskRows given = locked.map(task -> request.give(task, now));
-        List<TaskRecord> changed = given.tasks();
-        if (!changed.isEmpty()) {
-            statements.batch(statements.sql().update, changed, TaskRows::bindUpdate);
-        }
-        return given.map(task -> task.withVersion(task.version() + 1));
+        List<TaskRecord> claimed = locked.map(task -> request.give(task, now)).tasks();
+        session.batch(TaskUpdates.UPDATE, claimed, task -> Column.values(Column.CHANGING, task, connections.sealed()));
+        return locked.map(task -> task.withVersion(task.version() + 1));
     }
 
     private int missing(TaskRows locked) {
         return request.atMost() - locked.tasks().size();
     }
 
-    private List<Candidate> candidates(
-            Statements statements, List<Map.Entry<String, ClaimRequest.Claimable>> queues, Window window)
-            throws SQLException {
-        return statements.query(
-                statements.sql().candidates(queues.size(), window, request.atMost()),
-                parameters -> {
-                    for (Map.Entry<String, ClaimRequest.Claimable> queue : queues) {
-                        parameters
-                                .text(request.holder().nodeId())
-                                .number(leftToOthersMillis(queue.getValue()))
-                                .text(queue.getValue().signature())
-                                .text(queue.getKey())
-                                .text(queue.getValue().signature());
-                    }
-                },
+    private List<Candidate> candidates(SqlSession session, List<Queue> from, Window window) throws SQLException {
+        Map<String, Object> parameters =
+                new HashMap<>(Map.of("node", request.holder().nodeId(), "size", window.size(request.atMost())));
+        for (int i = 0; i < from.size(); i++) {
+            parameters.put("task" + i, from.get(i).task());
+            parameters.put("signature" + i, from.get(i).signature());
+            parameters.put("leftToOthers" + i, from.get(i).leftToOthersMillis());
+        }
+        return session.query(
+                SqlSession.repeat(window == Window.NEWEST ? NEWEST_FIRST : OLDEST_FIRST, " UNION ALL ", from.size()),
+                parameters,
                 row -> new Candidate(
-                        row.getString(1), row.getString(2), row.getLong(3), row.getLong(4), row.getInt(5) == 1));
+                        row.getString("task"),
+                        row.getString("id"),
+                        row.getLong("version"),
+                        row.getLong("ready_at"),
+                        row.getInt("claimable") == 1));
     }
 
     /** Locks the first candidates. The batch size doubles, so that many locked rows cost few statements. */
-    private void lock(Statements statements, List<Candidate> candidates, TaskRows locked) throws SQLException {
+    private void lock(List<Candidate> candidates, TaskRows locked) throws SQLException {
         int from = 0;
         for (int size = missing(locked); from < candidates.size() && missing(locked) > 0; size *= 2) {
-            int to = Math.min(candidates.size(), from + Math.min(size, TaskTables.MAX_LIST));
-            List<Candidate> part = Lists.padded(candidates.subList(from, to));
-            locked.addAll(TaskRows.of(statements, statements.sql().lockCandidates(part.size()), parameters -> {
-                parameters.texts(part.stream().map(Candidate::id).toList());
-                for (Candidate task : part) {
-                    parameters.text(task.id()).number(task.version());
-                }
-                parameters.text(request.holder().worker()).number(missing(locked));
-            }));
+            int to = Math.min(candidates.size(), from + Math.min(size, SqlSession.MAX_LIST));
+            List<Candidate> part = candidates.subList(from, to);
+            locked.select(
+                    LOCK_UNCHANGED,
+                    Map.of(
+                            "ids", part.stream().map(Candidate::id).toList(),
+                            "idsWithVersions",
+                                    part.stream()
+                                            .map(task -> task.id() + "/" + task.version())
+                                            .toList(),
+                            "worker", request.holder().worker(),
+                            "atMost", missing(locked)));
             from = to;
         }
     }

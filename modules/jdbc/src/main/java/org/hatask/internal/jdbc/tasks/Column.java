@@ -1,28 +1,31 @@
 package org.hatask.internal.jdbc.tasks;
 
-import java.sql.SQLException;
+import java.sql.Types;
 import java.time.Instant;
-import java.util.HashSet;
+import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.function.Function;
 import java.util.function.IntFunction;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.hatask.internal.durable.Recurrence;
 import org.hatask.internal.durable.TaskJson;
+import org.hatask.internal.jdbc.SqlSession;
 import org.hatask.spi.Lease;
 import org.hatask.spi.TaskRecord;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A column of the table of tasks.
+ * A column of the task table. Statements bind its value to a parameter with the name of the column.
  *
- * @param value what stands in it when a task has become this, a value of the kind or null
+ * @param value returns the unencrypted value that is written for a task, or null
  */
 record Column(String name, Kind kind, Function<TaskRecord, @Nullable Object> value) {
 
-    /** Those that stay as they were submitted. */
+    /** The columns that only an insert writes. */
     private static final List<Column> FIXED = List.of(
             text("id", TaskRecord::id),
             text("task", TaskRecord::task),
@@ -32,7 +35,7 @@ record Column(String name, Kind kind, Function<TaskRecord, @Nullable Object> val
             text("arguments", TaskRecord::arguments),
             text(SealedColumns.ARGUMENTS_KEY, task -> null));
 
-    /** Those that change while a task goes its way. The version becomes one more. */
+    /** The columns that every update writes. Writing a task increments its version. */
     static final List<Column> CHANGING = List.of(
             number("version", task -> task.version() + 1),
             text("signature", TaskRecord::signature),
@@ -62,21 +65,25 @@ record Column(String name, Kind kind, Function<TaskRecord, @Nullable Object> val
     static final List<Column> ALL =
             Stream.concat(FIXED.stream(), CHANGING.stream()).toList();
 
-    /** What is in a column; an INTEGER takes a number, too. */
+    /** The history has all columns except those of the lease. */
+    static final List<Column> IN_HISTORY = ALL.stream()
+            .filter(column -> !List.of("worker", "node_id").contains(column.name))
+            .toList();
+
+    /** The type of a column's parameter. */
     enum Kind {
-        TEXT("text", String[]::new),
-        NUMBER("int8", Long[]::new),
-        FLAG("bool", Boolean[]::new);
+        TEXT(Types.VARCHAR, "text", String[]::new),
+        NUMBER(Types.BIGINT, "int8", Long[]::new),
+        FLAG(Types.BOOLEAN, "bool", Boolean[]::new);
 
-        /** In PostgreSQL. */
-        final String type;
+        private final int sqlType;
+        private final String postgreSqlType;
+        private final IntFunction<Object[]> newArray;
 
-        /** Its driver sends an array of the very type in binary, and any other as text that must be parsed. */
-        final IntFunction<Object[]> array;
-
-        Kind(String type, IntFunction<Object[]> array) {
-            this.type = type;
-            this.array = array;
+        Kind(int sqlType, String postgreSqlType, IntFunction<Object[]> newArray) {
+            this.sqlType = sqlType;
+            this.postgreSqlType = postgreSqlType;
+            this.newArray = newArray;
         }
     }
 
@@ -100,33 +107,47 @@ record Column(String name, Kind kind, Function<TaskRecord, @Nullable Object> val
         return lease == null ? null : lease.nodeId();
     }
 
-    /** Names of those in which these tasks differ, as new ones do in few; always with those in which they are expected to. */
-    static Set<String> varying(List<TaskRecord> tasks, SealedColumns sealed) {
-        Set<String> names = new HashSet<>(List.of("id", "arguments"));
-        for (Column column : ALL) {
-            if (names.contains(column.name)) {
-                continue;
-            }
-            // Compares the stored values, because equal values differ once they are encrypted.
-            Object first = sealed.write(column, tasks.get(0));
-            if (tasks.stream().anyMatch(task -> !Objects.equals(first, sealed.write(column, task)))) {
-                names.add(column.name);
-            }
-        }
-        return names;
+    /** Returns a comma-separated list with one SQL expression for each column. */
+    static String join(List<Column> columns, Function<Column, String> expression) {
+        return columns.stream().map(expression).collect(Collectors.joining(", "));
     }
 
-    /** A parameter for the values of many tasks, in PostgreSQL. */
-    String array() {
-        return "CAST(? AS " + kind.type + "[])";
+    /** Selects the column without its payload. Failure and recurrence have their payloads at the end, so a prefix is enough. */
+    String summary() {
+        return switch (name) {
+            case "arguments" -> "'' AS arguments";
+            case "result" -> "NULL AS result";
+            case "checkpoint" -> "CASE WHEN checkpoint IS NOT NULL THEN '' END AS checkpoint";
+            case "failure", "recurrence" -> "SUBSTRING(" + name + ", 1, 4000) AS " + name;
+            default -> name;
+        };
     }
 
-    void bind(Parameters parameters, TaskRecord task) throws SQLException {
-        Object column = parameters.stored(this, task);
-        switch (kind) {
-            case TEXT -> parameters.text((String) column);
-            case NUMBER -> parameters.number((Long) column);
-            case FLAG -> parameters.flag(Boolean.TRUE.equals(column));
+    /** Returns the SQL for this column's parameter in {@link #arrays}. */
+    String arrayParameter() {
+        return "CAST(:" + name + " AS " + kind.postgreSqlType + "[])";
+    }
+
+    /** Returns the parameters that write these columns of one task, and its {@code id} and {@code oldVersion}. */
+    static Map<String, Object> values(List<Column> columns, TaskRecord task, SealedColumns sealed) {
+        Map<String, Object> values = new HashMap<>(Map.of("id", task.id(), "oldVersion", task.version()));
+        for (Column column : columns) {
+            values.put(column.name, SqlSession.nullable(sealed.write(column, task), column.kind.sqlType));
         }
+        return values;
+    }
+
+    /** Returns the parameters of {@link #values} for many tasks, as one PostgreSQL array each. */
+    static Map<String, Object> arrays(List<Column> columns, List<TaskRecord> tasks, SealedColumns sealed) {
+        Map<String, Object> arrays = new HashMap<>();
+        arrays.put("id", tasks.stream().map(TaskRecord::id).toArray(String[]::new));
+        arrays.put("oldVersion", tasks.stream().map(TaskRecord::version).toArray(Long[]::new));
+        for (Column column : columns) {
+            Object[] values =
+                    tasks.stream().map(task -> sealed.write(column, task)).toArray(column.kind.newArray);
+            // Half of the columns are usually empty, and unnest pads a short array with nulls.
+            arrays.put(column.name, Stream.of(values).allMatch(Objects::isNull) ? Arrays.copyOf(values, 0) : values);
+        }
+        return arrays;
     }
 }

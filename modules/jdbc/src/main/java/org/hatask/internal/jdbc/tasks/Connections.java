@@ -1,15 +1,22 @@
 package org.hatask.internal.jdbc.tasks;
 
 import java.sql.Connection;
+import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import org.hatask.TaskStoreException;
 import org.hatask.internal.jdbc.ConnectionPool;
 import org.hatask.internal.jdbc.Database;
 import org.hatask.internal.jdbc.OwnConnection;
+import org.hatask.internal.jdbc.SqlCallback;
+import org.hatask.internal.jdbc.SqlDialect;
+import org.hatask.internal.jdbc.SqlSession;
 import org.hatask.internal.jdbc.SqlStates;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -31,8 +38,10 @@ final class Connections implements AutoCloseable {
     private final SqlErrors errors;
     private final Limit usualLimit;
 
+    private final SealedColumns sealed;
+
     /** Set by the first connection, and again when the clock offset has changed. */
-    private volatile @Nullable TaskTables sql;
+    private volatile @Nullable DialectAt dialect;
 
     /** Shared by all pools of a store. False until the tables were checked, and again after an error about a table. */
     private final AtomicBoolean tablesChecked;
@@ -53,6 +62,8 @@ final class Connections implements AutoCloseable {
         }
     }
 
+    private record DialectAt(Duration clockOffset, SqlDialect dialect) {}
+
     private enum Kind {
         ONCE,
         STATEMENT,
@@ -72,6 +83,7 @@ final class Connections implements AutoCloseable {
         this.pool = pool;
         this.settings = settings;
         this.tablesChecked = tablesChecked;
+        sealed = new SealedColumns(settings);
         errors = new SqlErrors(settings);
         usualLimit = Limit.of(settings.statementTimeout(), Duration.ofSeconds(5));
     }
@@ -89,28 +101,38 @@ final class Connections implements AutoCloseable {
         clockOffset.set(offset);
     }
 
+    /** Runs one query and maps each row. */
+    <T> List<T> query(String sql, Map<String, ?> parameters, SqlCallback<ResultSet, T> mapper) {
+        return once(session -> session.query(sql, parameters, mapper));
+    }
+
+    /** Runs one query that selects at most one row. */
+    <T> Optional<T> queryOne(String sql, Map<String, ?> parameters, SqlCallback<ResultSet, T> mapper) {
+        return query(sql, parameters, mapper).stream().findFirst();
+    }
+
     /** Runs a statement that only reads, inserts, or changes one row by its key. */
-    <T> T once(Work<T> work) {
+    <T> T once(SqlCallback<SqlSession, T> work) {
         return run(Kind.ONCE, usualLimit, work);
     }
 
-    /** Runs a statement like {@link #once(Work)}, but with a shorter time limit. */
-    <T> T once(Duration atMost, Work<T> work) {
+    /** Runs a statement like {@link #once(SqlCallback)}, but with a shorter time limit. */
+    <T> T once(Duration atMost, SqlCallback<SqlSession, T> work) {
         Limit asked = Limit.of(atMost, Duration.ofSeconds(1));
         return run(Kind.ONCE, asked.statementSeconds() < usualLimit.statementSeconds() ? asked : usualLimit, work);
     }
 
     /** Runs one statement at READ COMMITTED. It may be repeated. */
-    <T> T statement(Work<T> work) {
+    <T> T statement(SqlCallback<SqlSession, T> work) {
         return run(Kind.STATEMENT, usualLimit, work);
     }
 
     /** Runs several statements in one transaction at READ COMMITTED. It may be repeated from the start. */
-    <T> T transaction(Work<T> work) {
+    <T> T transaction(SqlCallback<SqlSession, T> work) {
         return run(Kind.TRANSACTION, usualLimit, work);
     }
 
-    private <T> T run(Kind kind, Limit limit, Work<T> work) {
+    private <T> T run(Kind kind, Limit limit, SqlCallback<SqlSession, T> work) {
         for (int attempt = 1; ; attempt++) {
             try {
                 return pool.execute(limit.network(), connection -> runOn(connection, kind, limit, work));
@@ -128,31 +150,37 @@ final class Connections implements AutoCloseable {
         }
     }
 
-    private <T> T runOn(OwnConnection connection, Kind kind, Limit limit, Work<T> work) throws SQLException {
-        TaskTables known = sqlFor(connection.jdbc());
+    private <T> T runOn(OwnConnection connection, Kind kind, Limit limit, SqlCallback<SqlSession, T> work)
+            throws SQLException {
+        SqlDialect known = dialectFor(connection.jdbc());
         if (!tablesChecked.get()) {
-            settings.schema().ensure(connection, settings.createTables(), known.probes());
+            List<String> probes = TaskTables.PROBES.stream().map(known::sql).toList();
+            settings.schema().ensure(connection, settings.createTables(), probes);
             tablesChecked.set(true);
         }
-        Statements statements = new Statements(connection.jdbc(), known, limit.statementSeconds());
+        boolean cachePlans = !pool.borrows();
+        if (cachePlans) {
+            connection.discardOldPlans();
+        }
+        SqlSession session = new SqlSession(connection.jdbc(), known, limit.statementSeconds(), cachePlans);
         boolean autoCommit = kind == Kind.ONCE || kind == Kind.STATEMENT && connection.isReadCommitted();
-        return autoCommit ? work.in(statements) : connection.inTransaction(same -> work.in(statements));
+        return autoCommit ? work.run(session) : connection.inTransaction(same -> work.run(session));
     }
 
-    private TaskTables sqlFor(Connection connection) throws SQLException {
-        TaskTables known = sql;
+    private SqlDialect dialectFor(Connection connection) throws SQLException {
+        DialectAt known = dialect;
         Duration offset = clockOffset();
-        if (known == null || !known.clockOffset.equals(offset)) {
-            known = TaskTables.of(connection, settings, offset);
-            sql = known;
+        if (known == null || !known.clockOffset().equals(offset)) {
+            known = new DialectAt(offset, TaskTables.dialect(connection, settings, offset));
+            dialect = known;
         }
-        return known;
+        return known.dialect();
     }
 
     /** Creates missing tables if the settings allow it, and checks them, unless that was done before. */
     void checkTables() {
         if (!tablesChecked.get()) {
-            once(statements -> true);
+            once(session -> true);
         }
     }
 
@@ -161,39 +189,30 @@ final class Connections implements AutoCloseable {
     }
 
     Database database() {
-        return sql().database;
+        DialectAt known = dialect;
+        return known != null ? known.dialect().database() : once(SqlSession::database);
     }
 
-    SealedColumns columns() {
-        return sql().sealed;
+    SealedColumns sealed() {
+        return sealed;
     }
 
-    private TaskTables sql() {
-        TaskTables known = sql;
-        return known != null ? known : once(Statements::sql);
-    }
-
-    /** Returns the store's statements on a connection of the application. */
-    Statements statements(Connection connection) throws SQLException {
+    /** Returns a session on a connection of the application. */
+    SqlSession session(Connection connection) throws SQLException {
         checkTables();
-        return new Statements(connection, sqlFor(connection), usualLimit.statementSeconds());
+        return new SqlSession(connection, dialectFor(connection), usualLimit.statementSeconds(), false);
     }
 
     TaskStoreException translate(SQLException e) {
         if (SqlStates.isAboutTables(e)) {
             tablesChecked.set(false);
         }
-        TaskTables known = sql;
-        return errors.of(e, known == null ? null : known.database);
+        DialectAt known = dialect;
+        return errors.of(e, known == null ? null : known.dialect().database());
     }
 
     @Override
     public void close() {
         pool.close();
-    }
-
-    /** Something to do with a connection. */
-    interface Work<T> {
-        T in(Statements statements) throws SQLException;
     }
 }

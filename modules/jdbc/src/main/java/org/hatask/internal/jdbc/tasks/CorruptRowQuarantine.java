@@ -1,48 +1,59 @@
 package org.hatask.internal.jdbc.tasks;
 
+import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.hatask.TaskStoreException;
 import org.hatask.internal.cluster.OneLine;
+import org.hatask.internal.jdbc.SqlSession;
+import org.hatask.internal.jdbc.tasks.TaskRows.CorruptRow;
 import org.hatask.spi.StoreUnavailableException;
+import org.hatask.spi.TaskRecord;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Marks rows that cannot be read, so that nobody looks at them again but who has mended them, and logs each once in the whole
- * cluster: whoever marks it does.
+ * Quarantines corrupt rows by prefixing their state, so that no statement reads them again until an operator has fixed them. Only the
+ * node whose update succeeds logs a row, so each row is logged once in the cluster. Thread-safe.
  */
 final class CorruptRowQuarantine {
 
     private static final Logger log = LoggerFactory.getLogger(CorruptRowQuarantine.class);
 
-    private final Connections connections;
-    private final JdbcStoreSettings settings;
+    private static final String QUARANTINE_ROW =
+            "UPDATE {table} SET state = :quarantined WHERE id = :id AND version = :version AND state = :state";
 
-    CorruptRowQuarantine(Connections connections, JdbcStoreSettings settings) {
+    private static final String QUARANTINE_STATE = """
+            UPDATE {table} SET state = :quarantined
+            WHERE cluster = {cluster} AND task = :task AND state_group = 'UNKNOWN' AND state = :state
+            """;
+
+    private static final String ALSO_IN_HISTORY =
+            "SELECT t.id, t.version, t.task, t.state FROM {tasks} t JOIN {history} h ON h.id = t.id WHERE t.id IN (:ids)";
+
+    private final Connections connections;
+
+    CorruptRowQuarantine(Connections connections) {
         this.connections = connections;
-        this.settings = settings;
     }
 
-    /** @return how many were marked now */
-    int mark(List<TaskRows.Unreadable> rows) {
-        int marked = 0;
-        for (TaskRows.Unreadable row : rows) {
-            try {
-                marked += mark(row);
-            } catch (TaskStoreException e) {
-                log.warn(
-                        "The record of task {} {} cannot be read, and could not be set aside: {}",
-                        shown(row.task()),
-                        shown(row.id()),
-                        shown(e.getMessage()));
-            }
-        }
-        return marked;
+    /** Quarantines the corrupt rows and returns the tasks of the other rows. */
+    List<TaskRecord> filter(TaskRows rows) {
+        rows.corrupt().forEach(this::quarantine);
+        return rows.tasks();
+    }
+
+    /** Returns the readable tasks with these ids, and quarantines the corrupt rows among them. */
+    List<TaskRecord> find(Collection<String> ids, boolean payloads) {
+        return ids.isEmpty()
+                ? List.of()
+                : filter(connections.once(session -> new TaskRows(session, connections.sealed()).find(ids, payloads)));
     }
 
     /**
@@ -52,95 +63,85 @@ final class CorruptRowQuarantine {
      * @return the ids of these tasks; never empty
      * @throws TaskStoreException the given failure, if it has another cause
      */
-    Set<String> markDuplicates(Supplier<List<String>> ids, TaskStoreException failure) {
+    Set<String> quarantineDuplicates(Supplier<List<String>> ids, TaskStoreException failure) {
         if (failure instanceof StoreUnavailableException) {
             throw failure;
         }
-        List<TaskRows.Unreadable> rows = new ArrayList<>();
-        for (List<String> some : Lists.parts(ids.get(), TaskTables.MAX_LIST)) {
-            rows.addAll(connections.once(statements -> statements.query(
-                    statements.sql().duplicates(some.size()),
-                    parameters -> parameters.texts(some),
-                    row -> new TaskRows.Unreadable(
-                            row.getString(1),
-                            row.getLong(2),
-                            row.getString(3),
-                            row.getString(4),
-                            "the history has another row with its id"))));
+        List<CorruptRow> rows = new ArrayList<>();
+        for (List<String> some : SqlSession.partition(ids.get())) {
+            rows.addAll(connections.query(
+                    ALSO_IN_HISTORY,
+                    Map.of("ids", some),
+                    row -> CorruptRow.of(row, "the history has another row with its id")));
         }
         if (rows.isEmpty()) {
             throw failure;
         }
-        mark(rows.stream()
-                .filter(row -> !row.state().startsWith(TaskRows.SET_ASIDE))
-                .toList());
-        return rows.stream().map(TaskRows.Unreadable::id).collect(Collectors.toSet());
+        rows.stream()
+                .filter(row -> !row.state().startsWith(TaskRows.QUARANTINED))
+                .forEach(this::quarantine);
+        return rows.stream().map(CorruptRow::id).collect(Collectors.toSet());
     }
 
-    private int mark(TaskRows.Unreadable row) {
-        String state = TaskRows.SET_ASIDE + row.state();
-        int marked = connections.transaction(statements -> {
-            int hit = 0;
-            for (String table : List.of(statements.sql().tasks, statements.sql().history)) {
-                hit += statements.update(TaskTables.setState(table), parameters -> parameters
-                        .text(state)
-                        .text(row.id())
-                        .number(row.version())
-                        .text(row.state()));
-                if (hit > 0) {
-                    break;
-                }
-            }
-            return hit;
-        });
-        if (marked > 0) {
-            log.error(
-                    "The record of task {} {} in the table {} cannot be read: {}. It was set aside, with the state '{}'; mend it"
-                            + " and set its state again, or delete it",
-                    shown(row.task()),
-                    shown(row.id()),
-                    settings.table(),
-                    shown(row.why()),
-                    shown(state));
-        }
-        return marked;
-    }
-
-    /** Marks what is in a state that is not known, and that no statement but the one that counts would come upon. */
-    void markUnknown(String task, String state) {
-        if (state.startsWith(TaskRows.SET_ASIDE)) {
-            return;
-        }
+    private void quarantine(CorruptRow row) {
+        String quarantined = TaskRows.QUARANTINED + row.state();
+        Map<String, ?> parameters =
+                Map.of("quarantined", quarantined, "id", row.id(), "version", row.version(), "state", row.state());
         try {
-            int marked = connections.transaction(statements -> {
-                int hit = 0;
-                for (String table : List.of(statements.sql().tasks, statements.sql().history)) {
-                    hit += statements.update(statements.sql().setStateOfAll(table), parameters -> parameters
-                            .text(TaskRows.SET_ASIDE + state)
-                            .text(task)
-                            .text(state));
-                }
-                return hit;
-            });
-            if (marked > 0) {
+            // The history may have an intact row with the same id, which must stay as it is.
+            if (connections.transaction(session -> update(session, QUARANTINE_ROW, "{tasks}", parameters) > 0
+                    || update(session, QUARANTINE_ROW, "{history}", parameters) > 0)) {
                 log.error(
-                        "{} records in the table {} are in the state '{}', which is unknown. They were set aside, with '{}'"
-                                + " before it; mend them and set their state again, or delete them",
-                        marked,
-                        settings.table(),
-                        shown(state),
-                        TaskRows.SET_ASIDE);
+                        "The record of task {} {} in the table {} cannot be read: {}. The row was quarantined with the state '{}'."
+                                + " Fix the row and restore its state, or delete it",
+                        clean(row.task()),
+                        clean(row.id()),
+                        connections.settings().table(),
+                        clean(row.reason()),
+                        clean(quarantined));
             }
         } catch (TaskStoreException e) {
             log.warn(
-                    "Records in the unknown state '{}' could not be set aside: {}",
-                    shown(state),
-                    shown(e.getMessage()));
+                    "The record of task {} {} cannot be read, and could not be quarantined: {}",
+                    clean(row.task()),
+                    clean(row.id()),
+                    clean(e.getMessage()));
         }
     }
 
-    /** Cleans text from a rejected row, which a database may also repeat in an error message. */
-    private static String shown(@Nullable String text) {
+    /** Quarantines the rows of a task name that have an unknown state. Only the query for counts finds such rows. */
+    void quarantineUnknownState(String task, String state) {
+        if (state.startsWith(TaskRows.QUARANTINED)) {
+            return;
+        }
+        Map<String, ?> parameters = Map.of("quarantined", TaskRows.QUARANTINED + state, "task", task, "state", state);
+        try {
+            int rows = connections.transaction(session -> update(session, QUARANTINE_STATE, "{tasks}", parameters)
+                    + update(session, QUARANTINE_STATE, "{history}", parameters));
+            if (rows > 0) {
+                log.error(
+                        "{} records in the table {} are in the state '{}', which is unknown. The rows were quarantined with the"
+                                + " state prefix '{}'. Give them a valid state, or delete them",
+                        rows,
+                        connections.settings().table(),
+                        clean(state),
+                        TaskRows.QUARANTINED);
+            }
+        } catch (TaskStoreException e) {
+            log.warn(
+                    "Records in the unknown state '{}' could not be quarantined: {}",
+                    clean(state),
+                    clean(e.getMessage()));
+        }
+    }
+
+    private static int update(SqlSession session, String sql, String table, Map<String, ?> parameters)
+            throws SQLException {
+        return session.update(sql.replace("{table}", table), parameters);
+    }
+
+    /** Cleans text from a corrupt row for the log. A database may repeat such text in an error message. */
+    private static String clean(@Nullable String text) {
         return OneLine.of(String.valueOf(text), 500);
     }
 }

@@ -11,6 +11,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.UnaryOperator;
 import org.hatask.TaskStoreException;
 import org.hatask.internal.execute.DaemonThreads;
+import org.hatask.internal.jdbc.SqlSession;
 import org.hatask.spi.StoreUnavailableException;
 import org.hatask.spi.TaskRecord;
 
@@ -81,7 +82,7 @@ final class GroupCommit {
 
     private void writeWaiting() {
         List<Submission> group = new ArrayList<>();
-        if (waiting.drainTo(group, TaskTables.MAX_LIST) == 0) {
+        if (waiting.drainTo(group, SqlSession.MAX_LIST) == 0) {
             return;
         }
         try {

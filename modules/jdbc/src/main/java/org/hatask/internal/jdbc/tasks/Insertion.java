@@ -6,42 +6,70 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
 import org.hatask.TaskStoreException;
 import org.hatask.internal.jdbc.Database;
+import org.hatask.internal.jdbc.SqlSession;
 import org.hatask.spi.TaskRecord;
 
 /**
- * Writes new tasks, but for those whose idempotency key is known. Keys are in a table of their own, where they stay while their
- * task goes from one table to the other, so that the database itself sees to it that there is one of each.
+ * Inserts new tasks, except those whose idempotency key exists. The keys have a table of their own, where they stay while their task
+ * moves to the history, so the primary key of that table enforces their uniqueness.
  */
 final class Insertion {
 
-    /** How often, in between, somebody else may delete the task whose key was found. */
+    /** Housekeeping may delete a task after its key was found. The key is then inserted again. */
     private static final int TRIES = 3;
 
+    private static final String INSERT_INTO =
+            "INSERT INTO {tasks} (cluster, " + Column.join(Column.ALL, Column::name) + ")";
+
+    /** Takes {@link Column#values}. */
+    static final String INSERT =
+            INSERT_INTO + " VALUES ({cluster}, " + Column.join(Column.ALL, column -> ":" + column.name()) + ")";
+
+    /** Takes {@link Column#arrays}. */
+    private static final String INSERT_ALL_IN_POSTGRESQL =
+            INSERT_INTO + " SELECT {cluster}, * FROM unnest(" + Column.join(Column.ALL, Column::arrayParameter) + ")";
+
+    /** See {@link Database#ignoresDuplicates}. */
+    private static final String INSERT_KEY = """
+            INSERT INTO {keys} (cluster, task, idempotency_key, id) VALUES ({cluster}, :task, :key, :id)
+            {postgresql ON CONFLICT (cluster, task, idempotency_key) DO NOTHING}
+            {mysql ON DUPLICATE KEY UPDATE id = id}
+            """;
+
+    private static final String FIND_KEYS = """
+            SELECT task, idempotency_key, id FROM {keys} {primaryKey} WHERE {anyKey}
+            -- The insert has locked these rows. A locking read sees their newest version despite the transaction's snapshot.
+            {mysql FOR UPDATE}
+            """;
+
+    private static final String ONE_KEY = "cluster = {cluster} AND task = :task# AND idempotency_key = :key#";
+
     private final List<TaskRecord> tasks;
+    private final SealedColumns sealed;
     private final Function<Collection<String>, List<TaskRecord>> elsewhere;
     private final Map<IdempotencyKey, TaskRecord> firstByKey = new TreeMap<>();
 
-    /** @param elsewhere finds tasks that this transaction does not see, since it began earlier */
-    Insertion(List<TaskRecord> tasks, Function<Collection<String>, List<TaskRecord>> elsewhere) {
+    /** @param elsewhere finds tasks that were committed after this transaction took its snapshot */
+    Insertion(List<TaskRecord> tasks, SealedColumns sealed, Function<Collection<String>, List<TaskRecord>> elsewhere) {
         this.tasks = tasks;
+        this.sealed = sealed;
         this.elsewhere = elsewhere;
         for (TaskRecord task : tasks) {
             IdempotencyKey.of(task).ifPresent(key -> firstByKey.putIfAbsent(key, task));
         }
     }
 
-    boolean isOneStatement(boolean takesArrays) {
-        return firstByKey.isEmpty() && tasks.size() <= (takesArrays ? TaskTables.MAX_LIST : 1);
+    boolean isOneStatement(Database database) {
+        return firstByKey.isEmpty() && tasks.size() <= (database == Database.POSTGRESQL ? SqlSession.MAX_LIST : 1);
     }
 
-    /** @return for every task the one that is kept: itself, or that which has its key */
-    List<TaskRecord> write(Statements statements) throws SQLException {
-        Map<IdempotencyKey, TaskRecord> owners = firstByKey.isEmpty() ? Map.of() : takeKeys(statements);
+    /** Returns the stored task for each submitted task: the task itself, or the earlier task with its key. */
+    List<TaskRecord> write(SqlSession session) throws SQLException {
+        Map<IdempotencyKey, TaskRecord> owners = firstByKey.isEmpty() ? Map.of() : acquireKeys(session);
         List<TaskRecord> kept = new ArrayList<>();
         List<TaskRecord> fresh = new ArrayList<>();
         for (TaskRecord task : tasks) {
@@ -51,30 +79,23 @@ final class Insertion {
                 fresh.add(task);
             }
         }
-        insert(statements, fresh);
+        if (fresh.size() == 1) {
+            session.update(INSERT, Column.values(Column.ALL, fresh.get(0), sealed));
+        } else if (session.database() == Database.POSTGRESQL) {
+            for (List<TaskRecord> some : SqlSession.partition(fresh)) {
+                session.update(INSERT_ALL_IN_POSTGRESQL, Column.arrays(Column.ALL, some, sealed));
+            }
+        } else {
+            session.batch(INSERT, fresh, task -> Column.values(Column.ALL, task, sealed));
+        }
         return kept;
     }
 
-    private static void insert(Statements statements, List<TaskRecord> fresh) throws SQLException {
-        TaskTables sql = statements.sql();
-        if (fresh.size() == 1) {
-            statements.insert(sql.insert, parameters -> TaskRows.bindInsert(parameters, fresh.get(0)));
-        } else if (sql.database.takesArrays()) {
-            for (List<TaskRecord> some : Lists.parts(fresh, TaskTables.MAX_LIST)) {
-                Set<String> varying = Column.varying(some, sql.sealed);
-                statements.insert(
-                        sql.insertAll(varying), parameters -> TaskRows.bindInserts(parameters, some, varying));
-            }
-        } else if (!fresh.isEmpty()) {
-            statements.batch(sql.insert, fresh, TaskRows::bindInsert);
-        }
-    }
-
-    /** Inserts the keys that are not there, and finds the tasks that have them. */
-    private Map<IdempotencyKey, TaskRecord> takeKeys(Statements statements) throws SQLException {
+    /** Inserts the missing keys, and returns the task that owns each key. */
+    private Map<IdempotencyKey, TaskRecord> acquireKeys(SqlSession session) throws SQLException {
         for (int attempt = 1; ; attempt++) {
-            insertKeys(statements);
-            Map<IdempotencyKey, String> ids = readKeys(statements);
+            insertKeys(session);
+            Map<IdempotencyKey, String> ids = readKeys(session);
             Map<IdempotencyKey, TaskRecord> owners = new HashMap<>();
             List<String> others = new ArrayList<>();
             firstByKey.forEach((key, task) -> {
@@ -85,7 +106,7 @@ final class Insertion {
                     others.add(id);
                 }
             });
-            for (TaskRecord known : find(statements, others)) {
+            for (TaskRecord known : find(session, others)) {
                 IdempotencyKey.of(known).ifPresent(key -> owners.put(key, known));
             }
             if (owners.keySet().containsAll(firstByKey.keySet())) {
@@ -96,52 +117,50 @@ final class Insertion {
                         "There is a task with the idempotency key of one that was submitted, but it cannot be read: one of "
                                 + others
                                 + ". Check the log for a missing encryption key. Otherwise fix the task, or delete it and its row in "
-                                + statements.sql().keys + ".",
+                                + session.dialect().sql("{keys}") + ".",
                         null);
             }
         }
     }
 
-    private List<TaskRecord> find(Statements statements, List<String> ids) throws SQLException {
-        if (ids.isEmpty()) {
-            return List.of();
-        }
-        List<TaskRecord> found = new ArrayList<>(TaskRows.find(statements, ids).tasks());
+    private List<TaskRecord> find(SqlSession session, List<String> ids) throws SQLException {
+        List<TaskRecord> found = new TaskRows(session, sealed).find(ids, true).tasks();
         List<String> missing = new ArrayList<>(ids);
         found.forEach(task -> missing.remove(task.id()));
-        if (!missing.isEmpty()) {
-            found.addAll(elsewhere.apply(missing));
-        }
+        found.addAll(elsewhere.apply(missing));
         return found;
     }
 
-    private void insertKeys(Statements statements) throws SQLException {
-        TaskTables sql = statements.sql();
-        Database database = sql.database;
+    private void insertKeys(SqlSession session) throws SQLException {
+        Database database = session.database();
+        List<Map<String, ?>> rows = new ArrayList<>();
+        firstByKey.forEach(
+                (key, task) -> rows.add(Map.of("task", key.task(), "key", key.storedKey(database), "id", task.id())));
         if (database.ignoresDuplicates()) {
-            statements.batch(sql.insertKey, firstByKey.entrySet(), (parameters, entry) -> entry.getKey()
-                    .bind(parameters, sql.database)
-                    .text(entry.getValue().id()));
+            session.batch(INSERT_KEY, rows, row -> row);
             return;
         }
-        for (Map.Entry<IdempotencyKey, TaskRecord> entry : firstByKey.entrySet()) {
-            database.insertUnlessThere(
-                    statements.connection(),
-                    () -> statements.insert(sql.insertKey, parameters -> entry.getKey()
-                            .bind(parameters, sql.database)
-                            .text(entry.getValue().id())));
+        for (Map<String, ?> row : rows) {
+            database.insertUnlessThere(session.connection(), () -> session.update(INSERT_KEY, row));
         }
     }
 
-    private Map<IdempotencyKey, String> readKeys(Statements statements) throws SQLException {
-        TaskTables sql = statements.sql();
+    /** Returns the id of the task that owns each existing key. */
+    private Map<IdempotencyKey, String> readKeys(SqlSession session) throws SQLException {
         Map<IdempotencyKey, String> ids = new HashMap<>();
-        for (List<IdempotencyKey> some : Lists.parts(new ArrayList<>(firstByKey.keySet()), TaskTables.MAX_LIST)) {
-            List<IdempotencyKey> keys = Lists.padded(some);
-            statements.query(
-                    sql.ownersOf(keys.size()),
-                    parameters -> IdempotencyKey.bindAll(parameters, sql.database, keys),
-                    row -> ids.put(IdempotencyKey.read(row, sql.database), row.getString(3)));
+        for (List<IdempotencyKey> some : SqlSession.partition(List.copyOf(firstByKey.keySet()))) {
+            List<IdempotencyKey> keys = SqlSession.pad(some);
+            Map<String, Object> parameters = new HashMap<>();
+            for (int i = 0; i < keys.size(); i++) {
+                parameters.put("task" + i, keys.get(i).task());
+                parameters.put("key" + i, keys.get(i).storedKey(session.database()));
+            }
+            String sql = FIND_KEYS.replace("{anyKey}", SqlSession.repeat(ONE_KEY, " OR ", keys.size()));
+            session.query(
+                            sql,
+                            parameters,
+                            row -> Map.entry(IdempotencyKey.read(row, session.database()), row.getString("id")))
+                    .forEach(owner -> ids.put(owner.getKey(), owner.getValue()));
         }
         return ids;
     }

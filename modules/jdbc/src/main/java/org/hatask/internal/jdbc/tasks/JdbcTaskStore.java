@@ -1,18 +1,19 @@
 package org.hatask.internal.jdbc.tasks;
 
-import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.hatask.TaskStoreException;
 import org.hatask.internal.cluster.OneLine;
@@ -21,6 +22,7 @@ import org.hatask.internal.durable.ReservedAccess;
 import org.hatask.internal.jdbc.ConnectionPool;
 import org.hatask.internal.jdbc.ConnectionPool.Kind;
 import org.hatask.internal.jdbc.ConnectionSource;
+import org.hatask.internal.jdbc.Database;
 import org.hatask.spi.ClaimRequest;
 import org.hatask.spi.FailedRun;
 import org.hatask.spi.StoreUnavailableException;
@@ -34,12 +36,12 @@ import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.InitializingBean;
 
 /**
- * Keeps durable tasks in the application's database: PostgreSQL, MariaDB, MySQL or H2. A submission is part of the transaction of
- * the thread, if it is in one over the same data source; everything else is done in short transactions of the store's own.
+ * Stores durable tasks in the application's database: PostgreSQL, MariaDB, MySQL or H2. A submission joins the thread's transaction
+ * if that uses the same data source. Everything else runs in short transactions on the store's own connections.
  *
- * <p>Thread-safe. Nodes take tasks at the same time, each locking only what it takes and passing over what others have locked. Open
- * tasks are in a table that stays small, since {@link #tidy} moves what has ended to a history. All times are of the database's
- * clock, in milliseconds since 1970, whatever the time zone of anybody.
+ * <p>Thread-safe. Nodes claim tasks concurrently, and skip the rows that other nodes have locked. The table of open tasks stays small,
+ * because {@link #tidy} moves finished tasks to a history table. All times are from the database's clock, in milliseconds since 1970,
+ * and do not depend on a time zone.
  */
 public final class JdbcTaskStore implements TaskStore, ReservedAccess, InitializingBean {
 
@@ -56,6 +58,43 @@ public final class JdbcTaskStore implements TaskStore, ReservedAccess, Initializ
     /** Payload bytes after which a batch of abandoned or outdated tasks takes no further task. */
     private static final long BATCH_BYTES = 4 << 20;
 
+    private static final String FIND_BY_KEY =
+            "SELECT id FROM {keys} WHERE cluster = {cluster} AND task = :task AND idempotency_key = :key";
+
+    private static final String REGISTER =
+            "INSERT INTO {workers} (cluster, worker, lease_end) VALUES ({cluster}, :worker, {now} + :lease)";
+    private static final String RENEW =
+            "UPDATE {workers} SET lease_end = {now} + :lease WHERE cluster = {cluster} AND worker = :worker";
+    private static final String RELEASE = "DELETE FROM {workers} WHERE cluster = {cluster} AND worker = :worker";
+    private static final String EXPIRE =
+            "DELETE FROM {workers} WHERE cluster = {cluster} AND lease_end <= {now} AND {now} <= :latest";
+    private static final String WORKERS = "SELECT worker FROM {workers} WHERE cluster = {cluster}";
+
+    private static final String HELD_BY = """
+            SELECT {summaryColumns}, worker, node_id FROM {tasks} {index held}
+            -- For an equality, PostgreSQL reads the whole table if it estimates that the value is common.
+            WHERE cluster = {cluster} AND worker >= :worker AND worker <= :worker AND {filter state IN ('LEASED', 'RUNNING')}
+            ORDER BY {h2 cluster,} worker {limit 2147483647}
+            """;
+
+    private static final String PAYLOAD_BYTES = Stream.of("arguments", "checkpoint", "failure", "recurrence")
+            .map(column -> "COALESCE(OCTET_LENGTH(" + column + "), 0)")
+            .collect(Collectors.joining(" + "));
+
+    private static final String ABANDONED = """
+            {first :atMost SELECT id, %s FROM {tasks} {index held}
+             WHERE cluster = {cluster} AND worker >= ''
+               AND {filter state IN ('LEASED', 'RUNNING') AND {decryptable}
+                           AND worker NOT IN (SELECT w.worker FROM {workers} w WHERE w.cluster = {cluster})}
+             ORDER BY {h2 cluster,} worker}
+            """.formatted(PAYLOAD_BYTES);
+
+    private static final String OUTDATED = """
+            {first :atMost SELECT id, %s FROM {tasks} {index expires}
+             WHERE cluster = {cluster} AND outdated_at BETWEEN {earliest} AND {now} AND {filter {decryptable}}
+             ORDER BY {h2 cluster,} outdated_at}
+            """.formatted(PAYLOAD_BYTES);
+
     private final PayloadLimit limit;
     private final Duration statementTimeout;
     private final Semaphore keyedInserts = new Semaphore(REQUEST_CONNECTIONS - 1);
@@ -64,10 +103,10 @@ public final class JdbcTaskStore implements TaskStore, ReservedAccess, Initializ
     private final Connections connections;
     private final ApplicationTransaction transaction;
     private final DatabaseClock clock;
-    private final TaskUpdates changes;
+    private final TaskUpdates updates;
     private final TaskHistory history;
-    private final TaskQueries operators;
-    private final CorruptRowQuarantine setAside;
+    private final TaskQueries queries;
+    private final CorruptRowQuarantine quarantine;
     private final KeyScan keyScan;
     private final GroupCommit groupCommit = new GroupCommit(this::insert);
 
@@ -99,14 +138,12 @@ public final class JdbcTaskStore implements TaskStore, ReservedAccess, Initializ
         transaction = new ApplicationTransaction(dataSource, connections, settings);
         // The clock uses the connections of the worker. A transaction that submits reads the clock,
         // and all connections for requests may be waiting for a lock of that transaction.
-        clock = forWorker
-                ? new DatabaseClock(() -> connections.once(JdbcTaskStore::millis), System::nanoTime)
-                : reserved.clock;
-        setAside = new CorruptRowQuarantine(connections, settings);
-        history = new TaskHistory(connections, setAside);
-        changes = new TaskUpdates(connections, history, setAside);
+        clock = forWorker ? new DatabaseClock(this::databaseMillis, System::nanoTime) : reserved.clock;
+        quarantine = new CorruptRowQuarantine(connections);
+        history = new TaskHistory(connections, quarantine);
+        updates = new TaskUpdates(connections, history, quarantine);
         keyScan = forWorker ? new KeyScan(pools.requests(), System::nanoTime) : reserved.keyScan;
-        operators = new TaskQueries(connections, setAside);
+        queries = new TaskQueries(connections, quarantine);
     }
 
     @Override
@@ -123,7 +160,7 @@ public final class JdbcTaskStore implements TaskStore, ReservedAccess, Initializ
     public void afterPropertiesSet() {
         try {
             connections.checkTables();
-            operators.logOtherClusters(connections.settings());
+            queries.logOtherClusters(connections.settings());
         } catch (TaskTablesException e) {
             close();
             throw e;
@@ -144,9 +181,9 @@ public final class JdbcTaskStore implements TaskStore, ReservedAccess, Initializ
         connections.setClockOffset(offset);
     }
 
-    private static long millis(Statements statements) throws SQLException {
-        return statements
-                .query(statements.sql().now, Statements.Binder.NOTHING, row -> row.getLong(1))
+    private long databaseMillis() {
+        return connections
+                .query("SELECT {databaseTime}", Map.of(), row -> row.getLong(1))
                 .get(0);
     }
 
@@ -174,12 +211,11 @@ public final class JdbcTaskStore implements TaskStore, ReservedAccess, Initializ
         ApplicationTransaction.Joinable joinable = transaction.current();
         if (joinable != null) {
             // Only the application's transaction can be too old to see what its locks show.
-            return joinable.write(tasks.get(0).task(), new Insertion(tasks, this::find)::write);
+            return joinable.write(tasks.get(0).task(), new Insertion(tasks, connections.sealed(), this::find)::write);
         }
         // A task with a key may wait for another's transaction, and would hold up all of its group.
-        boolean mayShare = tasks.size() == 1
-                && tasks.get(0).key() == null
-                && connections.database().takesArrays();
+        boolean mayShare =
+                tasks.size() == 1 && tasks.get(0).key() == null && connections.database() == Database.POSTGRESQL;
         if (mayShare) {
             return List.of(groupCommit.submit(tasks.get(0)));
         }
@@ -213,8 +249,8 @@ public final class JdbcTaskStore implements TaskStore, ReservedAccess, Initializ
     }
 
     private List<TaskRecord> insert(List<TaskRecord> tasks) {
-        Insertion insertion = new Insertion(tasks, ids -> List.of());
-        return insertion.isOneStatement(connections.database().takesArrays())
+        Insertion insertion = new Insertion(tasks, connections.sealed(), ids -> List.of());
+        return insertion.isOneStatement(connections.database())
                 ? connections.once(insertion::write)
                 : connections.transaction(insertion::write);
     }
@@ -226,14 +262,12 @@ public final class JdbcTaskStore implements TaskStore, ReservedAccess, Initializ
 
     @Override
     public List<TaskRecord> find(Collection<String> ids) {
-        return ids.isEmpty() ? List.of() : readable(connections.once(statements -> TaskRows.find(statements, ids)));
+        return quarantine.find(ids, true);
     }
 
     @Override
     public List<TaskRecord> summaries(Collection<String> ids) {
-        return ids.isEmpty()
-                ? List.of()
-                : readable(connections.once(statements -> TaskRows.summaries(statements, ids)));
+        return quarantine.find(ids, false);
     }
 
     @Override
@@ -241,11 +275,9 @@ public final class JdbcTaskStore implements TaskStore, ReservedAccess, Initializ
         if (key.indexOf('\0') >= 0 || task.indexOf('\0') >= 0) {
             return Optional.empty();
         }
-        IdempotencyKey wanted = new IdempotencyKey(task, key);
-        List<String> owners = connections.once(statements -> statements.query(
-                statements.sql().ownerOf,
-                parameters -> wanted.bind(parameters, statements.sql().database),
-                row -> row.getString(1)));
+        Object storedKey = new IdempotencyKey(task, key).storedKey(connections.database());
+        List<String> owners =
+                connections.query(FIND_BY_KEY, Map.of("task", task, "key", storedKey), row -> row.getString("id"));
         // The table of keys is not authenticated, so its row may point to another task.
         return find(owners).stream()
                 .filter(found -> task.equals(found.task()) && key.equals(found.key()))
@@ -254,67 +286,55 @@ public final class JdbcTaskStore implements TaskStore, ReservedAccess, Initializ
 
     @Override
     public List<Boolean> replace(List<TaskRecord> changed) {
-        return changes.replace(changed);
+        return updates.replace(changed);
     }
 
     // Workers
 
     @Override
     public void register(String worker, Duration lease) {
-        boolean known = renew(worker, lease);
-        if (!known) {
-            leases.once(
-                    limitOf(lease),
-                    statements -> statements.update(
-                            statements.sql().register,
-                            parameters -> parameters.text(worker).number(lease.toMillis())));
+        if (!renew(worker, lease)) {
+            writeLease(REGISTER, worker, lease);
         }
     }
 
     @Override
     public boolean renew(String worker, Duration lease) {
-        return leases.once(
-                        limitOf(lease),
-                        statements -> statements.update(statements.sql().renew, parameters -> parameters
-                                .number(lease.toMillis())
-                                .text(worker)))
-                > 0;
+        return writeLease(RENEW, worker, lease) > 0;
     }
 
-    /** A connection that hangs must leave time for another try before the lease is over. */
-    private static Duration limitOf(Duration lease) {
-        return lease.dividedBy(5);
+    private int writeLease(String sql, String worker, Duration lease) {
+        // A connection that hangs must leave time for another try before the lease is over.
+        return leases.once(
+                lease.dividedBy(5),
+                session -> session.update(sql, Map.of("worker", worker, "lease", lease.toMillis())));
     }
 
     @Override
     public void release(String worker) {
-        connections.once(
-                statements -> statements.update(statements.sql().release, parameters -> parameters.text(worker)));
+        connections.once(session -> session.update(RELEASE, Map.of("worker", worker)));
     }
 
     @Override
     public void expire(Instant latest) {
-        connections.statement(
-                statements -> statements.update(statements.sql().expire, parameters -> parameters.time(latest)));
+        connections.statement(session -> session.update(EXPIRE, Map.of("latest", latest.toEpochMilli())));
     }
 
     @Override
     public Set<String> workers() {
-        return Set.copyOf(names(sql -> sql.allWorkers));
+        return Set.copyOf(names(WORKERS));
     }
 
     @Override
     public List<TaskRecord> heldBy(String worker) {
-        return readable(connections.once(
-                statements -> TaskRows.summaries(statements, statements.sql().heldBy, parameters -> parameters
-                        .text(worker)
-                        .text(worker))));
+        return quarantine.filter(connections.once(session ->
+                new TaskRows(session, connections.sealed()).selectSummaries(HELD_BY, Map.of("worker", worker))));
     }
 
     @Override
     public List<TaskRecord> abandoned(int atMost) {
         // A task may have been claimed by another worker between the statements, so the workers are read last.
-        List<TaskRecord> tasks = batch(sql -> sql.abandoned(atMost));
+        List<TaskRecord> tasks = batch(ABANDONED, atMost);
         Set<String> registered = tasks.isEmpty() ? Set.of() : workers();
         return tasks.stream()
                 .filter(task -> task.lease() != null
@@ -325,7 +345,7 @@ public final class JdbcTaskStore implements TaskStore, ReservedAccess, Initializ
     @Override
     public List<TaskRecord> outdated(int atMost) {
         // A task may have been ended or retried between the statements. Nothing else changes its time to live.
-        return batch(sql -> sql.outdated(atMost)).stream()
+        return batch(OUTDATED, atMost).stream()
                 .filter(task -> task.isOutdated(Instant.MAX))
                 .toList();
     }
@@ -335,7 +355,7 @@ public final class JdbcTaskStore implements TaskStore, ReservedAccess, Initializ
         if (request.tasks().isEmpty()) {
             return List.of();
         }
-        return readable(new Claim(request, now()).run(connections)).stream()
+        return quarantine.filter(new Claim(connections, request, now()).run()).stream()
                 .sorted(LONGEST_DUE)
                 .toList();
     }
@@ -361,74 +381,64 @@ public final class JdbcTaskStore implements TaskStore, ReservedAccess, Initializ
     }
 
     /** Loads the tasks whose ids and payload sizes the statement selects, up to {@link #BATCH_BYTES}. */
-    private List<TaskRecord> batch(Function<TaskTables, String> statement) {
+    private List<TaskRecord> batch(String sql, int atMost) {
         record Sized(String id, long bytes) {}
-        return readable(connections.once(statements -> {
-            List<String> ids = new ArrayList<>();
-            long bytes = 0;
-            for (Sized task : statements.query(
-                    statement.apply(statements.sql()),
-                    Statements.Binder.NOTHING,
-                    row -> new Sized(row.getString(1), row.getLong(2)))) {
-                if (bytes < BATCH_BYTES) {
-                    ids.add(task.id());
-                    bytes += task.bytes();
-                }
+        List<String> ids = new ArrayList<>();
+        long bytes = 0;
+        for (Sized task :
+                connections.query(sql, Map.of("atMost", atMost), row -> new Sized(row.getString(1), row.getLong(2)))) {
+            if (bytes < BATCH_BYTES) {
+                ids.add(task.id());
+                bytes += task.bytes();
             }
-            return TaskRows.find(statements, ids);
-        }));
+        }
+        return find(ids);
     }
 
-    private List<TaskRecord> readable(TaskRows rows) {
-        setAside.mark(rows.unreadable());
-        return rows.tasks();
-    }
-
-    private List<String> names(Function<TaskTables, String> statement) {
-        return connections.once(statements -> statements.query(
-                statement.apply(statements.sql()), Statements.Binder.NOTHING, row -> OneLine.of(row.getString(1))));
+    private List<String> names(String sql) {
+        return connections.query(sql, Map.of(), row -> OneLine.of(row.getString(1)));
     }
 
     // Operators
 
     @Override
     public void pause(String task) {
-        operators.pause(task);
+        queries.pause(task);
     }
 
     @Override
     public void resume(String task) {
-        operators.resume(task);
+        queries.resume(task);
     }
 
     @Override
     public Set<String> paused() {
-        return new TreeSet<>(names(sql -> sql.allPaused));
+        return new TreeSet<>(names(TaskQueries.PAUSED));
     }
 
     @Override
     public TaskCounts counts() {
-        return operators.counts(withoutKey());
+        return queries.counts(withoutKey());
     }
 
     @Override
     public List<WaitingTasks> waiting() {
-        return operators.waiting();
+        return queries.waiting();
     }
 
     @Override
     public List<TaskRecord> list(TaskQuery query) {
-        return operators.list(query);
+        return queries.list(query);
     }
 
     @Override
     public List<TaskRecord> schedules(int atMost) {
-        return operators.schedules(atMost);
+        return queries.schedules(atMost);
     }
 
     @Override
     public List<FailedRun> failedRuns(int atMostPerName) {
-        return operators.failedRuns(atMostPerName);
+        return queries.failedRuns(atMostPerName);
     }
 
     @Override

@@ -1,10 +1,15 @@
 package org.hatask.internal.jdbc.tasks;
 
+import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.sql.Types;
 import java.time.Duration;
-import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
+import org.hatask.internal.jdbc.SqlSession;
 import org.hatask.internal.jdbc.tasks.Encryption.Mode;
 import org.hatask.spi.TaskCounts;
 import org.jspecify.annotations.Nullable;
@@ -29,6 +34,17 @@ final class KeyScan {
     /** The pause after a pass is at least this multiple of the time spent reading, which limits the load from large tables. */
     private static final int PAUSE_FACTOR = 100;
 
+    /** Includes the rows of other clusters, so that it reads no more rows than the limit. */
+    private static final String NEXT_ROWS =
+            "{first :atMost SELECT cluster, id, arguments_key, update_key FROM {table} {primaryKey} WHERE id > :after ORDER BY id}";
+
+    private static final String READ_VALUES = "SELECT id, task, idempotency_key, version, arguments_key, update_key, "
+            + String.join(", ", SealedColumns.NAMES) + " FROM {table} WHERE id = :id AND {decryptable}";
+
+    private static final String WRITE_VALUES = "UPDATE {table} SET "
+            + SealedColumns.NAMES.stream().map(name -> name + " = :" + name).collect(Collectors.joining(", "))
+            + ", arguments_key = :key, update_key = :key WHERE id = :id AND version = :version";
+
     private final Connections connections;
     private final JdbcStoreSettings settings;
     private final LongSupplier nanoTime;
@@ -48,8 +64,6 @@ final class KeyScan {
             String id,
             @Nullable String arguments,
             @Nullable String update) {}
-
-    private record Sealed(long version, List<@Nullable String> values) {}
 
     KeyScan(Connections connections, LongSupplier nanoTime) {
         this.connections = connections;
@@ -72,10 +86,10 @@ final class KeyScan {
             return false;
         }
         dueNanos = start + PAUSE.toNanos();
-        List<Keys> rows = connections.once(statements -> statements.query(
-                statements.sql().keysAfter(inHistory, READ_PER_BATCH),
-                parameters -> parameters.text(lastId),
-                row -> new Keys(row.getString(1), row.getString(2), row.getString(3), row.getString(4))));
+        List<Keys> rows = connections.query(
+                inCurrentTable(NEXT_ROWS),
+                Map.of("after", lastId, "atMost", READ_PER_BATCH),
+                row -> new Keys(row.getString(1), row.getString(2), row.getString(3), row.getString(4)));
         readingNanos += nanoTime.getAsLong() - start;
         boolean endOfTable = handle(rows) && rows.size() < READ_PER_BATCH;
         report(Math.max(withoutKey, withoutKeyInPass));
@@ -95,7 +109,7 @@ final class KeyScan {
 
     /** Returns whether all rows were handled. */
     private boolean handle(List<Keys> rows) {
-        SealedColumns columns = connections.columns();
+        SealedColumns columns = connections.sealed();
         int rewritten = 0;
         for (Keys row : rows) {
             if (rewritten == REWRITTEN_PER_BATCH) {
@@ -111,7 +125,7 @@ final class KeyScan {
             } else if (columns.isOutdated(row.arguments()) || columns.isOutdated(row.update())) {
                 rewritten++;
                 outdatedInPass++;
-                if (!connections.once(statements -> rewrite(statements, row.id()))) {
+                if (!connections.once(session -> rewrite(session, row.id()))) {
                     outdatedInPass--;
                 }
             }
@@ -124,35 +138,32 @@ final class KeyScan {
      *
      * @return false if the row is not authentic, so that no pass can rewrite it
      */
-    private boolean rewrite(Statements statements, String id) throws SQLException {
-        SealedColumns columns = connections.columns();
-        List<Sealed> found;
+    private boolean rewrite(SqlSession session, String id) throws SQLException {
+        List<Map<String, Object>> found;
         try {
-            found = statements.query(
-                    statements.sql().sealedValues(inHistory), parameters -> parameters.text(id), row -> {
-                        List<@Nullable String> values = new ArrayList<>();
-                        for (String column : SealedColumns.NAMES) {
-                            values.add(
-                                    columns.seal(SealedColumns.Owner.of(row), column, columns.read(row, column, true)));
-                        }
-                        return new Sealed(row.getLong("version"), values);
-                    });
+            found = session.query(inCurrentTable(READ_VALUES), Map.of("id", id), this::encryptAgain);
         } catch (IllegalArgumentException e) {
             return false;
         }
-        for (Sealed sealed : found) {
-            statements.update(statements.sql().reseal(inHistory), parameters -> {
-                for (String value : sealed.values()) {
-                    parameters.text(value);
-                }
-                parameters
-                        .text(columns.currentKey())
-                        .text(columns.currentKey())
-                        .text(id)
-                        .number(sealed.version());
-            });
+        for (Map<String, Object> values : found) {
+            session.update(inCurrentTable(WRITE_VALUES), values);
         }
         return true;
+    }
+
+    private Map<String, Object> encryptAgain(ResultSet row) throws SQLException {
+        SealedColumns columns = connections.sealed();
+        Map<String, Object> values = new HashMap<>(
+                Map.of("id", row.getString("id"), "version", row.getLong("version"), "key", columns.currentKey()));
+        for (String column : SealedColumns.NAMES) {
+            String value = columns.seal(SealedColumns.Owner.of(row), column, columns.read(row, column, true));
+            values.put(column, SqlSession.nullable(value, Types.VARCHAR));
+        }
+        return values;
+    }
+
+    private String inCurrentTable(String sql) {
+        return sql.replace("{table}", inHistory ? "{history}" : "{tasks}");
     }
 
     private void finishPass() {
@@ -165,7 +176,7 @@ final class KeyScan {
             log.info(
                     "All tasks in table {} and its history are encrypted with ha.security.key, whose id is {}",
                     settings.table(),
-                    connections.columns().currentKey());
+                    connections.sealed().currentKey());
         }
         completionLogged = complete;
         if (inTransition && outdatedInPass == 0) {

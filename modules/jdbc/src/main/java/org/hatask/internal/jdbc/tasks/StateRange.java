@@ -3,6 +3,8 @@ package org.hatask.internal.jdbc.tasks;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.hatask.TaskState;
 import org.jspecify.annotations.Nullable;
@@ -38,6 +40,25 @@ record StateRange(
                     of(Set.of()).stream().filter(range -> !range.equals(SCHEDULE_PENDING)),
                     Stream.of(false, true).map(inHistory -> new StateRange(inHistory, "UNKNOWN", null, null)))
             .toList();
+
+    /** Returns a query for the newest rows of this range, with the parameters {@code task} and {@code atMost}. */
+    String newest(String columns, String condition) {
+        return """
+                {first :atMost SELECT %s FROM %s
+                 WHERE cluster = {cluster} AND task = :task AND state_group = '%s' %s %s
+                 ORDER BY {h2 cluster, task, state_group,} submitted_at DESC, id DESC}
+                """.formatted(
+                        columns,
+                        inHistory ? "{history} {index history_state}" : "{tasks} {index state}",
+                        group,
+                        filter == null ? "" : "AND {filter " + filter + "}",
+                        condition);
+    }
+
+    /** Combines one query for each range. */
+    static String unionAll(List<StateRange> ranges, Function<StateRange, String> query) {
+        return ranges.stream().map(query).collect(Collectors.joining(") UNION ALL (", "(", ")"));
+    }
 
     /** Returns the ranges of the tasks in these states, or in any valid state if the set is empty. */
     static List<StateRange> of(Set<TaskState> states) {

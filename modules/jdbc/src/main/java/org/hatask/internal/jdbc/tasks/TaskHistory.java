@@ -3,111 +3,148 @@ package org.hatask.internal.jdbc.tasks;
 import java.sql.SQLException;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.hatask.TaskStoreException;
+import org.hatask.internal.jdbc.Database;
+import org.hatask.internal.jdbc.SqlSession;
 import org.hatask.spi.TaskRecord;
 
-/** Moves tasks that have ended out of the way, back when somebody retries them, and deletes them in the end. */
+/** Moves finished tasks to the history table, moves them back for a retry, and deletes them after the retention. Thread-safe. */
 final class TaskHistory {
 
-    /** Rows of one transaction: enough to be cheap, and few enough to be short. */
-    private static final int AT_ONCE = 100;
+    /** Rows per transaction: enough to be cheap, and few enough to keep the transaction short. */
+    private static final int BATCH = 100;
 
-    private static final int MOST_ROUNDS = 20;
+    private static final int MAX_BATCHES = 20;
+
+    private static final String ENDED = "state IN ('SUCCEEDED', 'FAILED', 'CANCELLED')";
+
+    /** Completes a query that locks the oldest finished tasks of a table, in the order of the column {@code {since}}. */
+    private static final String LOCK_OLDEST = """
+            FROM {table}
+            -- In H2, a query that locks reads and sorts all matching rows despite its limit. A subquery stops at the limit.
+            {h2 WHERE id IN (SELECT id FROM {table}} {byTime}
+            WHERE cluster = {cluster} AND {since} >= {earliest} {condition} AND {filter {ended}}
+            ORDER BY {h2 cluster,} {since} {limit :atMost}
+            {h2 ) AND {ended} {condition}}
+            FOR UPDATE SKIP LOCKED
+            """.replace("{ended}", ENDED);
+
+    private static final String LOCK_IN_TASKS = LOCK_OLDEST
+            .replace("{table}", "{tasks}")
+            .replace("{byTime}", "{index ended}")
+            .replace("{since}", "ended_at");
+
+    private static final String LOCK_ENDED = "SELECT id " + LOCK_IN_TASKS.replace("{condition}", "");
+
+    /** A task with an unresolved failure never expires. */
+    private static final String LOCK_EXPIRED = "SELECT id, task, idempotency_key "
+            + LOCK_IN_TASKS.replace("{condition}", "AND ended_at < :before AND failed_at IS NULL");
+
+    /** The column {@code retained_since} is null for a task with an unresolved failure. */
+    private static final String LOCK_EXPIRED_IN_HISTORY = "SELECT id, task, idempotency_key "
+            + LOCK_OLDEST
+                    .replace("{table}", "{history}")
+                    .replace("{byTime}", "{index history_ended}")
+                    .replace("{since}", "retained_since")
+                    .replace("{condition}", "AND retained_since < :before");
+
+    private static final String MOVE_IN_POSTGRESQL = """
+            WITH moved AS (DELETE FROM {tasks} WHERE id = ANY (ARRAY({lockEnded})) RETURNING {columns})
+            INSERT INTO {history} ({columns}) SELECT {columns} FROM moved
+            """.replace("{lockEnded}", LOCK_ENDED);
+
+    private static final String COPY =
+            "INSERT INTO {history} ({columns}) SELECT {columns} FROM {tasks} WHERE id IN (:ids)";
+
+    // One id per statement: for a list, MariaDB would scan a small table, and a DELETE accepts no index hint.
+    private static final String DELETE = "DELETE FROM {tasks} WHERE id = :id";
+    private static final String DELETE_FROM_HISTORY = "DELETE FROM {history} WHERE id = :id";
+
+    private static final String DELETE_KEY =
+            "DELETE FROM {keys} WHERE cluster = {cluster} AND task = :task AND idempotency_key = :key";
+
+    private static final String DELETE_FOR_RETRY = """
+            DELETE FROM {history}
+            WHERE id = :id AND version = :version AND NOT EXISTS (SELECT 1 FROM {tasks} t WHERE t.id = {history}.id)
+            """;
 
     private final Connections connections;
-    private final CorruptRowQuarantine setAside;
+    private final CorruptRowQuarantine quarantine;
 
-    TaskHistory(Connections connections, CorruptRowQuarantine setAside) {
+    TaskHistory(Connections connections, CorruptRowQuarantine quarantine) {
         this.connections = connections;
-        this.setAside = setAside;
+        this.quarantine = quarantine;
     }
 
     /** Moves finished tasks to the history and skips locked rows. Returns whether more may be left. */
     boolean moveEnded() {
-        for (int round = 0; round < MOST_ROUNDS; round++) {
+        for (int batch = 0; batch < MAX_BATCHES; batch++) {
             try {
-                if (connections.transaction(TaskHistory::moveSome) < AT_ONCE) {
+                if (connections.transaction(TaskHistory::moveBatch) < BATCH) {
                     return false;
                 }
             } catch (TaskStoreException e) {
-                setAside.markDuplicates(() -> connections.transaction(TaskHistory::lockEnded), e);
+                quarantine.quarantineDuplicates(() -> connections.transaction(TaskHistory::lockEnded), e);
             }
         }
         return true;
     }
 
-    private static List<String> lockEnded(Statements statements) throws SQLException {
-        return statements.query(
-                statements.sql().lockEnded(), parameters -> parameters.number(AT_ONCE), row -> row.getString(1));
+    private static List<String> lockEnded(SqlSession session) throws SQLException {
+        return session.query(LOCK_ENDED, Map.of("atMost", BATCH), row -> row.getString("id"));
     }
 
-    private static int moveSome(Statements statements) throws SQLException {
-        TaskTables sql = statements.sql();
-        if (sql.database.returnsWhatItChanged()) {
-            return statements.update(sql.moveAndCount(), parameters -> parameters.number(AT_ONCE));
+    private static int moveBatch(SqlSession session) throws SQLException {
+        if (session.database() == Database.POSTGRESQL) {
+            return session.update(MOVE_IN_POSTGRESQL, Map.of("atMost", BATCH));
         }
-        List<String> ids = lockEnded(statements);
+        List<String> ids = lockEnded(session);
         if (!ids.isEmpty()) {
-            List<String> padded = Lists.padded(ids);
-            statements.update(sql.copyToHistory(padded.size()), parameters -> parameters.texts(padded));
-            statements.batch(TaskTables.delete(sql.tasks), ids, Parameters::text);
+            session.update(COPY, Map.of("ids", ids));
+            session.batch(DELETE, ids, id -> Map.of("id", id));
         }
         return ids.size();
     }
 
-    /** Changes a task that has ended, whose version is that of the given one, and which then goes on. */
+    /** Writes a changed task to the task table, if the history has the version from which it was made. */
     boolean moveBack(TaskRecord changed) {
-        return connections.transaction(statements -> {
-            int found = statements.update(
-                    statements.sql().moveBack,
-                    parameters -> parameters.text(changed.id()).number(changed.version()));
-            if (found == 0) {
-                return false;
-            }
-            statements.insert(statements.sql().insert, parameters -> TaskRows.bindInsert(parameters, changed));
-            return true;
-        });
+        return connections.transaction(session ->
+                session.update(DELETE_FOR_RETRY, Map.of("id", changed.id(), "version", changed.version())) > 0
+                        && session.update(Insertion.INSERT, Column.values(Column.ALL, changed, connections.sealed()))
+                                > 0);
     }
 
-    /** Deletes what ended before this time, and its keys. */
-    int prune(Instant endedBefore, int atMost) {
+    /** Deletes tasks that finished before the time, and their idempotency keys. Returns the number of tasks. */
+    int prune(Instant before, int atMost) {
+        int pruned = prune(LOCK_EXPIRED_IN_HISTORY, DELETE_FROM_HISTORY, before, atMost);
+        return pruned + prune(LOCK_EXPIRED, DELETE, before, atMost - pruned);
+    }
+
+    private int prune(String lock, String delete, Instant before, int atMost) {
         int pruned = 0;
-        // First where most of it is.
-        for (boolean moved : new boolean[] {true, false}) {
-            int some;
-            do {
-                int wanted = Math.min(AT_ONCE, atMost - pruned);
-                some = wanted <= 0
-                        ? 0
-                        : connections.transaction(statements -> pruneSome(statements, moved, endedBefore, wanted));
-                pruned += some;
-            } while (some == AT_ONCE);
+        for (int last = BATCH; last == BATCH && pruned < atMost; pruned += last) {
+            Map<String, ?> parameters =
+                    Map.of("before", before.toEpochMilli(), "atMost", Math.min(BATCH, atMost - pruned));
+            last = connections.transaction(session -> pruneBatch(session, lock, delete, parameters));
         }
         return pruned;
     }
 
-    private record Ended(String id, Optional<IdempotencyKey> key) {}
-
-    private static int pruneSome(Statements statements, boolean moved, Instant endedBefore, int atMost)
+    private static int pruneBatch(SqlSession session, String lock, String delete, Map<String, ?> parameters)
             throws SQLException {
-        TaskTables sql = statements.sql();
-        List<Ended> old = statements.query(
-                sql.endedBefore(moved),
-                parameters -> parameters.time(endedBefore).number(atMost),
-                row -> new Ended(row.getString(1), IdempotencyKey.of(row.getString(2), row.getString(3))));
-        if (old.isEmpty()) {
-            return 0;
-        }
+        record Expired(String id, Optional<IdempotencyKey> key) {}
+        List<Expired> expired = session.query(
+                lock,
+                parameters,
+                row -> new Expired(
+                        row.getString("id"),
+                        IdempotencyKey.of(row.getString("task"), row.getString("idempotency_key"))));
         List<IdempotencyKey> keys =
-                old.stream().flatMap(ended -> ended.key().stream()).sorted().toList();
-        if (!keys.isEmpty()) {
-            statements.batch(sql.planned(sql.deleteKey), keys, (parameters, key) -> key.bind(parameters, sql.database));
-        }
-        statements.batch(
-                sql.planned(TaskTables.delete(moved ? sql.history : sql.tasks)),
-                old,
-                (parameters, ended) -> parameters.text(ended.id()));
-        return old.size();
+                expired.stream().flatMap(task -> task.key().stream()).sorted().toList();
+        session.batch(DELETE_KEY, keys, key -> Map.of("task", key.task(), "key", key.storedKey(session.database())));
+        session.batch(delete, expired, task -> Map.of("id", task.id()));
+        return expired.size();
     }
 }

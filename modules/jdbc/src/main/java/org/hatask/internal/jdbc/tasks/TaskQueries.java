@@ -3,19 +3,16 @@ package org.hatask.internal.jdbc.tasks;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.hatask.TaskState;
 import org.hatask.internal.cluster.OneLine;
-import org.hatask.internal.jdbc.Database;
 import org.hatask.spi.FailedRun;
 import org.hatask.spi.TaskCounts;
 import org.hatask.spi.TaskQuery;
@@ -44,26 +41,111 @@ final class TaskQueries {
             .thenComparing(IndexEntry::id)
             .reversed();
 
-    private final Connections connections;
-    private final CorruptRowQuarantine setAside;
+    static final String PAUSED = "SELECT task FROM {paused} WHERE cluster = {cluster}";
 
-    TaskQueries(Connections connections, CorruptRowQuarantine setAside) {
+    private static final String PAUSE = """
+            INSERT INTO {paused} (cluster, task) VALUES ({cluster}, :task)
+            {postgresql ON CONFLICT (cluster, task) DO NOTHING} {mysql ON DUPLICATE KEY UPDATE task = task}
+            """;
+
+    private static final String RESUME = "DELETE FROM {paused} WHERE cluster = {cluster} AND task = :task";
+
+    /** Takes {@link #after}. */
+    private static final String NEXT_NAME = """
+            SELECT task FROM (
+                ({first 1 SELECT task FROM {tasks} {index state}
+                 WHERE cluster = {cluster} AND task >= :from AND task > :previous AND state_group IS NOT NULL
+                 ORDER BY {h2 cluster,} task})
+                UNION ALL
+                ({first 1 SELECT task FROM {history} {index history_state}
+                 WHERE cluster = {cluster} AND task >= :from AND task > :previous AND state_group IS NOT NULL
+                 ORDER BY {h2 cluster,} task})
+            ) n ORDER BY task LIMIT 1
+            """;
+
+    /** Takes {@link #after}. Only PostgreSQL's index is limited to waiting tasks. Elsewhere a queue may turn out to be empty. */
+    private static final String FIRST_QUEUE_OF_NEXT_NAME = """
+            {first 1 SELECT task, signature, signature_hash FROM {tasks} {index ready}
+             WHERE cluster = {cluster} AND task >= :from AND task > :previous {postgresql AND ready_at IS NOT NULL}
+             ORDER BY {h2 cluster,} task, signature_hash}
+            """;
+
+    private static final String NEXT_QUEUE_OF_NAME = """
+            {first 1 SELECT task, signature, signature_hash FROM {tasks} {index ready}
+             WHERE cluster = {cluster} AND task = :task AND signature_hash >= :hash {postgresql AND ready_at IS NOT NULL}
+             ORDER BY {h2 cluster, task,} signature_hash}
+            """;
+
+    private static final String QUEUE_LENGTH = """
+            SELECT COUNT(*) FROM (
+                {first :atMost SELECT ready_at FROM {tasks} {index ready}
+                 WHERE cluster = {cluster} AND task = :task AND signature_hash = %s AND ready_at >= {earliest}
+                 ORDER BY {h2 cluster, task, signature_hash,} ready_at}) q
+            """.formatted(TaskTables.hash(":signature"));
+
+    /** Selects for how many milliseconds the first task of a queue has been due. */
+    private static final String OLDEST_DUE = """
+            SELECT {now} - MIN(GREATEST(ready_at, 0)) FROM (
+                {first :atMost SELECT ready_at, outdated_at FROM {tasks} {index ready}
+                 WHERE cluster = {cluster} AND task = :task AND signature_hash = %s AND ready_at BETWEEN {earliest} AND {now}
+                 ORDER BY {h2 cluster, task, signature_hash,} ready_at}) q
+            WHERE {notOutdated} HAVING COUNT(*) > 0
+            """.formatted(TaskTables.hash(":signature"));
+
+    /** Takes {@link #after}. */
+    private static final String FAILED_RUNS = """
+            SELECT failed_task, id, failed_at FROM (
+                ({first :atMost SELECT failed_task, id, failed_at FROM {tasks} {index failed}
+                 WHERE cluster = {cluster} AND failed_task >= :from AND failed_task > :previous
+                 ORDER BY {h2 cluster,} failed_task, failed_at})
+                UNION ALL
+                ({first :atMost SELECT failed_task, id, failed_at FROM {history} {index history_failed}
+                 WHERE cluster = {cluster} AND failed_task >= :from AND failed_task > :previous
+                 ORDER BY {h2 cluster,} failed_task, failed_at})
+            ) r ORDER BY failed_task, failed_at LIMIT :atMost
+            """;
+
+    /** Selects the states and their counts. One statement reads all ranges of a name, so it misses no task that changes its state. */
+    private static final String COUNTS = StateRange.unionAll(StateRange.COUNTED, range -> {
+        // A constant lets the database count in the index alone.
+        String state = range.state() == null ? "state" : "'" + range.state() + "' AS state";
+        return "SELECT state, COUNT(*) FROM (" + range.newest(state, "") + ") c GROUP BY state";
+    });
+
+    private static final String BEFORE_POSITION = """
+            AND submitted_at <= :time
+            {postgresql AND (submitted_at, id) < (:time, :id)}
+            {mysql AND (submitted_at < :time OR id < :id)} {h2 AND (submitted_at < :time OR id < :id)}
+            """;
+
+    private static final String NEXT_CLUSTER =
+            "{first 1 SELECT cluster FROM {tasks} {index state} WHERE cluster >= :from AND state_group IS NOT NULL ORDER BY cluster}";
+
+    private static final String RUNNING_CLUSTERS = "SELECT DISTINCT cluster FROM {workers} WHERE lease_end > {now}";
+
+    private final Connections connections;
+    private final CorruptRowQuarantine quarantine;
+
+    TaskQueries(Connections connections, CorruptRowQuarantine quarantine) {
         this.connections = connections;
-        this.setAside = setAside;
+        this.quarantine = quarantine;
+    }
+
+    /** Returns the bounds of the names after this one. With the strict bound alone, H2 would read every entry of the previous name. */
+    private static Map<String, Object> after(String previous) {
+        return new HashMap<>(Map.of("previous", previous, "from", previous + '\u0001'));
     }
 
     void pause(String task) {
-        connections.transaction(statements -> {
-            Database database = statements.sql().database;
-            database.insertUnlessThere(
-                    statements.connection(),
-                    () -> statements.update(statements.sql().pause, parameters -> parameters.text(task)));
+        connections.transaction(session -> {
+            session.database()
+                    .insertUnlessThere(session.connection(), () -> session.update(PAUSE, Map.of("task", task)));
             return task;
         });
     }
 
     void resume(String task) {
-        connections.once(statements -> statements.update(statements.sql().resume, parameters -> parameters.text(task)));
+        connections.once(session -> session.update(RESUME, Map.of("task", task)));
     }
 
     TaskCounts counts(long withoutKey) {
@@ -71,10 +153,10 @@ final class TaskQueries {
         Map<String, Map<TaskState, Long>> byTask = new HashMap<>();
         long unreadable = withoutKey;
         for (String task : names()) {
-            List<Count> counts = connections.once(statements -> statements.query(
-                    statements.sql().counts(StateRange.COUNTED),
-                    parameters -> parameters.texts(Collections.nCopies(StateRange.COUNTED.size(), task)),
-                    row -> new Count(row.getString(1), row.getLong(2))));
+            List<Count> counts = connections.query(
+                    COUNTS,
+                    Map.of("task", task, "atMost", TaskCounts.CAP),
+                    row -> new Count(row.getString(1), row.getLong(2)));
             for (Count count : counts) {
                 Optional<TaskState> state = TaskRows.state(count.state());
                 if (state.isPresent()) {
@@ -82,7 +164,7 @@ final class TaskQueries {
                             .merge(state.get(), count.tasks(), (one, other) -> Math.min(one + other, TaskCounts.CAP));
                 } else {
                     unreadable += count.tasks();
-                    setAside.markUnknown(task, count.state());
+                    quarantine.quarantineUnknownState(task, count.state());
                 }
             }
         }
@@ -91,7 +173,7 @@ final class TaskQueries {
 
     private @Nullable Duration oldestDue() {
         return queues().stream()
-                .flatMap(queue -> number(TaskTables::oldestDue, queue).stream())
+                .flatMap(queue -> number(OLDEST_DUE, queue, Claim.SKIPPED_AT_MOST).stream())
                 .max(Comparator.naturalOrder())
                 .map(Duration::ofMillis)
                 .orElse(null);
@@ -102,18 +184,16 @@ final class TaskQueries {
                 .map(queue -> new WaitingTasks(
                         queue.task(),
                         queue.signature(),
-                        number(TaskTables::queueLength, queue).orElse(0L)))
+                        number(QUEUE_LENGTH, queue, TaskCounts.CAP).orElse(0L)))
                 .filter(waiting -> waiting.count() > 0)
                 .toList();
     }
 
-    private Optional<Long> number(Function<TaskTables, String> statement, Queue queue) {
-        return connections
-                .once(statements -> statements.query(
-                        statement.apply(statements.sql()),
-                        parameters -> parameters.text(queue.task()).text(queue.signature()),
-                        row -> Optional.ofNullable((Number) row.getObject(1)).map(Number::longValue)))
-                .get(0);
+    private Optional<Long> number(String sql, Queue queue, int rowsAtMost) {
+        return connections.queryOne(
+                sql,
+                Map.of("task", queue.task(), "signature", queue.signature(), "atMost", rowsAtMost),
+                row -> row.getLong(1));
     }
 
     /** The waiting tasks of one name and signature. */
@@ -121,24 +201,19 @@ final class TaskQueries {
 
     private List<Queue> queues() {
         List<Queue> queues = new ArrayList<>();
-        Optional<Queue> next = nextQueue(false, parameters -> TaskTables.bindNameAfter(parameters, ""));
+        Optional<Queue> next = queue(FIRST_QUEUE_OF_NEXT_NAME, after(""));
         while (next.isPresent()) {
             Queue queue = next.get();
             queues.add(queue);
-            next = nextQueue(true, parameters -> parameters.text(queue.task()).number(queue.hash() + 1))
-                    .or(() -> nextQueue(false, parameters -> TaskTables.bindNameAfter(parameters, queue.task())));
+            next = queue(NEXT_QUEUE_OF_NAME, Map.of("task", queue.task(), "hash", queue.hash() + 1))
+                    .or(() -> queue(FIRST_QUEUE_OF_NEXT_NAME, after(queue.task())));
         }
         return queues;
     }
 
-    private Optional<Queue> nextQueue(boolean sameTask, Statements.Binder previous) {
-        return connections
-                .once(statements -> statements.query(
-                        statements.sql().nextQueue(sameTask),
-                        previous,
-                        row -> new Queue(row.getString(1), row.getString(2), row.getLong(3))))
-                .stream()
-                .findFirst();
+    private Optional<Queue> queue(String sql, Map<String, ?> parameters) {
+        return connections.queryOne(
+                sql, parameters, row -> new Queue(row.getString(1), row.getString(2), row.getLong(3)));
     }
 
     /** Returns the names of all stored tasks. */
@@ -151,14 +226,7 @@ final class TaskQueries {
     }
 
     private Optional<String> nameAfter(String previous) {
-        return connections
-                .once(statements -> statements.query(
-                        statements.sql().nextName(),
-                        parameters ->
-                                TaskTables.bindNameAfter(TaskTables.bindNameAfter(parameters, previous), previous),
-                        row -> row.getString(1)))
-                .stream()
-                .findFirst();
+        return connections.queryOne(NEXT_NAME, after(previous), row -> row.getString("task"));
     }
 
     /** Reads all names in one statement, unless the limit is reached. Then only the first name of a result is complete. */
@@ -175,12 +243,14 @@ final class TaskQueries {
     }
 
     private List<FailedRun> failedRunsAfter(String name, int atMost) {
-        return connections.once(statements -> statements.query(
-                statements.sql().failedRuns(atMost),
-                parameters -> TaskTables.bindNameAfter(TaskTables.bindNameAfter(parameters, name), name),
-                // The age of a time long before 1970 would overflow in milliseconds.
+        Map<String, Object> parameters = after(name);
+        parameters.put("atMost", atMost);
+        // The age of a time long before 1970 would overflow in milliseconds.
+        return connections.query(
+                FAILED_RUNS,
+                parameters,
                 row -> new FailedRun(
-                        row.getString(1), row.getString(2), Instant.ofEpochMilli(Math.max(0, row.getLong(3))))));
+                        row.getString(1), row.getString(2), Instant.ofEpochMilli(Math.max(0, row.getLong(3)))));
     }
 
     List<TaskRecord> list(TaskQuery query) {
@@ -216,9 +286,7 @@ final class TaskQueries {
             List<IndexEntry> positions = positions(names, ranges, after, size);
             read += positions.size();
             List<String> ids = positions.stream().map(IndexEntry::id).toList();
-            TaskRows rows = connections.once(statements -> TaskRows.summaries(statements, ids));
-            setAside.mark(rows.unreadable());
-            rows.tasks().stream()
+            quarantine.find(ids, false).stream()
                     .filter(wanted)
                     .sorted(Comparator.comparing(IndexEntry::of, NEWEST))
                     .forEach(page::add);
@@ -232,22 +300,19 @@ final class TaskQueries {
 
     private List<IndexEntry> positions(
             List<String> names, List<StateRange> ranges, @Nullable IndexEntry after, int atMost) {
+        String condition = after == null ? "" : BEFORE_POSITION;
+        String sql = "SELECT submitted_at, id FROM ("
+                + StateRange.unionAll(ranges, range -> range.newest("submitted_at, id", condition))
+                + ") p ORDER BY submitted_at DESC, id DESC LIMIT :atMost";
+        Map<String, Object> parameters = new HashMap<>(Map.of("atMost", atMost));
+        if (after != null) {
+            parameters.putAll(Map.of("time", after.submittedAt().toEpochMilli(), "id", after.id()));
+        }
         List<IndexEntry> newest = List.of();
         for (String task : names) {
-            List<IndexEntry> ofTask = connections.once(statements -> statements.query(
-                    statements.sql().positions(ranges, after != null, atMost),
-                    parameters -> {
-                        for (int i = 0; i < ranges.size(); i++) {
-                            parameters.text(task);
-                            if (after != null) {
-                                parameters
-                                        .time(after.submittedAt())
-                                        .time(after.submittedAt())
-                                        .text(after.id());
-                            }
-                        }
-                    },
-                    row -> new IndexEntry(Instant.ofEpochMilli(row.getLong(1)), row.getString(2))));
+            parameters.put("task", task);
+            List<IndexEntry> ofTask = connections.query(
+                    sql, parameters, row -> new IndexEntry(Instant.ofEpochMilli(row.getLong(1)), row.getString(2)));
             newest = Stream.concat(newest.stream(), ofTask.stream())
                     .sorted(NEWEST)
                     .limit(atMost)
@@ -268,8 +333,7 @@ final class TaskQueries {
         if (others.isEmpty()) {
             return;
         }
-        List<String> running = connections.once(statements -> statements.query(
-                statements.sql().clustersWithWorkers(), Statements.Binder.NOTHING, row -> row.getString(1)));
+        List<String> running = connections.query(RUNNING_CLUSTERS, Map.of(), row -> row.getString("cluster"));
         log.atLevel(running.containsAll(others) ? Level.INFO : Level.WARN)
                 .log(
                         "Table {} also has tasks of the clusters {}, of which {} have no running node. This node runs only"
@@ -282,12 +346,6 @@ final class TaskQueries {
 
     private Optional<String> clusterAfter(String previous) {
         // '!' sorts before every character of a cluster name.
-        return connections
-                .once(statements -> statements.query(
-                        statements.sql().nextCluster(),
-                        parameters -> parameters.text(previous + '!'),
-                        row -> row.getString(1)))
-                .stream()
-                .findFirst();
+        return connections.queryOne(NEXT_CLUSTER, Map.of("from", previous + '!'), row -> row.getString("cluster"));
     }
 }

@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -15,119 +16,121 @@ import java.util.stream.Stream;
 import org.hatask.TaskState;
 import org.hatask.internal.durable.Recurrence;
 import org.hatask.internal.durable.TaskJson;
+import org.hatask.internal.jdbc.SqlSession;
 import org.hatask.spi.Lease;
 import org.hatask.spi.TaskAttempt;
 import org.hatask.spi.TaskRecord;
 import org.jspecify.annotations.Nullable;
 
-/** The rows that a statement returned: those that can be read, and those that cannot. For one thread. */
+/** Collects the task rows that queries return: the tasks, and the corrupt rows. For one thread. */
 final class TaskRows {
 
-    /** Before the former state of a row that cannot be read and is left alone. */
-    static final String SET_ASIDE = "UNREADABLE:";
+    /** The prefix of the state of a quarantined row. */
+    static final String QUARANTINED = "UNREADABLE:";
 
-    /** The attempts of a task that has not been begun. */
+    /** The attempts of a task that has not been started. */
     static final String NO_ATTEMPTS = "[]";
 
     /** No task is changed this often. A row with a higher version is quarantined before the version can overflow. */
     static final long MAX_VERSION = Long.MAX_VALUE / 2;
 
+    private static final String FIND = """
+            -- CONCAT keeps the planner from reading all rows of the cluster through another index.
+            SELECT {columns}, worker, node_id FROM {tasks} WHERE id IN (:ids) AND CONCAT(cluster, '') = {cluster}
+            UNION ALL
+            SELECT {columns}, NULL, NULL FROM {history} WHERE id IN (:ids) AND CONCAT(cluster, '') = {cluster}
+            """;
+
+    private static final String FIND_SUMMARIES = FIND.replace("{columns}", "{summaryColumns}");
+
+    private final SqlSession session;
+    private final SealedColumns sealed;
     private final List<TaskRecord> tasks = new ArrayList<>();
-    private final List<Unreadable> unreadable = new ArrayList<>();
+    private final List<CorruptRow> corrupt = new ArrayList<>();
 
-    /** A row that was found unreadable just now. */
-    record Unreadable(String id, long version, String task, String state, String why) {}
+    /** A row that cannot be read and is not yet quarantined. */
+    record CorruptRow(String id, long version, String task, String state, String reason) {
 
-    /** Runs the statement, which selects all columns in the order of {@link TaskTables}. */
-    static TaskRows of(Statements statements, String statement, Statements.Binder binder) throws SQLException {
-        TaskRows rows = new TaskRows();
-        statements.query(statement, binder, row -> rows.add(row, true, statements.sql().sealed));
-        return rows;
-    }
-
-    /** The tasks with these ids, whichever table they are in. */
-    static TaskRows find(Statements statements, Collection<String> ids) throws SQLException {
-        return find(statements, ids, true);
-    }
-
-    /** Finds the tasks with these ids, without reading their payloads. */
-    static TaskRows summaries(Statements statements, Collection<String> ids) throws SQLException {
-        return find(statements, ids, false);
-    }
-
-    /** Runs a statement that selects the columns of summaries. */
-    static TaskRows summaries(Statements statements, String statement, Statements.Binder binder) throws SQLException {
-        TaskRows rows = new TaskRows();
-        statements.query(statement, binder, row -> rows.add(row, false, statements.sql().sealed));
-        List<Unreadable> doubtful = List.copyOf(rows.unreadable);
-        rows.unreadable.clear();
-        for (Unreadable row : doubtful) {
-            // The prefix of a column may have been too short. Only the whole row shows that it is corrupt.
-            rows.addAll(find(statements, List.of(row.id())));
+        static CorruptRow of(ResultSet row, String reason) throws SQLException {
+            return new CorruptRow(
+                    row.getString("id"), row.getLong("version"), row.getString("task"), row.getString("state"), reason);
         }
-        return rows.map(TaskRecord::summary);
     }
 
-    private static TaskRows find(Statements statements, Collection<String> ids, boolean payloads) throws SQLException {
-        TaskRows rows = new TaskRows();
-        for (List<String> some : Lists.parts(ids.stream().distinct().toList(), TaskTables.MAX_LIST)) {
-            List<String> padded = Lists.padded(some);
-            String statement = statements.sql().find(padded.size(), payloads);
-            Statements.Binder binder = parameters -> parameters.texts(padded).texts(padded);
-            rows.addAll(payloads ? of(statements, statement, binder) : summaries(statements, statement, binder));
+    TaskRows(SqlSession session, SealedColumns sealed) {
+        this.session = session;
+        this.sealed = sealed;
+    }
+
+    /** Adds the rows of a statement that returns {@code {columns}, worker, node_id}. */
+    TaskRows select(String sql, Map<String, ?> parameters) throws SQLException {
+        session.query(sql, parameters, row -> add(row, true));
+        return this;
+    }
+
+    /** Adds the rows of a query that selects {@code {summaryColumns}, worker, node_id}. */
+    TaskRows selectSummaries(String sql, Map<String, ?> parameters) throws SQLException {
+        int known = corrupt.size();
+        session.query(sql, parameters, row -> add(row, false));
+        // The prefix of a column may have been too short. Only the whole row shows that it is corrupt.
+        List<CorruptRow> doubtful = corrupt.subList(known, corrupt.size());
+        List<String> ids = doubtful.stream().map(CorruptRow::id).toList();
+        doubtful.clear();
+        for (String id : ids) {
+            find(List.of(id), true);
+        }
+        return map(TaskRecord::summary);
+    }
+
+    /** Adds the tasks with these ids, from either table. */
+    TaskRows find(Collection<String> ids, boolean payloads) throws SQLException {
+        for (List<String> some : SqlSession.partition(ids.stream().distinct().toList())) {
+            if (payloads) {
+                select(FIND, Map.of("ids", some));
+            } else {
+                selectSummaries(FIND_SUMMARIES, Map.of("ids", some));
+            }
         }
         // A restored or planted row may have the id of a row in the other table.
         Set<String> seen = new HashSet<>();
-        rows.tasks.removeIf(task -> !seen.add(task.id()));
-        return rows;
+        tasks.removeIf(task -> !seen.add(task.id()));
+        return this;
     }
 
-    /** Empty when the name is that of no state. */
+    /** Returns the state with this name; empty if there is none. */
     static Optional<TaskState> state(String name) {
         return Stream.of(TaskState.values())
                 .filter(state -> state.name().equals(name))
                 .findFirst();
     }
 
+    /** Replaces each collected task. */
     TaskRows map(UnaryOperator<TaskRecord> change) {
-        TaskRows changed = new TaskRows();
-        tasks.stream().map(change).forEach(changed.tasks::add);
-        changed.unreadable.addAll(unreadable);
-        return changed;
+        tasks.replaceAll(change);
+        return this;
     }
 
     List<TaskRecord> tasks() {
         return tasks;
     }
 
-    List<Unreadable> unreadable() {
-        return unreadable;
+    List<CorruptRow> corrupt() {
+        return corrupt;
     }
 
-    void addAll(TaskRows others) {
-        tasks.addAll(others.tasks);
-        unreadable.addAll(others.unreadable);
-    }
-
-    private boolean add(ResultSet row, boolean payloads, SealedColumns sealed) throws SQLException {
-        String state = row.getString("state");
+    private boolean add(ResultSet row, boolean payloads) throws SQLException {
         // A row without an accepted key is not corrupt, so it is not quarantined. KeyScan reports it.
-        if (state.startsWith(SET_ASIDE) || !sealed.accepts(row)) {
+        if (row.getString("state").startsWith(QUARANTINED) || !sealed.accepts(row)) {
             return false;
         }
         try {
-            return tasks.add(read(row, payloads, sealed));
+            return tasks.add(read(row, payloads));
         } catch (IllegalArgumentException e) {
-            return unreadable.add(new Unreadable(
-                    row.getString("id"),
-                    row.getLong("version"),
-                    row.getString("task"),
-                    state,
-                    String.valueOf(e.getMessage())));
+            return corrupt.add(CorruptRow.of(row, String.valueOf(e.getMessage())));
         }
     }
 
-    private static TaskRecord read(ResultSet row, boolean payloads, SealedColumns sealed) throws SQLException {
+    private TaskRecord read(ResultSet row, boolean payloads) throws SQLException {
         long version = row.getLong("version");
         if (version < 0 || version > MAX_VERSION) {
             throw new IllegalArgumentException("its version is out of range");
@@ -184,45 +187,5 @@ final class TaskRows {
     private static @Nullable Instant time(ResultSet row, String column) throws SQLException {
         long millis = row.getLong(column);
         return row.wasNull() ? null : Instant.ofEpochMilli(millis);
-    }
-
-    /** Sets the parameters of {@link TaskTables#insert}. */
-    static void bindInsert(Parameters parameters, TaskRecord task) throws SQLException {
-        for (Column column : Column.ALL) {
-            column.bind(parameters, task);
-        }
-    }
-
-    /** Sets the parameters of {@link TaskTables#insertAll}. */
-    static void bindInserts(Parameters parameters, List<TaskRecord> tasks, Set<String> varying) throws SQLException {
-        for (Column column : Column.ALL) {
-            if (varying.contains(column.name())) {
-                parameters.array(column.kind(), tasks.stream().map(task -> parameters.stored(column, task)));
-            } else {
-                column.bind(parameters, tasks.get(0));
-            }
-        }
-    }
-
-    /** Sets the parameters of {@link TaskTables#update}. */
-    static void bindUpdate(Parameters parameters, TaskRecord task) throws SQLException {
-        for (Column column : Column.CHANGING) {
-            column.bind(parameters, task);
-        }
-        parameters.text(task.id()).number(task.version());
-    }
-
-    /** Sets the parameters of {@link TaskTables#updateAll}. */
-    static void bindUpdates(Parameters parameters, List<TaskRecord> tasks) throws SQLException {
-        parameters
-                .array(Column.Kind.TEXT, tasks.stream().map(TaskRecord::id))
-                .array(Column.Kind.NUMBER, tasks.stream().map(TaskRecord::version));
-        for (Column column : Column.CHANGING) {
-            // Half of the columns are empty, and unnest fills short arrays up with nulls.
-            List<@Nullable Object> values = new ArrayList<>();
-            tasks.forEach(task -> values.add(parameters.stored(column, task)));
-            parameters.array(
-                    column.kind(), values.stream().allMatch(Objects::isNull) ? Stream.empty() : values.stream());
-        }
     }
 }

@@ -2,8 +2,6 @@ package org.hatask.internal.jdbc.tasks;
 
 import java.sql.SQLException;
 import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -12,151 +10,169 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.IntStream;
 import org.hatask.TaskStoreException;
+import org.hatask.internal.jdbc.Database;
+import org.hatask.internal.jdbc.SqlCallback;
+import org.hatask.internal.jdbc.SqlSession;
 import org.hatask.spi.TaskRecord;
 
-/** Puts records in the place of those that they were made from, many in one batch. */
+/** Writes changed tasks in batches. A task is written only if its row still has the version from which it was made. Thread-safe. */
 final class TaskUpdates {
+
+    /** Takes {@link Column#values}. */
+    static final String UPDATE = "UPDATE {tasks} SET "
+            + Column.join(Column.CHANGING, column -> column.name() + " = :" + column.name())
+            + " WHERE id = :id AND version = :oldVersion";
+
+    private static final String LOCK_VERSIONS =
+            "SELECT id, version FROM {tasks} {primaryKey} WHERE id IN (:ids) ORDER BY id FOR UPDATE";
+
+    /** The table {@code c} of changes, made from {@link Column#arrays}. */
+    private static final String CHANGES = "unnest(CAST(:id AS text[]), CAST(:oldVersion AS int8[]), "
+            + Column.join(Column.CHANGING, Column::arrayParameter) + ") AS c (task_id, old_version, "
+            + Column.join(Column.CHANGING, Column::name) + ")";
+
+    /** Joins each change {@code c} with its row {@code t}. */
+    private static final String UNCHANGED_ROW = """
+            -- Finds the rows one by one through the primary key, in the order of the changes, which prevents deadlocks.
+            LATERAL (SELECT ctid FROM {tasks} WHERE id = c.task_id AND version = c.old_version OFFSET 0) k
+            -- Releases before November 2025 ("Add missing EPQ recheck for TID Scan") need the second version check.
+            WHERE t.ctid = k.ctid AND t.version = c.old_version
+            """;
+
+    private static final String UPDATE_ALL_IN_POSTGRESQL = "UPDATE {tasks} t SET %s FROM %s, %s RETURNING t.id"
+            .formatted(
+                    Column.join(Column.CHANGING, column -> column.name() + " = c." + column.name()),
+                    CHANGES,
+                    UNCHANGED_ROW);
+
+    private static final String END_ALL_IN_POSTGRESQL =
+            """
+            WITH c AS (SELECT * FROM %s),
+                 ended AS (DELETE FROM {tasks} t USING c, %s RETURNING t.*)
+            INSERT INTO {history} ({columns})
+            SELECT ended.cluster, %s FROM ended JOIN c ON c.task_id = ended.id
+            RETURNING id
+            """.formatted(CHANGES, UNCHANGED_ROW, Column.join(Column.IN_HISTORY, TaskUpdates::newestValue));
 
     private final Connections connections;
     private final TaskHistory history;
-    private final CorruptRowQuarantine setAside;
+    private final CorruptRowQuarantine quarantine;
 
-    TaskUpdates(Connections connections, TaskHistory history, CorruptRowQuarantine setAside) {
+    TaskUpdates(Connections connections, TaskHistory history, CorruptRowQuarantine quarantine) {
         this.connections = connections;
         this.history = history;
-        this.setAside = setAside;
+        this.quarantine = quarantine;
     }
 
-    /** @return for each whether it was changed */
+    private static String newestValue(Column column) {
+        return (Column.CHANGING.contains(column) ? "c." : "ended.") + column.name();
+    }
+
+    /** Returns for each task whether it was written. */
     List<Boolean> replace(List<TaskRecord> changed) {
         if (changed.isEmpty()) {
             return List.of();
         }
-        // Two nodes lock the rows that both change in one order; several changes of one task stay in theirs.
+        // All nodes lock rows in the order of their ids. Several changes of one task keep their order.
         List<Integer> order = IntStream.range(0, changed.size())
                 .boxed()
                 .sorted(Comparator.comparing(i -> changed.get(i).id()))
                 .toList();
         List<TaskRecord> sorted = order.stream().map(changed::get).toList();
-        boolean[] done = connections.database().returnsWhatItChanged() && areOfDifferentTasks(sorted)
-                ? replaceTogether(sorted)
-                : sorted.size() == 1
-                        ? connections.statement(statements -> replaceOpen(statements, sorted))
-                        : connections.transaction(statements -> replaceOpen(statements, sorted));
-        Boolean[] all = new Boolean[done.length];
-        for (int i = 0; i < done.length; i++) {
-            // Seldom: somebody else was faster, or it had ended and is retried.
-            all[order.get(i)] = done[i] || history.moveBack(sorted.get(i));
+        List<Boolean> written = update(sorted);
+        Boolean[] all = new Boolean[sorted.size()];
+        for (int i = 0; i < all.length; i++) {
+            // A task that was not written was changed by another node, or is in the history and is now retried.
+            all[order.get(i)] = written.get(i) || history.moveBack(sorted.get(i));
         }
-        return List.copyOf(Arrays.asList(all));
+        return List.of(all);
     }
 
-    private static boolean[] replaceOpen(Statements statements, List<TaskRecord> sorted) throws SQLException {
-        if (statements.sql().database.countsAreUncertain() && sorted.size() > 1) {
-            return replaceLocked(statements, sorted);
+    private List<Boolean> update(List<TaskRecord> sorted) {
+        if (connections.database() == Database.POSTGRESQL && ids(sorted).size() == sorted.size()) {
+            Set<String> written = updateInPostgreSql(sorted);
+            return sorted.stream().map(task -> written.contains(task.id())).toList();
+        } else if (sorted.size() == 1) {
+            return connections.statement(session -> List.of(session.update(UPDATE, values(sorted.get(0))) > 0));
         }
-        boolean[] done = new boolean[sorted.size()];
-        if (sorted.size() == 1) {
-            TaskRecord only = sorted.get(0);
-            done[0] =
-                    statements.update(statements.sql().update, parameters -> TaskRows.bindUpdate(parameters, only)) > 0;
-            return done;
+        return connections.transaction(session ->
+                session.database() == Database.MYSQL ? lockAndUpdate(session, sorted) : updateBatch(session, sorted));
+    }
+
+    private List<Boolean> updateBatch(SqlSession session, List<TaskRecord> sorted) throws SQLException {
+        int[] counts = session.batch(UPDATE, sorted, this::values);
+        if (IntStream.of(counts).anyMatch(count -> count < 0)) {
+            throw new IllegalStateException(
+                    "The JDBC driver does not report which statements of a batch changed a row");
         }
-        int[] counts = statements.batch(statements.sql().update, sorted, TaskRows::bindUpdate);
-        for (int i = 0; i < counts.length; i++) {
-            if (counts[i] < 0) {
-                throw new IllegalStateException(
-                        "The driver of the database does not tell which of the statements of a batch hit a row");
+        return IntStream.of(counts).mapToObj(count -> count > 0).toList();
+    }
+
+    /** Compares the versions under a lock, because the drivers of MySQL and MariaDB may not report the counts of a batch. */
+    private List<Boolean> lockAndUpdate(SqlSession session, List<TaskRecord> sorted) throws SQLException {
+        Map<String, Long> versions = new HashMap<>();
+        for (List<String> some : SqlSession.partition(ids(sorted))) {
+            session.query(
+                            LOCK_VERSIONS,
+                            Map.of("ids", some),
+                            row -> Map.entry(row.getString("id"), row.getLong("version")))
+                    .forEach(row -> versions.put(row.getKey(), row.getValue()));
+        }
+        List<Boolean> written = new ArrayList<>();
+        List<TaskRecord> matching = new ArrayList<>();
+        for (TaskRecord task : sorted) {
+            boolean matches = versions.replace(task.id(), task.version(), task.version() + 1);
+            written.add(matches);
+            if (matches) {
+                matching.add(task);
             }
-            done[i] = counts[i] > 0;
         }
-        return done;
-    }
-
-    private static boolean areOfDifferentTasks(List<TaskRecord> sorted) {
-        return IntStream.range(1, sorted.size())
-                .noneMatch(i -> sorted.get(i).id().equals(sorted.get(i - 1).id()));
+        session.batch(UPDATE, matching, this::values);
+        return written;
     }
 
     /**
-     * All that go on in one statement, and all that end in another, which moves them to the history at once: that costs the
-     * database a good deal less than a statement for each.
+     * Updates all open tasks in one statement, and moves all finished tasks to the history in another. That is much cheaper than one
+     * statement per task. Returns the ids of the written tasks.
      */
-    private boolean[] replaceTogether(List<TaskRecord> sorted) {
+    private Set<String> updateInPostgreSql(List<TaskRecord> sorted) {
         List<TaskRecord> ended =
                 sorted.stream().filter(task -> task.state().isFinal()).toList();
         List<TaskRecord> open =
                 sorted.stream().filter(task -> !task.state().isFinal()).toList();
-        Set<String> replaced;
         try {
-            replaced = changeAll(open, ended);
+            return updateAndEnd(open, ended);
         } catch (TaskStoreException e) {
-            Set<String> duplicates = setAside.markDuplicates(
-                    () -> ended.stream().map(TaskRecord::id).toList(), e);
-            List<TaskRecord> others = new ArrayList<>(ended);
-            others.removeIf(task -> duplicates.contains(task.id()));
-            replaced = changeAll(open, others);
+            Set<String> duplicates = quarantine.quarantineDuplicates(() -> ids(ended), e);
+            return updateAndEnd(
+                    open,
+                    ended.stream()
+                            .filter(task -> !duplicates.contains(task.id()))
+                            .toList());
         }
-        boolean[] done = new boolean[sorted.size()];
-        for (int i = 0; i < done.length; i++) {
-            done[i] = replaced.contains(sorted.get(i).id());
-        }
-        return done;
     }
 
-    private Set<String> changeAll(List<TaskRecord> open, List<TaskRecord> ended) {
-        return ended.isEmpty() || open.isEmpty()
-                ? connections.statement(statements -> changeAll(statements, open, ended))
-                : connections.transaction(statements -> changeAll(statements, open, ended));
+    private Set<String> updateAndEnd(List<TaskRecord> open, List<TaskRecord> ended) {
+        SqlCallback<SqlSession, Set<String>> both = session -> {
+            Set<String> written = new HashSet<>(writeAll(session, UPDATE_ALL_IN_POSTGRESQL, open));
+            written.addAll(writeAll(session, END_ALL_IN_POSTGRESQL, ended));
+            return written;
+        };
+        return ended.isEmpty() || open.isEmpty() ? connections.statement(both) : connections.transaction(both);
     }
 
-    /** @return ids of those that were changed */
-    private static Set<String> changeAll(Statements statements, List<TaskRecord> open, List<TaskRecord> ended)
-            throws SQLException {
-        Set<String> changed = new HashSet<>();
-        if (!open.isEmpty()) {
-            changed.addAll(changeAll(statements, statements.sql().updateAll, open));
-        }
-        if (!ended.isEmpty()) {
-            changed.addAll(changeAll(statements, statements.sql().endAll, ended));
-        }
-        return changed;
+    private List<String> writeAll(SqlSession session, String sql, List<TaskRecord> tasks) throws SQLException {
+        return tasks.isEmpty()
+                ? List.of()
+                : session.query(
+                        sql, Column.arrays(Column.CHANGING, tasks, connections.sealed()), row -> row.getString("id"));
     }
 
-    private static List<String> changeAll(Statements statements, String statement, List<TaskRecord> tasks)
-            throws SQLException {
-        return statements.query(
-                statement, parameters -> TaskRows.bindUpdates(parameters, tasks), row -> row.getString(1));
+    private Map<String, ?> values(TaskRecord task) {
+        return Column.values(Column.CHANGING, task, connections.sealed());
     }
 
-    /** First locks them, to know their versions for certain whatever the driver tells of the batch. */
-    private static boolean[] replaceLocked(Statements statements, List<TaskRecord> sorted) throws SQLException {
-        Map<String, Long> versions =
-                lock(statements, sorted.stream().map(TaskRecord::id).distinct().toList());
-        boolean[] done = new boolean[sorted.size()];
-        Collection<TaskRecord> matching = new ArrayList<>();
-        for (int i = 0; i < done.length; i++) {
-            TaskRecord task = sorted.get(i);
-            done[i] = versions.replace(task.id(), task.version(), task.version() + 1);
-            if (done[i]) {
-                matching.add(task);
-            }
-        }
-        if (!matching.isEmpty()) {
-            statements.batch(statements.sql().update, matching, TaskRows::bindUpdate);
-        }
-        return done;
-    }
-
-    private static Map<String, Long> lock(Statements statements, List<String> ids) throws SQLException {
-        Map<String, Long> versions = new HashMap<>();
-        for (List<String> some : Lists.parts(ids, TaskTables.MAX_LIST)) {
-            List<String> padded = Lists.padded(some);
-            statements.query(
-                    statements.sql().lockVersions(padded.size()),
-                    parameters -> parameters.texts(padded),
-                    row -> versions.put(row.getString(1), row.getLong(2)));
-        }
-        return versions;
+    private static List<String> ids(List<TaskRecord> tasks) {
+        return tasks.stream().map(TaskRecord::id).distinct().toList();
     }
 }

@@ -56,6 +56,7 @@ import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
 import org.springframework.jdbc.datasource.init.ResourceDatabasePopulator;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
 
 /** What a store in a database promises beyond what every store does. */
@@ -139,6 +140,55 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
     void closePool() {
         opened.forEach(JdbcTaskStore::close);
         pool.close();
+    }
+
+    @Test
+    void statementTextsAreFewAndChangeNeitherOverTimeNorWithBatchSizes() {
+        RecordingDataSource recording = new RecordingDataSource(dataSource());
+        try (HikariDataSource recorded = newPool(recording)) {
+            JdbcTaskStore store = open(recorded, settings());
+            store.register("w.1", Duration.ofHours(1));
+            IntStream.of(1, 8, 32).forEach(size -> processBatch(store, size));
+            Set<String> first = Set.copyOf(recording.statements);
+            assertThat(first).hasSizeBetween(15, 50);
+
+            // Longer than the two seconds for which PostgreSQL's plans are kept.
+            long end = System.nanoTime() + Duration.ofMillis(2500).toNanos();
+            for (int round = 0; round < 8 || System.nanoTime() - end < 0; round++) {
+                processBatch(store, 2 + round * 7 % 30);
+            }
+
+            assertThat(recording.statements).isSubsetOf(first);
+        }
+    }
+
+    private void processBatch(JdbcTaskStore store, int size) {
+        List<TaskRecord> tasks = IntStream.range(0, size)
+                .mapToObj(i -> task("mail").key("k" + i).maxAttempts(1 + i / 20).build(store))
+                .toList();
+        store.submit(tasks);
+        assertThat(store.list(new TaskQuery(null, Set.of(), null, size))).hasSize(size);
+        List<TaskRecord> claimed = store.claim(request("w.1", ALL, size));
+        assertThat(store.find(claimed.stream().map(TaskRecord::id).toList())).hasSize(size);
+        store.abandoned(size);
+        store.outdated(size);
+        store.failedRuns(size);
+        store.replace(claimed.stream()
+                .map(task -> Transitions.succeeded(task, store.now(), "1"))
+                .toList());
+        store.tidy();
+        assertThat(store.prune(store.now().plusSeconds(60), size)).isEqualTo(size);
+    }
+
+    @Test
+    void aQueryDoesNotEnlistItsConnectionInTheTransactionOfTheThread() {
+        transaction.executeWithoutResult(status -> {
+            Set<Object> before = Set.copyOf(
+                    TransactionSynchronizationManager.getResourceMap().keySet());
+            newest.paused();
+            assertThat(TransactionSynchronizationManager.getSynchronizations()).isEmpty();
+            assertThat(TransactionSynchronizationManager.getResourceMap()).containsOnlyKeys(before);
+        });
     }
 
     @Test

@@ -30,6 +30,8 @@ import org.hatask.support.jdbc.NeedsDatabase;
 import org.hatask.support.jdbc.ReadOnlySessions;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 
 @NeedsDatabase(DatabaseKind.POSTGRESQL)
 class PostgreSqlTaskStoreTest extends DatabaseServerTaskStoreTest {
@@ -270,6 +272,45 @@ class PostgreSqlTaskStoreTest extends DatabaseServerTaskStoreTest {
         Thread thread = new Thread(answer);
         thread.start();
         return thread;
+    }
+
+    @Test
+    void aPlanForAnAlmostEmptyTableIsDroppedSoonAfterTheTableHasGrown() {
+        jdbc.execute("ALTER TABLE ha_task SET (autovacuum_enabled = false)");
+        List<String> ids = List.of(submit(task("mail").build(newest)).id());
+        jdbc.execute("ANALYZE ha_task");
+        RecordingDataSource recording = new RecordingDataSource(dataSource());
+        try (HikariDataSource recorded = newPool(recording)) {
+            JdbcTaskStore store = open(recorded, settings());
+            IntStream.range(0, 20).forEach(i -> store.find(ids));
+            JdbcTemplate own = new JdbcTemplate(new SingleConnectionDataSource(recording.connections.get(0), true));
+            String name = own.queryForObject(
+                    "SELECT name FROM pg_prepared_statements WHERE statement LIKE '%UNION ALL%'", String.class);
+            String explain = "EXPLAIN EXECUTE \"" + name + "\" ('x', 'x')";
+            assertThat(own.queryForList(explain).toString()).contains("Seq Scan on ha_task ");
+
+            newest.submit(IntStream.range(0, 3000)
+                    .mapToObj(i -> task("mail").build(newest))
+                    .toList());
+
+            eventually(() -> {
+                store.find(ids);
+                assertThat(own.queryForList(explain).toString()).doesNotContain("Seq Scan on ha_task ");
+            });
+        }
+    }
+
+    @Test
+    void aConnectionOfTheApplicationKeepsNoPlanOfAQuery() {
+        transaction.executeWithoutResult(status -> {
+            IntStream.range(0, 20)
+                    .forEach(i -> submit(task("mail").key("k" + i / 2).build(newest)));
+
+            assertThat(jdbc.queryForList("SELECT statement FROM pg_prepared_statements", String.class))
+                    .filteredOn(statement -> statement.contains("ha_task"))
+                    .isNotEmpty()
+                    .allMatch(statement -> statement.startsWith("INSERT"));
+        });
     }
 
     /** Also in a table of which the database knows nothing, or nothing that is still true. */

@@ -29,7 +29,8 @@ class SqlTest {
     })
     void databasesThatCanDoIt(String product, String version, int major, int minor, Database database)
             throws Exception {
-        assertThat(TaskTables.of(connection(product, version, major, minor), SETTINGS, Duration.ZERO).database)
+        assertThat(TaskTables.dialect(connection(product, version, major, minor), SETTINGS, Duration.ZERO)
+                        .database())
                 .isEqualTo(database);
     }
 
@@ -45,7 +46,8 @@ class SqlTest {
     })
     void databasesThatCannotAreNamed(String product, String version, int major, int minor) {
         assertThatExceptionOfType(TaskTablesException.class)
-                .isThrownBy(() -> TaskTables.of(connection(product, version, major, minor), SETTINGS, Duration.ZERO))
+                .isThrownBy(
+                        () -> TaskTables.dialect(connection(product, version, major, minor), SETTINGS, Duration.ZERO))
                 .withMessageContaining("ledger")
                 .withMessageContaining(product + " " + version)
                 .withMessageContaining("PostgreSQL from 12");

@@ -21,6 +21,7 @@ import org.hatask.internal.coordination.SimulatedWay;
 import org.hatask.internal.coordination.Simulation;
 import org.hatask.internal.coordination.Store;
 import org.hatask.internal.coordination.Write;
+import org.hatask.internal.jdbc.SqlCallback;
 import org.jspecify.annotations.Nullable;
 
 /** The tables in memory, and for each process a pool through which it reaches them late, or never. */
@@ -223,9 +224,9 @@ public final class SimulatedDatabase implements SimulatedStore, Tables {
         }
 
         @Override
-        public <T> CompletableFuture<T> execute(Question<T> question) {
+        public <T> CompletableFuture<T> execute(SqlCallback<Tables, T> callback) {
             CompletableFuture<T> answer = new CompletableFuture<>();
-            waiting.add(() -> carryOut(question, answer));
+            waiting.add(() -> carryOut(callback, answer));
             next();
             return answer;
         }
@@ -236,7 +237,7 @@ public final class SimulatedDatabase implements SimulatedStore, Tables {
             }
         }
 
-        private <T> void carryOut(Question<T> question, CompletableFuture<T> answer) {
+        private <T> void carryOut(SqlCallback<Tables, T> callback, CompletableFuture<T> answer) {
             current = answer;
             if (unreachable || !up) {
                 simulation.after(NEAR, () -> process.reach(() -> fail(answer)));
@@ -250,7 +251,7 @@ public final class SimulatedDatabase implements SimulatedStore, Tables {
                 }
                 T value;
                 try {
-                    value = question.to(SimulatedDatabase.this);
+                    value = callback.run(SimulatedDatabase.this);
                 } catch (SQLException e) {
                     throw new AssertionError(e);
                 }

@@ -1,0 +1,204 @@
+package org.hatask.internal.jdbc;
+
+import java.lang.reflect.Method;
+import java.sql.BatchUpdateException;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+import org.springframework.dao.DataAccessException;
+import org.springframework.jdbc.UncategorizedSQLException;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.core.SqlParameterValue;
+import org.springframework.jdbc.core.namedparam.MapSqlParameterSource;
+import org.springframework.jdbc.core.namedparam.NamedParameterJdbcTemplate;
+import org.springframework.jdbc.core.namedparam.SqlParameterSource;
+import org.springframework.jdbc.datasource.ConnectionHolder;
+import org.springframework.jdbc.datasource.SingleConnectionDataSource;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils;
+
+/**
+ * Runs {@linkplain SqlDialect statement templates} on one given connection, through Spring's {@link NamedParameterJdbcTemplate}.
+ * Does not commit, configure or close the connection, and throws the driver's exceptions untranslated. For one thread.
+ *
+ * <p>A parameter is a single value, a non-empty list for {@code IN (:list)}, or an array for PostgreSQL. Use {@link #nullable} for a
+ * value that may be null.
+ *
+ * @param timeoutSeconds limits each statement; 0 leaves the timeout as the connection sets it
+ * @param cachePlans false to make PostgreSQL plan every execution, where {@link OwnConnection#discardOldPlans} is not allowed
+ */
+public record SqlSession(Connection connection, SqlDialect dialect, int timeoutSeconds, boolean cachePlans) {
+
+    /** The largest size of a list parameter. */
+    public static final int MAX_LIST = 512;
+
+    /** The key under which a statement's connection is bound to the thread. Never asked for a connection. */
+    private static final DataSource BOUND = new SingleConnectionDataSource();
+
+    private static final NamedParameterJdbcTemplate JDBC = new NamedParameterJdbcTemplate(new BoundTemplate());
+
+    /** Null if the application does not have PostgreSQL's driver. */
+    private static final @Nullable Method SET_PREPARE_THRESHOLD = ClassUtils.isPresent(
+                    "org.postgresql.PGStatement", SqlSession.class.getClassLoader())
+            ? ClassUtils.getMethod(
+                    ClassUtils.resolveClassName("org.postgresql.PGStatement", SqlSession.class.getClassLoader()),
+                    "setPrepareThreshold",
+                    int.class)
+            : null;
+
+    public Database database() {
+        return dialect.database();
+    }
+
+    /** Runs a query and maps each row. */
+    public <T> List<T> query(String template, Map<String, ?> parameters, SqlCallback<ResultSet, T> mapper)
+            throws SQLException {
+        return execute(template, false, sql -> JDBC.query(sql, source(parameters), (row, number) -> mapper.run(row)));
+    }
+
+    /** Runs a statement and returns the number of changed rows. */
+    public int update(String template, Map<String, ?> parameters) throws SQLException {
+        return execute(template, false, sql -> JDBC.update(sql, source(parameters)));
+    }
+
+    /** Runs a statement for each item, in one batch. Returns the numbers of changed rows, which are negative if unknown. */
+    public <T> int[] batch(String template, Collection<T> items, Function<T, Map<String, ?>> parameters)
+            throws SQLException {
+        SqlParameterSource[] sources =
+                items.stream().map(parameters).map(SqlSession::source).toArray(SqlParameterSource[]::new);
+        return execute(template, true, sql -> JDBC.batchUpdate(sql, sources));
+    }
+
+    /** Prepares a statement and lets the callback execute it. */
+    public <T> T withStatement(String template, Map<String, ?> parameters, SqlCallback<PreparedStatement, T> callback)
+            throws SQLException {
+        return execute(
+                template, false, sql -> Objects.requireNonNull(JDBC.execute(sql, source(parameters), callback::run)));
+    }
+
+    /** Gives a null its {@linkplain java.sql.Types type}, for which Spring would otherwise ask the database. */
+    public static Object nullable(@Nullable Object value, int sqlType) {
+        return value == null ? new SqlParameterValue(sqlType, null) : value;
+    }
+
+    /** Splits values into lists of at most {@link #MAX_LIST}. */
+    public static <T> List<List<T>> partition(List<T> values) {
+        List<List<T>> parts = new ArrayList<>();
+        for (int from = 0; from < values.size(); from += MAX_LIST) {
+            parts.add(values.subList(from, Math.min(values.size(), from + MAX_LIST)));
+        }
+        return parts;
+    }
+
+    /** Repeats the last value until there are 1, 8, 32, 128 or 512 values, so that a statement with a list has five texts. */
+    public static <T> List<T> pad(List<T> values) {
+        int size = 1;
+        while (size < values.size()) {
+            size = Math.max(8, size * 4);
+        }
+        List<T> padded = new ArrayList<>(values);
+        padded.addAll(Collections.nCopies(size - values.size(), values.get(values.size() - 1)));
+        return padded;
+    }
+
+    /** Joins copies of a template, with each {@code #} replaced by the number of the copy, from 0. */
+    public static String repeat(String template, String separator, int copies) {
+        return IntStream.range(0, copies)
+                .mapToObj(i -> template.replace("#", Integer.toString(i)))
+                .collect(Collectors.joining(separator));
+    }
+
+    private static SqlParameterSource source(Map<String, ?> parameters) {
+        MapSqlParameterSource source = new MapSqlParameterSource();
+        parameters.forEach((name, value) -> source.addValue(name, storable(value)));
+        return source;
+    }
+
+    /** Pads lists, and replaces the character NUL, which PostgreSQL rejects. A progress text must not keep a task from finishing. */
+    private static @Nullable Object storable(@Nullable Object value) {
+        if (value instanceof List<?> list) {
+            return pad(list.stream().map(SqlSession::storable).toList());
+        } else if (value instanceof String[] texts) {
+            return Stream.of(texts).map(SqlSession::storable).toArray(String[]::new);
+        }
+        return value instanceof String text ? text.replace('\0', '\uFFFD') : value;
+    }
+
+    /** Binds the connection as a transaction manager does. Otherwise Spring would enlist it in the thread's current transaction. */
+    private <T> T execute(String template, boolean batch, Function<String, T> call) throws SQLException {
+        String sql = dialect.sql(template);
+        TransactionSynchronizationManager.bindResource(BOUND, new Binding(this, sql, batch));
+        try {
+            return call.apply(sql);
+        } catch (UncategorizedSQLException e) {
+            SQLException cause = Objects.requireNonNull(e.getSQLException());
+            // The exception of a batch only says that the batch failed. The next exception says why.
+            throw cause instanceof BatchUpdateException && cause.getNextException() != null
+                    ? cause.getNextException()
+                    : cause;
+        } finally {
+            TransactionSynchronizationManager.unbindResource(BOUND);
+        }
+    }
+
+    /** The connection and the settings of the statement that the thread is running. */
+    private static final class Binding extends ConnectionHolder {
+
+        private final SqlSession session;
+        private final boolean timed;
+        private final boolean replanned;
+
+        Binding(SqlSession session, String sql, boolean batch) {
+            super(session.connection());
+            this.session = session;
+            // MariaDB's driver sends a timeout as a prefix of the statement, which its bulk protocol rejects.
+            timed = session.timeoutSeconds() > 0 && !(batch && session.database() == Database.MYSQL);
+            // An insert has only one possible plan.
+            replanned = session.database() == Database.POSTGRESQL && !session.cachePlans() && !sql.startsWith("INSERT");
+        }
+
+        void configure(Statement statement) throws SQLException {
+            if (timed) {
+                session.database().setTimeout(statement, session.timeoutSeconds());
+            }
+            Method method = SET_PREPARE_THRESHOLD;
+            if (replanned && method != null && statement.isWrapperFor(method.getDeclaringClass())) {
+                // Affects only this statement object, and leaves nothing in the session.
+                ReflectionUtils.invokeMethod(method, statement.unwrap(method.getDeclaringClass()), 0);
+            }
+        }
+    }
+
+    private static final class BoundTemplate extends JdbcTemplate {
+
+        BoundTemplate() {
+            super(BOUND);
+        }
+
+        @Override
+        protected void applyStatementSettings(Statement statement) throws SQLException {
+            ((Binding) Objects.requireNonNull(TransactionSynchronizationManager.getResource(BOUND)))
+                    .configure(statement);
+        }
+
+        @Override
+        protected DataAccessException translateException(String task, @Nullable String sql, SQLException e) {
+            return new UncategorizedSQLException(task, sql, e);
+        }
+    }
+}
