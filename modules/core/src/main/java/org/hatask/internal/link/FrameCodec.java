@@ -156,8 +156,7 @@ final class FrameCodec {
     private static byte[] name(String value, int max, String field) {
         byte[] bytes = value.getBytes(StandardCharsets.UTF_8);
         if (bytes.length > max) {
-            throw new IllegalArgumentException(
-                    "The " + field + " has " + bytes.length + " bytes; " + max + " can travel");
+            throw new IllegalArgumentException("The " + field + " has " + bytes.length + " bytes; the limit is " + max);
         }
         return bytes;
     }
