@@ -15,12 +15,12 @@ import org.hatask.internal.actuator.HaReport.Level;
 import org.hatask.internal.actuator.HaReport.Severity;
 import org.hatask.internal.actuator.HaReport.Work;
 import org.hatask.internal.cluster.Coordination;
-import org.hatask.internal.cluster.OneLine;
 import org.hatask.internal.durable.DurableOutlook;
 import org.hatask.internal.durable.StoreSilence;
 import org.hatask.internal.durable.TaskFailures;
 import org.hatask.internal.standby.StandbyStatus;
 import org.hatask.internal.supervision.Supervisor;
+import org.hatask.internal.text.OneLine;
 import org.hatask.spi.TaskCounts;
 import org.jspecify.annotations.Nullable;
 

@@ -1,6 +1,7 @@
 package org.hatask.internal.cluster;
 
 import java.util.concurrent.CompletableFuture;
+import org.hatask.internal.text.OneLine;
 import org.jspecify.annotations.Nullable;
 
 /** Carries out what operators order, from any node. Thread-safe. */

@@ -6,7 +6,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
-import org.hatask.internal.cluster.OneLine;
+import org.hatask.internal.text.OneLine;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

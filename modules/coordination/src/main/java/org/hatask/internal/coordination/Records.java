@@ -26,8 +26,8 @@ import org.hatask.internal.cluster.Master;
 import org.hatask.internal.cluster.MasterChange;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeTasks;
-import org.hatask.internal.cluster.OneLine;
 import org.hatask.internal.cluster.Orders;
+import org.hatask.internal.text.OneLine;
 import org.jspecify.annotations.Nullable;
 
 /**

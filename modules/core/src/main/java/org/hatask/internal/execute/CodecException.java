@@ -1,7 +1,7 @@
 package org.hatask.internal.execute;
 
 import org.hatask.HaException;
-import org.hatask.internal.cluster.OneLine;
+import org.hatask.internal.text.OneLine;
 import org.jspecify.annotations.Nullable;
 
 /** What was read is not what was expected; or a checkpoint cannot be written. */

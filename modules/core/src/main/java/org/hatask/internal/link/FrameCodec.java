@@ -7,11 +7,11 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import org.hatask.internal.cluster.OneLine;
 import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.Refusal;
 import org.hatask.internal.failure.Overdue;
+import org.hatask.internal.text.OneLine;
 
 /**
  * Encodes and decodes frames: {@code int length | byte type | fields}, big-endian. Decoding checks every length against the remaining

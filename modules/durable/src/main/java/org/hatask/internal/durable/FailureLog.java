@@ -1,7 +1,7 @@
 package org.hatask.internal.durable;
 
 import org.hatask.TaskState;
-import org.hatask.internal.cluster.OneLine;
+import org.hatask.internal.text.OneLine;
 import org.hatask.spi.TaskFailure;
 import org.hatask.spi.TaskRecord;
 import org.jspecify.annotations.Nullable;

@@ -1,7 +1,7 @@
 package org.hatask.internal.durable;
 
 import java.time.Instant;
-import org.hatask.internal.cluster.OneLine;
+import org.hatask.internal.text.OneLine;
 
 /**
  * The unresolved failures of one task name.

@@ -20,7 +20,7 @@ import org.hatask.internal.cluster.ClusterListener;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeState;
-import org.hatask.internal.cluster.OneLine;
+import org.hatask.internal.text.OneLine;
 import org.hatask.spi.TaskRecord;
 import org.hatask.spi.TaskStore;
 import org.jspecify.annotations.Nullable;

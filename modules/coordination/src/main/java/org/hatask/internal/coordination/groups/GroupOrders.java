@@ -13,13 +13,13 @@ import org.hatask.internal.cluster.Assignment;
 import org.hatask.internal.cluster.Assignment.State;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.GroupOperations;
-import org.hatask.internal.cluster.OneLine;
 import org.hatask.internal.cluster.Operations.Command;
 import org.hatask.internal.cluster.OperatorAction;
 import org.hatask.internal.cluster.OperatorAction.Kind;
 import org.hatask.internal.cluster.OperatorAction.Result;
 import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.coordination.Loop;
+import org.hatask.internal.text.OneLine;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

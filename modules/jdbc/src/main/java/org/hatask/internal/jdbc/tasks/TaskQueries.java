@@ -12,7 +12,7 @@ import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.hatask.TaskState;
-import org.hatask.internal.cluster.OneLine;
+import org.hatask.internal.text.OneLine;
 import org.hatask.spi.FailedRun;
 import org.hatask.spi.TaskCounts;
 import org.hatask.spi.TaskQuery;

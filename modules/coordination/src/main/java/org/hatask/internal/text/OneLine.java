@@ -1,4 +1,4 @@
-package org.hatask.internal.cluster;
+package org.hatask.internal.text;
 
 /**
  * Cleans text from a store, a peer or an operator before it reaches a log or a page. Clean text has no line break, escape sequence or
