@@ -200,8 +200,8 @@ final class Load implements AutoCloseable {
 
     private void price(int home, String contract) {
         call(Kind.PRICE, "", home, PRICE_TIMEOUT, target -> client.price(target.uri(), contract))
-                .ifPresent(answer -> {
-                    double price = answer.body().path("price").asDouble();
+                .ifPresent(response -> {
+                    double price = response.body().path("price").asDouble();
                     Double before = valued.putIfAbsent(contract, price);
                     if (before != null && before != price) {
                         differing.add(contract);
@@ -217,8 +217,8 @@ final class Load implements AutoCloseable {
                 reference, contract(number), number % 2 == 0 ? 10 : -10, BigDecimal.valueOf(100 + number % 900, 2));
         sent.put(reference, Instant.now());
         call(Kind.BOOK, account, home, BOOK_TIMEOUT, target -> client.book(target.uri(), account, order))
-                .ifPresent(answer ->
-                        acknowledged.put(reference, answer.body().path("number").asLong()));
+                .ifPresent(response -> acknowledged.put(
+                        reference, response.body().path("number").asLong()));
     }
 
     private Optional<Response> call(Kind kind, String account, int home, Duration timeout, Request request) {
@@ -233,30 +233,30 @@ final class Load implements AutoCloseable {
             }
             try {
                 attempts++;
-                Response answer = request.to(target.get());
-                if (answer.isOk()) {
+                Response response = request.to(target.get());
+                if (response.isOk()) {
                     calls.add(new Call(
                             kind,
                             account,
                             start,
                             Instant.now(),
-                            answer.body().path("node").asText(),
-                            answer.body().path("epoch").asLong(),
+                            response.body().path("node").asText(),
+                            response.body().path("epoch").asLong(),
                             attempts - 1,
                             ""));
-                    return Optional.of(answer);
+                    return Optional.of(response);
                 }
-                last = target.get().id() + " answered " + answer.status() + " " + answer.body();
-                if (isFromStoppingServer(answer)) {
+                last = target.get().id() + " responded with " + response.status() + " " + response.body();
+                if (isFromStoppingServer(response)) {
                     rotation.remove(target.get());
                     continue;
                 }
-                boolean mayBeSentAgain = kind == Kind.BOOK && (answer.status() == 503 || answer.status() == 504);
+                boolean mayBeSentAgain = kind == Kind.BOOK && (response.status() == 503 || response.status() == 504);
                 if (!mayBeSentAgain) {
                     break;
                 }
                 refusals.merge(
-                        answer.status() + " " + answer.body().path("title").asText(), 1, Integer::sum);
+                        response.status() + " " + response.body().path("title").asText(), 1, Integer::sum);
                 Polling.pause(RESEND_DELAY);
             } catch (IOException e) {
                 last = target.get().id() + ": " + e;
@@ -271,7 +271,7 @@ final class Load implements AutoCloseable {
      * Detects a 400 from Tomcat itself. If Tomcat pauses its connector between the request line and the headers, it finds no Host
      * header and rejects the request. The application has not received the request, so sending it again is safe.
      */
-    private static boolean isFromStoppingServer(Response answer) {
-        return answer.status() == 400 && answer.body().isTextual();
+    private static boolean isFromStoppingServer(Response response) {
+        return response.status() == 400 && response.body().isTextual();
     }
 }
