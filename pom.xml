@@ -390,6 +390,27 @@
     <profile>
       <id>release</id>
       <build>
+        <pluginManagement>
+          <plugins>
+            <!-- A repository requires a Javadoc jar of every module. The Javadoc plugin would create none for a module without API. -->
+            <plugin>
+              <groupId>org.apache.maven.plugins</groupId>
+              <artifactId>maven-jar-plugin</artifactId>
+              <executions>
+                <execution>
+                  <id>javadoc</id>
+                  <goals>
+                    <goal>jar</goal>
+                  </goals>
+                  <configuration>
+                    <classifier>javadoc</classifier>
+                    <classesDirectory>${project.build.directory}/reports/apidocs</classesDirectory>
+                  </configuration>
+                </execution>
+              </executions>
+            </plugin>
+          </plugins>
+        </pluginManagement>
         <plugins>
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
@@ -415,12 +436,16 @@
               <doclint>none</doclint>
               <quiet>true</quiet>
               <notimestamp>true</notimestamp>
+              <sourceFileExcludes>
+                <sourceFileExclude>org/hatask/internal/**</sourceFileExclude>
+              </sourceFileExcludes>
             </configuration>
             <executions>
               <execution>
                 <goals>
-                  <goal>jar</goal>
+                  <goal>javadoc-no-fork</goal>
                 </goals>
+                <phase>prepare-package</phase>
               </execution>
             </executions>
           </plugin>

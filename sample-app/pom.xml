@@ -46,6 +46,11 @@
     </dependency>
 
     <dependency>
+      <groupId>org.hatask</groupId>
+      <artifactId>ha-spring-boot-test</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <groupId>org.springframework.boot</groupId>
       <artifactId>spring-boot-starter-test</artifactId>
       <scope>test</scope>

@@ -13,41 +13,24 @@ import com.sun.source.util.JavacTask;
 import com.sun.source.util.TreePath;
 import com.sun.source.util.TreePathScanner;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Stream;
 import javax.lang.model.element.Modifier;
 import javax.tools.JavaCompiler;
 import javax.tools.StandardJavaFileManager;
 import javax.tools.ToolProvider;
 import org.junit.jupiter.api.Test;
 
-/** What users write against is explained. That comments are right, with links that lead somewhere, is the compiler's to say. */
+/** Checks that every public element of the API has a comment. The compiler checks the syntax and the links of the comments. */
 class JavadocTest {
-
-    private static final Path SOURCES = Path.of("src/main/java/org/hatask");
-
-    /** Beside the package of users: what they may replace or make themselves. */
-    private static final List<String> FOR_EXPERTS = List.of(
-            "cluster/MasterElection",
-            "cluster/Membership",
-            "dispatch/CandidateRequest",
-            "dispatch/NodeChooser",
-            "dispatch/TaskLoadBalancer",
-            "durable/TaskStore",
-            "execute/ArgumentCodec",
-            "execute/TaskObserver",
-            "fence/JdbcFence");
 
     @Test
     void everythingThatUsersSeeHasAComment() throws IOException {
-        List<Path> files = new ArrayList<>();
-        try (Stream<Path> users = Files.list(SOURCES)) {
-            users.filter(file -> file.toString().endsWith(".java")).sorted().forEach(files::add);
-        }
-        FOR_EXPERTS.forEach(name -> files.add(SOURCES.resolve(name + ".java")));
+        List<Path> files = PublishedSource.all().stream()
+                .filter(PublishedSource::isApi)
+                .map(PublishedSource::file)
+                .toList();
         JavaCompiler compiler = ToolProvider.getSystemJavaCompiler();
         List<String> silent = new ArrayList<>();
         try (StandardJavaFileManager manager = compiler.getStandardFileManager(null, null, null)) {

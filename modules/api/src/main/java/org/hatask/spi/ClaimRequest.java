@@ -8,14 +8,13 @@ import java.util.Set;
 import org.hatask.NodeLoss;
 
 /**
- * What a worker wants to begin.
+ * Describes the tasks that a worker asks {@link TaskStore#claim} for.
  *
  * @param holder the worker and its node
- * @param tasks by name those that it may execute now
- * @param leaveToOthers for how long tasks that are due and whose last attempt was made on this node are left to others, where there are
- *     any
- * @param atMost how many tasks, at least 1
- * @param inAdvance whether some of them may have to wait for a place, for a moment
+ * @param tasks the tasks that the worker may execute now, by name
+ * @param leaveToOthers how long a due task whose last attempt ran on this node is left to other nodes, if any can execute it
+ * @param atMost the maximum number of tasks, at least 1
+ * @param inAdvance whether some of the tasks may briefly wait for a slot
  */
 public record ClaimRequest(
         Lease holder, Map<String, Claimable> tasks, Duration leaveToOthers, int atMost, boolean inAdvance) {
@@ -25,12 +24,12 @@ public record ClaimRequest(
     }
 
     /**
-     * A task of this name.
+     * Describes the tasks of one name that the worker may execute.
      *
-     * @param signature of its method; a task with another one is left
-     * @param epoch under which it is begun; 0 for none
-     * @param others ids of the other nodes that may execute it, too
-     * @param onNodeLoss as the worker declares it
+     * @param signature the signature of the method; a task with another signature is not claimed
+     * @param epoch the epoch under which the attempt starts, or 0 for none
+     * @param others the ids of the other nodes that may execute the task
+     * @param onNodeLoss the setting on the worker's node
      */
     public record Claimable(String signature, long epoch, Set<String> others, NodeLoss onNodeLoss) {
 
@@ -39,7 +38,7 @@ public record ClaimRequest(
         }
     }
 
-    /** Whether the worker wants the task, which is due. */
+    /** Returns whether the worker may claim the task, which must be due. */
     public boolean wants(TaskRecord task, Instant now) {
         Claimable wanted = tasks.get(task.task());
         boolean mine = holder.nodeId().equals(task.lastNode());
@@ -51,9 +50,10 @@ public record ClaimRequest(
     }
 
     /**
-     * Returns the task as claimed by the worker: in its next attempt, if it {@link #startsWithClaim}.
+     * Returns the task as claimed by the worker, with the same version. It is RUNNING if {@link #startsWithClaim} holds, and otherwise LEASED.
      *
-     * @param task one that it {@link #wants}
+     * @param task a task that the request {@link #wants}
+     * @throws IllegalStateException unless the task is PENDING or in RETRY_WAIT
      */
     public TaskRecord give(TaskRecord task, Instant now) {
         TaskRecord leased = task.leasedTo(holder);
@@ -73,7 +73,7 @@ public record ClaimRequest(
         return Objects.requireNonNull(tasks.get(task.task()));
     }
 
-    /** The first attempt of a task. */
+    /** Returns the attempt that {@link #give} adds to a new task, for a store that claims tasks without reading them first. */
     public TaskAttempt firstAttempt(Claimable wanted, Instant now) {
         return TaskAttempt.begun(1, holder.nodeId(), wanted.epoch(), now, wanted.onNodeLoss());
     }

@@ -5,11 +5,11 @@ import java.util.Comparator;
 import java.util.Objects;
 
 /**
- * A stored task with an {@linkplain TaskRecord#failedAt unresolved failure}.
+ * Identifies a stored task with an {@linkplain TaskRecord#failedAt unresolved failure}.
  *
- * @param task name of the task
- * @param id id of its record
- * @param failedAt when it failed
+ * @param task the name of the task
+ * @param id the id of the record
+ * @param failedAt when the run failed
  */
 public record FailedRun(String task, String id, Instant failedAt) {
 

@@ -4,7 +4,7 @@ import org.hatask.HaException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Thrown by {@link JdbcFence} when another transaction keeps the fence locked and cannot be ended. The caller's transaction
+ * Signals that another transaction keeps a {@link JdbcFence} locked and cannot be ended. The caller's transaction
  * cannot commit, so it writes nothing. The call may be repeated later.
  */
 public class FenceBlockedException extends HaException {

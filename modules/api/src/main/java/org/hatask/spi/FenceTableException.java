@@ -3,12 +3,14 @@ package org.hatask.spi;
 import org.hatask.HaException;
 import org.jspecify.annotations.Nullable;
 
-/** The table of a {@link JdbcFence} is missing, or not what it must be. Nothing was written. */
+/** Signals that the table of a {@link JdbcFence} is missing or has the wrong columns. Nothing was written. */
 public class FenceTableException extends HaException {
 
     /**
-     * @param problem which table, and what the database says of it
-     * @param cure what to do, with the statement that creates the table
+     * Creates the exception.
+     *
+     * @param problem the table and the error of the database
+     * @param cure the remedy, with the statement that creates the table
      */
     public FenceTableException(String problem, String cure, @Nullable Throwable cause) {
         super(problem, cure, cause);

@@ -1,10 +1,10 @@
 package org.hatask.spi;
 
 /**
- * Who has a task in hand.
+ * Identifies the worker that has claimed a task.
  *
- * @param worker id of the worker, see {@link TaskStore#register}
- * @param nodeId id of its node
+ * @param worker the id of the worker, see {@link TaskStore#register}
+ * @param nodeId the id of the worker's node
  */
 public record Lease(String worker, String nodeId) {
 

@@ -3,13 +3,15 @@ package org.hatask.spi;
 import org.hatask.TaskStoreException;
 import org.jspecify.annotations.Nullable;
 
-/** The store did not answer; whether it did what it was asked for is not known. The same may be tried again later. */
+/** Signals that the task store did not answer, so the effect of the call is unknown. The call may be repeated later. */
 public class StoreUnavailableException extends TaskStoreException {
 
+    /** Creates the exception with a message and an optional cause. */
     public StoreUnavailableException(String message, @Nullable Throwable cause) {
         super(message, cause);
     }
 
+    /** Creates the exception with a problem, its remedy and an optional cause. */
     protected StoreUnavailableException(String problem, String cure, @Nullable Throwable cause) {
         super(problem, cure, cause);
     }

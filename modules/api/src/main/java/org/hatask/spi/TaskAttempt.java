@@ -6,15 +6,15 @@ import org.hatask.NodeLoss;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One try of a durable task.
+ * Describes one attempt of a durable task. Times are truncated to milliseconds.
  *
- * @param number from 1, over the whole life of the task
- * @param nodeId id of the node
- * @param epoch epoch of the master for a task for the master; 0 for others
- * @param startedAt just before the method was called
- * @param endedAt null while it runs
- * @param end what became of it; null while it runs
- * @param error in words; null where nothing went wrong
+ * @param number the number of the attempt, from 1 and over the whole life of the task
+ * @param nodeId the id of the executing node
+ * @param epoch the epoch of the master for a MASTER task, and otherwise 0
+ * @param startedAt the time just before the method was called
+ * @param endedAt when the attempt finished; null while it runs
+ * @param end the outcome; null while the attempt runs
+ * @param error the error message, or null
  * @param onNodeLoss as declared on the node of this attempt; the node that handles the loss may have another version of the task
  * @param excused whether the loss of this attempt does not count towards the poison limit, because its node was shutting down or
  *     has survived
@@ -30,7 +30,7 @@ public record TaskAttempt(
         NodeLoss onNodeLoss,
         boolean excused) {
 
-    /** What became of an attempt. */
+    /** Classifies the outcome of an attempt. */
     public enum End {
         /** The method returned. */
         SUCCEEDED,

@@ -11,11 +11,11 @@ import org.hatask.TaskState;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How many tasks a store keeps.
+ * Holds the numbers of stored tasks.
  *
- * @param byTask by name and state, without zeros; without the schedules that are {@link TaskRecord#waitsForItsNextRun between two runs}
- * @param oldestDue for how long the task has been due that waits for a node longest; null when none does
- * @param unreadable records that were quarantined, and open tasks that this node has no key for
+ * @param byTask the counts by name and state, without zeros and without {@linkplain TaskRecord#waitsForItsNextRun schedules between two runs}
+ * @param oldestDue the longest time for which a waiting task has been due, or null if no task is due
+ * @param unreadable the number of quarantined records, and of open tasks that this node has no key for
  */
 public record TaskCounts(
         Map<String, Map<TaskState, Long>> byTask, @Nullable Duration oldestDue, long unreadable) {
@@ -32,7 +32,7 @@ public record TaskCounts(
         byTask = Collections.unmodifiableMap(new TreeMap<>(byTask));
     }
 
-    /** Counts them, for stores that have them in memory. */
+    /** Counts the tasks, for a store that has them in memory. */
     public static TaskCounts of(Stream<TaskRecord> tasks, @Nullable Duration oldestDue, long unreadable) {
         return new TaskCounts(
                 tasks.filter(task -> !task.waitsForItsNextRun())
@@ -42,7 +42,7 @@ public record TaskCounts(
                 unreadable);
     }
 
-    /** Of all names together: every state, with zeros. */
+    /** Returns the counts over all names, for every state and including zeros. */
     public Map<TaskState, Long> byState() {
         Map<TaskState, Long> all = new EnumMap<>(TaskState.class);
         for (TaskState state : TaskState.values()) {

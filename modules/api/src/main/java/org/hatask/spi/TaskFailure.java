@@ -4,29 +4,29 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Why a task failed or was laid aside.
+ * Describes why a task failed or was parked.
  *
- * @param kind which kind of failure
- * @param message in words, for people
- * @param error what the method threw, serialized; null for other kinds
+ * @param kind the kind of failure
+ * @param message a description for operators; it is shortened to one line of {@value #MAX_MESSAGE} characters
+ * @param error the serialized exception of the method, or null
  */
 public record TaskFailure(
         Kind kind, String message, @Nullable String error) {
 
-    /** Longest message that is kept. */
+    /** The maximum length of a message, in characters. */
     public static final int MAX_MESSAGE = 500;
 
-    /** Kinds of failures. */
+    /** Classifies a failure. */
     public enum Kind {
         /** The method threw. */
         THREW,
         /** The last attempt took too long. */
         TIMED_OUT,
-        /** An attempt was started and nobody knows what became of it. */
+        /** An attempt started, and its outcome is unknown. */
         OUTCOME_UNKNOWN,
-        /** Its time to live was over before it began. */
+        /** The time to live ended before the next attempt. */
         EXPIRED,
-        /** It was on several nodes when they died. */
+        /** Several nodes died while they executed the task. */
         POISON,
         /** No attempt could be made. */
         UNRUNNABLE

@@ -7,12 +7,12 @@ import org.hatask.TaskState;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which tasks to list, the last submitted first.
+ * Selects one page of tasks. The order is by submission time and then by id, both descending.
  *
- * @param task only those of this name; null for all
- * @param states only those in one of these states; empty for all
- * @param after the end of the page before; null for the first page
- * @param atMost 1 to {@value #MAX}
+ * @param task the task name, or null for all names
+ * @param states the states, or empty for all states
+ * @param after the position of the last task on the previous page, or null for the first page
+ * @param atMost the page size, 1 to {@value #MAX}
  */
 public record TaskQuery(
         @Nullable String task,
@@ -20,7 +20,7 @@ public record TaskQuery(
         @Nullable Position after,
         int atMost) {
 
-    /** Most tasks on one page. */
+    /** The maximum page size. */
     public static final int MAX = 1000;
 
     public TaskQuery {
@@ -39,10 +39,10 @@ public record TaskQuery(
     }
 
     /**
-     * Where a task stands in a list. It says so itself, since the task may be forgotten by the time the next page is asked for.
+     * Marks a place in a list. It remains valid if its task is deleted.
      *
-     * @param submittedAt when the task was submitted, by the store's clock; milliseconds count
-     * @param id its id
+     * @param submittedAt the submission time of the task, truncated to milliseconds
+     * @param id the id of the task
      */
     public record Position(Instant submittedAt, String id) {
 
@@ -52,18 +52,20 @@ public record TaskQuery(
             submittedAt = Values.time(submittedAt);
         }
 
+        /** Returns the position of a record. */
         public static Position of(TaskRecord task) {
             return new Position(task.submittedAt(), task.id());
         }
 
+        /** Returns the position of a task. */
         public static Position of(DurableTask task) {
             return new Position(task.submittedAt(), task.id());
         }
 
         /**
-         * What {@link #toString} wrote.
+         * Parses the result of {@link #toString}.
          *
-         * @throws IllegalArgumentException when it is something else
+         * @throws IllegalArgumentException if the text has another form
          */
         public static Position parse(String text) {
             int end = text.indexOf(BETWEEN);
@@ -80,13 +82,13 @@ public record TaskQuery(
                             + "3f9a-d1: milliseconds and the id of a task. Leave it out for the first page.");
         }
 
-        /** Whether the task comes later in the list: it was submitted before this one. */
+        /** Returns whether the task comes after this position in a list. */
         boolean isBefore(TaskRecord other) {
             int order = submittedAt.compareTo(other.submittedAt());
             return order > 0 || order == 0 && id.compareTo(other.id()) > 0;
         }
 
-        /** As text, for a URL: {@code <millis>~<id>}. */
+        /** Returns the position in the form {@code <millis>~<id>}, for a URL. */
         @Override
         public String toString() {
             return submittedAt.toEpochMilli() + BETWEEN + id;

@@ -12,36 +12,37 @@ import org.hatask.TaskState;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a store keeps of a durable task, and every change it can go through: a change is a new record, which takes the place
- * of the old one only if that still has this {@link #version}. Times are those of the store's clock, in milliseconds.
+ * Holds the stored state of a durable task. A store persists all components and calls the constructor to read a record back. A change is
+ * a new record, which replaces the stored one only if that has the same {@link #version}. Times are those of the store's clock, truncated to
+ * milliseconds. Arguments, checkpoint and result are opaque texts of any Unicode characters.
  *
- * @param id its id
- * @param version raised by the store with every change; 0 before the first
- * @param task name of the task
- * @param signature of the method at the submission
- * @param arguments as JSON
- * @param state how far it has come
- * @param submittedAt when it was submitted
- * @param submittedBy id of the node that did
- * @param key idempotency key, or null
- * @param dueAt when it may begin, or be tried again
- * @param expiresAt when it no longer may begin, or null
+ * @param id the unique id of the task
+ * @param version incremented by the store with every change; 0 before the submission
+ * @param task the name of the task
+ * @param signature the signature of the method at the submission
+ * @param arguments the serialized arguments
+ * @param state the state
+ * @param submittedAt the time of the submission
+ * @param submittedBy the id of the submitting node
+ * @param key the idempotency key, or null
+ * @param dueAt the earliest start of the next attempt
+ * @param expiresAt the end of the time to live, or null; see {@link #latestStart}
  * @param maxAttempts how many attempts may fail or time out
- * @param attemptsBefore attempts that no longer count, since an operator retried the task after them
+ * @param attemptsBefore the attempts that no longer count, because an operator's retry or a new run of the schedule followed them
  * @param failures how many attempts have failed or timed out since then
- * @param nodeDeaths how many nodes died with it since then
- * @param lease who has it in hand; null when nobody has
- * @param cancelRequested whether its running attempt is to be cancelled
- * @param attempts the attempts, oldest first; at most {@value #MAX_ATTEMPTS_KEPT}, the first and the newest
- * @param progress what it last said of its progress, or null
- * @param checkpoint what it last saved for its next attempt, as JSON, or null
- * @param result as JSON; null before it succeeded
- * @param failure why it failed or was laid aside; null otherwise
- * @param endedAt when it became final; null before
- * @param failedAt when a run failed for good or was parked; null if none did, a run for the same or a later time succeeded, or an
+ * @param nodeDeaths how many nodes have died during an attempt since then
+ * @param lease the worker that has claimed the task; null unless the task is LEASED or RUNNING
+ * @param cancelRequested whether the running attempt is to be cancelled
+ * @param attempts the attempts, oldest first; the first and the newest, at most {@value #MAX_ATTEMPTS_KEPT}
+ * @param progress the latest progress text, or null
+ * @param checkpoint the serialized checkpoint for the next attempt, or null
+ * @param result the serialized result; null until the task has succeeded
+ * @param failure why the task or its last attempt failed, or why the task was parked; null otherwise
+ * @param endedAt when the state became final; null until then
+ * @param failedAt when a run failed permanently or was parked; null if none did, a run for the same or a later time succeeded, or an
  *     operator dismissed the failure. Until then the failure is unresolved: the status reports it, and retention does not delete
  *     the task
- * @param recurrence what makes it a schedule, which waits for its next time instead of ending; null for any other task
+ * @param recurrence makes the task a schedule, which waits for its next time after a run; null for any other task
  */
 public record TaskRecord(
         String id,
@@ -70,16 +71,21 @@ public record TaskRecord(
         @Nullable Instant failedAt,
         @Nullable StoredRecurrence recurrence) {
 
-    /** Most attempts of which a record tells. */
+    /** The maximum number of attempts in a record. */
     public static final int MAX_ATTEMPTS_KEPT = 20;
 
     /** The prefix of the signature of a dormant schedule. No node has such a signature, so no node claims the record. */
     public static final String DORMANT_PREFIX = "dormant:";
 
-    /** Longest text of progress that is kept. */
+    /** The maximum length of a progress text, in characters. */
     public static final int MAX_PROGRESS = 200;
 
-    /** @throws IllegalArgumentException when the parts contradict each other, so that some step could not be made from it */
+    /**
+     * Validates the components, and replaces control characters in texts that reach the log.
+     *
+     * @throws IllegalArgumentException if the components contradict each other, an identifier contains a control character, or a time is
+     *     not between 1970 and 9999
+     */
     public TaskRecord {
         attempts = List.copyOf(attempts);
         submittedAt = Values.time(submittedAt);
@@ -106,7 +112,12 @@ public record TaskRecord(
         }
     }
 
-    /** A task about to be submitted. */
+    /**
+     * Creates a PENDING task for submission.
+     *
+     * @param delay the time from {@code now} until the task is due
+     * @param timeToLive the time from {@code now} until the task expires, or null for no limit
+     */
     public static TaskRecord submitted(
             String id,
             String task,
@@ -146,29 +157,29 @@ public record TaskRecord(
                 null);
     }
 
-    /** How often its method was started, at the most. */
+    /** Returns the number of the last attempt, or 0 before the first. */
     public int attempt() {
         TaskAttempt last = lastAttempt();
         return last == null ? 0 : last.number();
     }
 
-    /** Epoch under which the last attempt was begun; 0 for none. */
+    /** Returns the epoch of the last attempt, or 0 if there is none. */
     public long epoch() {
         TaskAttempt last = lastAttempt();
         return last == null ? 0 : last.epoch();
     }
 
-    /** Whether the worker has it in hand. */
+    /** Returns whether this worker has claimed the task. */
     public boolean isHeldBy(String worker) {
         return state.isHeld() && lease != null && lease.worker().equals(worker);
     }
 
-    /** Whether a node may be given it at this time. */
+    /** Returns whether the task waits, has reached its due time and has not expired. */
     public boolean isDue(Instant now) {
         return (state == TaskState.PENDING || state == TaskState.RETRY_WAIT) && !dueAt.isAfter(now) && !isOutdated(now);
     }
 
-    /** Whether it is a schedule that waits for its next planned time, and so no work that waits for a node. */
+    /** Returns whether this is a schedule between two runs, which does not count as pending work. */
     public boolean waitsForItsNextRun() {
         return state == TaskState.PENDING && recurrence != null;
     }
@@ -258,8 +269,9 @@ public record TaskRecord(
                 recurrence == null ? null : new StoredRecurrence(recurrence.rule(), ""));
     }
 
-    /** The task as the application sees it. */
+    /** Returns the task as the application sees it. */
     public DurableTask view() {
+        /** Returns the id of the node of the last attempt, or null before the first. */
         String node = lease != null ? lease.nodeId() : lastNode();
         return new DurableTask(
                 id,
@@ -286,7 +298,7 @@ public record TaskRecord(
         return attempts.isEmpty() ? null : attempts.get(attempts.size() - 1);
     }
 
-    /** The task in messages. */
+    /** Returns the name, id, state and attempt, for messages. */
     @Override
     public String toString() {
         return task + " " + id + " (" + state + ", attempt " + attempt() + ")";

@@ -8,20 +8,21 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Where durable tasks are kept. Every decision about a task is made outside, as a new {@link TaskRecord}; the store only makes
- * sure that a record takes the place of no other than the one it was made from. The stores of this project all pass
- * {@code TaskStoreConformanceTest}, which is among its tests and not published: an implementation of one's own takes a copy.
+ * Stores durable tasks and schedules. A bean of this type replaces the built-in store. The engine makes every decision about a task and
+ * writes it as a new {@link TaskRecord}; the store only ensures that a record replaces the version from which it was made. Test an
+ * implementation with {@code org.hatask.test.TaskStoreConformanceTest} from {@code ha-store-tests}.
  *
- * <p>Thread-safe. Methods block, and throw {@link StoreUnavailableException} when the store does not answer in reasonable
- * time, after which nothing is known of what they did; any other {@link org.hatask.TaskStoreException} means that nothing was
- * done. A record that cannot be read is left out everywhere, set aside, logged once and counted in {@link #counts}.
+ * <p>An implementation must be thread-safe. Methods may block. They throw {@link StoreUnavailableException} if the store does not answer
+ * in reasonable time, and the effect of the call is then unknown. Any other {@link org.hatask.TaskStoreException} means that the call had
+ * no effect. No argument or result is null. A record that cannot be read is left out of all results, logged once and counted in
+ * {@link #counts}.
  */
 public interface TaskStore extends AutoCloseable {
 
-    /** The time of the store's own clock: the only one by which times of records are written and compared. */
+    /** Returns the time of the store's clock, in whole milliseconds. All times in records are written and compared by this clock. */
     Instant now();
 
-    /** Whether all nodes of the cluster see what is kept here. */
+    /** Returns whether all nodes of the cluster see the same data. */
     default boolean isShared() {
         return true;
     }
@@ -31,15 +32,15 @@ public interface TaskStore extends AutoCloseable {
         return false;
     }
 
-    /** Whether the record is small enough to be kept. */
+    /** Returns whether the record is small enough to be stored. Must not block. */
     boolean fits(TaskRecord task);
 
     /**
-     * Keeps new tasks, or finds those that were submitted before with the same name and idempotency key.
+     * Stores new tasks. A task whose name and idempotency key are already stored is not stored again.
      *
-     * @param tasks with version 0; their ids are new
-     * @return for every task the record that is kept, with its version; another than the given one where the key was known
-     * @throws org.hatask.TaskStoreException when one of them is too large or the store is full; none is kept then
+     * @param tasks records with version 0 and new ids
+     * @return the stored record of each task, with its version and in the same order; for a known key, the earlier record
+     * @throws org.hatask.TaskStoreException if a task is too large, which the message names, or the store is full; no task is stored
      */
     List<TaskRecord> submit(List<TaskRecord> tasks);
 
@@ -51,7 +52,7 @@ public interface TaskStore extends AutoCloseable {
         return false;
     }
 
-    /** The tasks with these ids; those that are not kept are missing. In no order. */
+    /** Returns the tasks with these ids, in any order. Unknown ids are left out. */
     List<TaskRecord> find(Collection<String> ids);
 
     /** Returns the {@linkplain TaskRecord#summary summaries} of the tasks that {@link #find(Collection)} would return. */
@@ -59,43 +60,44 @@ public interface TaskStore extends AutoCloseable {
         return find(ids).stream().map(TaskRecord::summary).toList();
     }
 
-    /** The task of this name that was submitted with this idempotency key; empty when none is kept. */
+    /** Returns the task with this name and idempotency key. Both are compared exactly. */
     Optional<TaskRecord> find(String task, String key);
 
     /**
-     * Changes tasks, each only if the store still has it in the version of the given record; that then becomes one more.
+     * Replaces each task whose stored version equals the version of the given record, and increments the stored version by one.
      *
-     * @return for every task whether it was changed
+     * @return whether each task was replaced, in the same order
      */
     List<Boolean> replace(List<TaskRecord> changed);
 
     // Workers
 
     /**
-     * Lets a worker hold tasks, for as long as its lease is renewed.
+     * Registers a worker, which may then claim tasks.
      *
-     * @param worker {@code <incarnation>.<number>}, never used before
+     * @param worker a new id of the form {@code <incarnation>.<number>}
+     * @param lease the time from now after which {@link #expire} removes the worker
      */
     void register(String worker, Duration lease);
 
     /**
-     * Prolongs the lease to this time from now.
+     * Extends the lease of a worker to this time from now.
      *
-     * @return false when the worker is not registered: its tasks may have been given to others
+     * @return false if the worker is not registered; other workers may then have claimed its tasks
      */
     boolean renew(String worker, Duration lease);
 
-    /** Ends the registration of the worker; what it holds is {@link #abandoned} from now on. */
+    /** Removes the registration of the worker. Its claimed tasks become {@linkplain #abandoned abandoned}. */
     void release(String worker);
 
     /**
-     * Ends the registrations whose lease has run out.
+     * Removes the registrations whose lease has expired.
      *
-     * @param latest none of them if the store's clock is later than this, since then it was set
+     * @param latest if the store's clock is later than this, the clock has jumped, and no registration is removed
      */
     void expire(Instant latest);
 
-    /** The workers registered now. */
+    /** Returns the ids of the registered workers. */
     Set<String> workers();
 
     /** Returns the {@linkplain TaskRecord#summary summaries} of the tasks that the worker has claimed. */
@@ -108,37 +110,37 @@ public interface TaskStore extends AutoCloseable {
     List<TaskRecord> outdated(int atMost);
 
     /**
-     * Gives tasks that are due and not paused to the worker, those due longest first. As far as {@link ClaimRequest#give} begins their
-     * attempts, the store may do so in the same write: that is up to it, task by task. Where workers that ask at the same time would come
-     * in each other's way, it lets them in by turns.
+     * Claims tasks for a worker, earliest due time first. A task qualifies if it {@linkplain TaskRecord#isDue is due}, its name is not paused
+     * and the request {@linkplain ClaimRequest#wants wants} it. The store replaces each task atomically with {@link ClaimRequest#give}, or
+     * with {@link TaskRecord#leasedTo} if it cannot record the start in the same write.
      *
-     * @return them, RUNNING or LEASED; none when the worker is not registered
+     * @return the claimed tasks with their new versions, RUNNING or LEASED; empty if the worker is not registered
      */
     List<TaskRecord> claim(ClaimRequest request);
 
     /**
-     * Calls the listener, quickly and on any thread, when something may have changed that concerns this node: for stores that
-     * can tell. Others are looked at from time to time.
+     * Adds a listener that the store may call, on any thread, when tasks have changed. The listener returns quickly. This only reduces
+     * latency, because the engine also polls.
      */
     default void addListener(Runnable listener) {}
 
     // Operators
 
-    /** From now on gives out no task of this name. */
+    /** Stops all claims of tasks with this name. Does nothing if the name is already paused. */
     void pause(String task);
 
-    /** Gives out tasks of this name again. */
+    /** Allows claims of tasks with this name again. Does nothing if the name is not paused. */
     void resume(String task);
 
-    /** Names of the tasks that are paused. */
+    /** Returns the paused task names. */
     Set<String> paused();
 
     /** Counts the stored tasks by name and state. A store may stop each count at {@link TaskCounts#CAP}. */
     TaskCounts counts();
 
     /**
-     * How many tasks are PENDING or in RETRY_WAIT, whenever they are due, by name and signature. In no order. It is asked every
-     * few seconds, and a store may stop each count at {@link TaskCounts#CAP}.
+     * Counts the tasks that are PENDING or in RETRY_WAIT, due or not, by name and signature and in any order. The engine calls this every
+     * few seconds. A store may stop each count at {@link TaskCounts#CAP}.
      */
     List<WaitingTasks> waiting();
 
@@ -152,9 +154,9 @@ public interface TaskStore extends AutoCloseable {
     List<FailedRun> failedRuns(int atMostPerName);
 
     /**
-     * Deletes final tasks that ended before this time, except those with an unresolved failure.
+     * Deletes final tasks that finished before this time, and their idempotency keys. Tasks with an unresolved failure stay.
      *
-     * @return how many
+     * @return the number of deleted tasks
      */
     int prune(Instant endedBefore, int atMost);
 
@@ -182,7 +184,7 @@ public interface TaskStore extends AutoCloseable {
         return 0;
     }
 
-    /** Leaves alone what it was given from outside, such as a data source. */
+    /** Releases the resources of the store, but not those that it was given, such as a data source. */
     @Override
     void close();
 }

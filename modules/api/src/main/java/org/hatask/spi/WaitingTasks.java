@@ -6,11 +6,11 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Tasks of one kind that wait for a node.
+ * Counts the waiting tasks of one name and signature.
  *
- * @param task their name
- * @param signature of their method at the submission
- * @param count how many are PENDING or in RETRY_WAIT, due or not, paused or not; at least one. See {@link TaskCounts#CAP}
+ * @param task the name of the tasks
+ * @param signature the signature of the method at the submission
+ * @param count the number of tasks that are PENDING or in RETRY_WAIT, even if paused or not due; at least 1. See {@link TaskCounts#CAP}
  */
 public record WaitingTasks(String task, String signature, long count) {
 
@@ -20,7 +20,7 @@ public record WaitingTasks(String task, String signature, long count) {
         signature = Values.oneLine(signature);
     }
 
-    /** Counts those among them that wait, for stores that have them in memory. */
+    /** Counts the waiting tasks among these, for a store that has them in memory. */
     public static List<WaitingTasks> count(Stream<TaskRecord> tasks) {
         Map<WaitingTasks, Long> counts = tasks.filter(
                         task -> task.state().isOpen() && !task.state().isHeld())

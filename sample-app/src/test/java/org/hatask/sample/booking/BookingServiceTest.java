@@ -16,13 +16,12 @@ import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.hatask.StaleEpochException;
 import org.hatask.TaskContext;
-import org.hatask.internal.autoconfigure.HaFenceAutoConfiguration;
 import org.hatask.sample.DeskProperties;
 import org.hatask.sample.ThisNode;
+import org.hatask.test.AutoConfigureJdbcFence;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Autowired;
-import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.boot.test.autoconfigure.jdbc.AutoConfigureTestDatabase;
 import org.springframework.boot.test.autoconfigure.jdbc.JdbcTest;
@@ -41,7 +40,7 @@ import org.springframework.transaction.annotation.Transactional;
             "desk.settle-after=0s"
         })
 @AutoConfigureTestDatabase(replace = AutoConfigureTestDatabase.Replace.NONE)
-@ImportAutoConfiguration(HaFenceAutoConfiguration.class)
+@AutoConfigureJdbcFence
 @EnableConfigurationProperties(DeskProperties.class)
 @Import({Ledger.class, BookingService.class, Confirmations.class, ThisNode.class})
 @Transactional(propagation = Propagation.NOT_SUPPORTED)

@@ -77,12 +77,12 @@ public final class Documentation {
         return samples;
     }
 
-    /** Returns the simple names of all classes in test source folders. */
+    /** Returns the simple names of all classes in test source folders, and of the published conformance tests. */
     public static Set<String> tests() throws IOException {
         Set<String> tests = new TreeSet<>();
         try (Stream<Path> modules = Files.walk(ROOT, 3)) {
             for (Path module : modules.toList()) {
-                Path sources = module.resolve("src/test/java");
+                Path sources = module.resolve(module.endsWith("store-tests") ? "src" : "src/test/java");
                 if (Files.isDirectory(sources)) {
                     try (Stream<Path> files = Files.walk(sources)) {
                         files.map(file -> file.getFileName().toString())

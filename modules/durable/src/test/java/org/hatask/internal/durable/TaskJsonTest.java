@@ -14,6 +14,7 @@ import org.hatask.TaskState;
 import org.hatask.Timing;
 import org.hatask.internal.durable.Declarations.Declaration;
 import org.hatask.spi.Lease;
+import org.hatask.spi.StoredRecurrence;
 import org.hatask.spi.TaskFailure;
 import org.hatask.spi.TaskRecord;
 import org.junit.jupiter.api.Test;
@@ -128,5 +129,14 @@ class TaskJsonTest {
 
     private static Optional<TaskRecord> read(String json) {
         return TaskJson.read(json.getBytes(StandardCharsets.UTF_8), 0);
+    }
+
+    @Test
+    void aRecurrenceIsReadBackFromItsStoredForm() {
+        Recurrence hourly = Recurrence.beginning(
+                List.of(Timing.atRate(Duration.ofHours(1))), ZoneOffset.UTC, Misfire.SKIP, "[\"ü\"]", NOW, null);
+
+        assertThat(TaskJson.readRecurrence(hourly.stored())).contains(hourly);
+        assertThat(TaskJson.readRecurrence(new StoredRecurrence("{}", "[]"))).isEmpty();
     }
 }

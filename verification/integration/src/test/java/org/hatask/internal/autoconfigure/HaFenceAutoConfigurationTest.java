@@ -9,6 +9,7 @@ import org.hatask.Boot;
 import org.hatask.spi.FenceTableException;
 import org.hatask.spi.JdbcFence;
 import org.junit.jupiter.api.Test;
+import org.springframework.beans.factory.annotation.Qualifier;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.diagnostics.FailureAnalysis;
 import org.springframework.boot.test.context.FilteredClassLoader;
@@ -16,6 +17,7 @@ import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.transaction.support.TransactionTemplate;
 
@@ -47,7 +49,7 @@ class HaFenceAutoConfigurationTest {
 
         @Bean
         DataSource two() {
-            return new DriverManagerDataSource("jdbc:h2:mem:two");
+            return new DriverManagerDataSource("jdbc:h2:mem:two;DB_CLOSE_DELAY=-1");
         }
     }
 
@@ -60,6 +62,25 @@ class HaFenceAutoConfigurationTest {
             assertThat(new JdbcTemplate(context.getBean(DataSource.class))
                             .queryForObject("SELECT name FROM ha_fence", String.class))
                     .isEqualTo("pricing-desk");
+        });
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    static class WithOwnFence {
+        @Bean
+        JdbcFence own(@Qualifier("two") DataSource two, JdbcFence.Factory fences) {
+            return fences.create(two, "epochs", "archive");
+        }
+    }
+
+    @Test
+    void theFactoryCreatesAFenceForOneOfSeveralDataSources() {
+        runner.withUserConfiguration(TwoDataSources.class, WithOwnFence.class).run(context -> {
+            DataSource two = context.getBean("two", DataSource.class);
+            new TransactionTemplate(new DataSourceTransactionManager(two))
+                    .execute(status -> context.getBean(JdbcFence.class).pass());
+            assertThat(new JdbcTemplate(two).queryForObject("SELECT name FROM epochs", String.class))
+                    .isEqualTo("archive");
         });
     }
 
