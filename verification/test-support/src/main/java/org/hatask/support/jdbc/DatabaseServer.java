@@ -6,6 +6,7 @@ import java.io.UncheckedIOException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.Driver;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -330,14 +331,23 @@ public final class DatabaseServer implements AutoCloseable {
 
     private boolean acceptsConnections() {
         try {
-            // DriverManager.getConnection would go on to try all other drivers, and Ignite's driver then throws an
-            // Error.
-            new SimpleDriverDataSource(DriverManager.getDriver(url), url, user, "")
-                    .getConnection()
-                    .close();
+            new SimpleDriverDataSource(driver(), url, user, "").getConnection().close();
             return true;
         } catch (SQLException e) {
             return false;
+        }
+    }
+
+    /** Avoids DriverManager for PostgreSQL: it initializes all drivers, and in the benchmarks Ignite's driver then fails. */
+    private Driver driver() throws SQLException {
+        if (!url.startsWith("jdbc:postgresql:")) {
+            return DriverManager.getDriver(url);
+        }
+        try {
+            return (Driver)
+                    Class.forName("org.postgresql.Driver").getConstructor().newInstance();
+        } catch (ReflectiveOperationException e) {
+            throw new IllegalStateException("Cannot load the PostgreSQL driver", e);
         }
     }
 
