@@ -12,9 +12,11 @@ import org.hatask.spi.TaskAttempt;
 import org.hatask.spi.TaskAttempt.End;
 import org.hatask.spi.TaskFailure;
 import org.hatask.spi.TaskRecord;
+import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /** Creates records of the shapes that the engine writes, with the API alone. It leaves out the engine's rules, which no store needs. */
+@NullMarked
 final class SampleRecords {
 
     /** A valid rule, because a store of HA Task itself validates the rules that it reads. */

@@ -46,6 +46,7 @@ import org.hatask.spi.TaskQuery;
 import org.hatask.spi.TaskRecord;
 import org.hatask.spi.TaskStore;
 import org.hatask.spi.WaitingTasks;
+import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -67,6 +68,7 @@ import org.junit.jupiter.api.Timeout;
  * <p>The store must accept a payload of 5,000 characters and reject one of 2,000,000. Its clock must advance in real time. Several
  * threads call it at once.
  */
+@NullMarked
 @Timeout(120)
 public abstract class TaskStoreConformanceTest {
 
@@ -928,7 +930,7 @@ public abstract class TaskStoreConformanceTest {
             return this;
         }
 
-        Builder key(String value) {
+        Builder key(@Nullable String value) {
             key = value;
             return this;
         }
@@ -938,7 +940,7 @@ public abstract class TaskStoreConformanceTest {
             return this;
         }
 
-        Builder timeToLive(Duration value) {
+        Builder timeToLive(@Nullable Duration value) {
             timeToLive = value;
             return this;
         }
