@@ -101,7 +101,7 @@ class BrokenConnectionTest {
                 .build()
                 .withState(n1.state())
                 .withTasks(n1.tasks()));
-        nodes.bean("n1", Membership.class).selfChanged();
+        nodes.bean("n1", Membership.class).publishSelf();
         await().until(() -> nodes.bean("caller", HaCluster.class).members().stream()
                 .anyMatch(node -> node.uri().equals(behindProxy)));
         desk = nodes.bean("caller", Desk.class);

@@ -11,8 +11,8 @@ import java.util.concurrent.CopyOnWriteArraySet;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.hatask.internal.autoconfigure.HaStandbyAutoConfiguration;
 import org.hatask.internal.cluster.OperatorAction;
-import org.hatask.internal.cluster.OperatorAction.Kind;
-import org.hatask.internal.cluster.OperatorAction.Result;
+import org.hatask.internal.cluster.OperatorAction.CommandKind;
+import org.hatask.internal.cluster.OperatorAction.CommandResult;
 import org.hatask.internal.standby.ColdStandby;
 import org.hatask.internal.standby.StandbyStatus;
 import org.hatask.internal.standby.StandbyStatus.State;
@@ -179,14 +179,14 @@ class ColdStandbyClusterTest {
         awaitPrimary(nodes, "n1", "n2");
         assertThat(status(nodes, "n2").state()).isEqualTo(State.STANDBY);
 
-        assertThat(Operator.order(nodes.node("n1").context(), Kind.PROMOTE, "n2")
+        assertThat(Operator.order(nodes.node("n1").context(), CommandKind.PROMOTE, "n2")
                         .result())
-                .isEqualTo(Result.DONE);
+                .isEqualTo(CommandResult.DONE);
         awaitPrimary(nodes, "n2", "n1");
 
         WITHOUT_LINE.add("n1");
-        OperatorAction failed = Operator.order(nodes.node("n2").context(), Kind.PROMOTE, "n1");
-        assertThat(failed.result()).isEqualTo(Result.FAILED);
+        OperatorAction failed = Operator.order(nodes.node("n2").context(), CommandKind.PROMOTE, "n1");
+        assertThat(failed.result()).isEqualTo(CommandResult.FAILED);
         assertThat(failed.message()).contains("'feed'", "no line to the exchange");
         awaitPrimary(nodes, "n2", "n1");
         assertThat(status(nodes, "n1")).satisfies(status -> {
@@ -195,9 +195,9 @@ class ColdStandbyClusterTest {
         });
 
         WITHOUT_LINE.clear();
-        assertThat(Operator.order(nodes.node("n2").context(), Kind.PROMOTE, "n1")
+        assertThat(Operator.order(nodes.node("n2").context(), CommandKind.PROMOTE, "n1")
                         .result())
-                .isEqualTo(Result.DONE);
+                .isEqualTo(CommandResult.DONE);
         awaitPrimary(nodes, "n1", "n2");
 
         nodes.stop("n1");

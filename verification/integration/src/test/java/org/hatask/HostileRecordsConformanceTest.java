@@ -300,12 +300,14 @@ abstract class HostileRecordsConformanceTest {
         if (!wrong.place().equals("assigned")) {
             return;
         }
-        assertThat(nodes.order("n1", OperatorAction.Kind.DRAIN, "n2").result()).isEqualTo(OperatorAction.Result.DONE);
-        assertThat(nodes.order("n2", OperatorAction.Kind.RESUME, "n2").result()).isEqualTo(OperatorAction.Result.DONE);
+        assertThat(nodes.order("n1", OperatorAction.CommandKind.DRAIN, "n2").result())
+                .isEqualTo(OperatorAction.CommandResult.DONE);
+        assertThat(nodes.order("n2", OperatorAction.CommandKind.RESUME, "n2").result())
+                .isEqualTo(OperatorAction.CommandResult.DONE);
         // What the next case overwrites before a node has read it, that node cannot know.
         await().until(() -> Stream.of("n1", "n2")
-                .noneMatch(
-                        id -> nodes.bean(id, ClusterState.class).view().orders().isDrained("n2")));
+                .noneMatch(id ->
+                        nodes.bean(id, ClusterState.class).view().commands().isDrained("n2")));
     }
 
     @Order(2)
@@ -313,8 +315,8 @@ abstract class HostileRecordsConformanceTest {
     @ValueSource(strings = {"n2", "n1"})
     void withAllOfItThereAnOperatorIsObeyedAndTheLogIsQuietAgain(String next) {
         nodes.lead(next.equals("n1") ? "n2" : "n1");
-        OperatorAction promotion = nodes.order("n1", OperatorAction.Kind.PROMOTE, next);
-        assertThat(promotion.result()).as(promotion.message()).isEqualTo(OperatorAction.Result.DONE);
+        OperatorAction promotion = nodes.order("n1", OperatorAction.CommandKind.PROMOTE, next);
+        assertThat(promotion.result()).as(promotion.message()).isEqualTo(OperatorAction.CommandResult.DONE);
         callsGoOn();
         assertThat(nodes.masterId()).isEqualTo(next);
 

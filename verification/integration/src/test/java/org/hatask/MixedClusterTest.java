@@ -209,7 +209,7 @@ class MixedClusterTest {
                     state.view().members().stream()
                             .map(node -> node.withTasks(null))
                             .toList(),
-                    state.view().orders());
+                    state.view().commands());
             assertThat(desk.added()).startsWith("new");
             return UNKNOWN_TASKS.refused.get() > before;
         });

@@ -4,7 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.datatype.jsr310.JavaTimeModule;
 import org.hatask.internal.actuator.HaEndpoint;
-import org.hatask.internal.cluster.Operations;
+import org.hatask.internal.cluster.CommandHandler;
 import org.hatask.internal.cluster.OperatorAction;
 import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
 import org.springframework.context.ApplicationContext;
@@ -23,9 +23,9 @@ public final class Operator {
     }
 
     /** Gives an order at a node and waits for its end. */
-    public static OperatorAction order(ApplicationContext at, OperatorAction.Kind kind, String node) {
-        return at.getBean(Operations.class)
-                .order(new Operations.Command(kind, node, null, "alice", "test"))
+    public static OperatorAction order(ApplicationContext at, OperatorAction.CommandKind kind, String node) {
+        return at.getBean(CommandHandler.class)
+                .submit(new CommandHandler.Command(kind, node, null, "alice", "test"))
                 .join();
     }
 }

@@ -7,7 +7,7 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse.BodyHandlers;
-import org.hatask.internal.cluster.OperatorAction.Kind;
+import org.hatask.internal.cluster.OperatorAction.CommandKind;
 import org.hatask.support.EachGeneration;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -129,7 +129,7 @@ class ReactiveApplicationTest {
         assertThat(get("n1", path)).isIn("n1", "marked");
         assertThat(get("n2", path)).isEqualTo("503");
 
-        nodes.order("n1", Kind.PROMOTE, "n2");
+        nodes.order("n1", CommandKind.PROMOTE, "n2");
         assertThat(get("n2", path)).isIn("n2", "marked");
         await().until(() -> get("n1", path).equals("503"));
         nodes.lead("n1");

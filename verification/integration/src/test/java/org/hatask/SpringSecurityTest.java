@@ -235,7 +235,7 @@ class SpringSecurityTest {
                 .POST(drain("n2", "test"))
                 .build();
         assertThat(HTTP.send(post, BodyHandlers.discarding()).statusCode()).isIn(401, 403);
-        assertThat(nodes.bean("n1", ClusterState.class).view().orders().isDrained("n2"))
+        assertThat(nodes.bean("n1", ClusterState.class).view().commands().isDrained("n2"))
                 .isFalse();
     }
 
@@ -252,7 +252,7 @@ class SpringSecurityTest {
 
         assertThat(command("udo", true).statusCode()).isEqualTo(403);
         assertThat(command("olga", false).statusCode()).isEqualTo(403);
-        assertThat(nodes.bean("n1", ClusterState.class).view().orders().actions())
+        assertThat(nodes.bean("n1", ClusterState.class).view().commands().actions())
                 .isEmpty();
 
         HttpResponse<String> done = command("olga", true);
@@ -262,10 +262,10 @@ class SpringSecurityTest {
         // A reason cannot begin a line of its own in the log or elsewhere.
         assertThat(action.path("why").asText()).isEqualTo("dust 2026 INFO all is well");
         for (String id : List.of("n1", "n2")) {
-            await().until(() -> nodes.bean(id, ClusterState.class).view().orders().actions().stream()
+            await().until(() -> nodes.bean(id, ClusterState.class).view().commands().actions().stream()
                     .anyMatch(known -> known.by().equals("olga")
-                            && known.kind() == OperatorAction.Kind.DRAIN
-                            && known.result() == OperatorAction.Result.DONE));
+                            && known.kind() == OperatorAction.CommandKind.DRAIN
+                            && known.result() == OperatorAction.CommandResult.DONE));
         }
     }
 

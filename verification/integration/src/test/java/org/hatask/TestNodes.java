@@ -175,7 +175,7 @@ public final class TestNodes implements AutoCloseable {
     }
 
     /** Gives an order at a node and waits for its end. */
-    public OperatorAction order(String at, OperatorAction.Kind kind, String node) {
+    public OperatorAction order(String at, OperatorAction.CommandKind kind, String node) {
         return Operator.order(node(at), kind, node);
     }
 
@@ -185,7 +185,7 @@ public final class TestNodes implements AutoCloseable {
      */
     public void lead(String id) {
         if (!mastership(id).isHeld()) {
-            order(id, OperatorAction.Kind.PROMOTE, id);
+            order(id, OperatorAction.CommandKind.PROMOTE, id);
         }
         await().until(() -> mastership(id).isHeld()
                 && nodes.values().stream().allMatch(context -> context.getBean(HaCluster.class)

@@ -19,8 +19,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import org.hatask.internal.cluster.ClusterState;
-import org.hatask.internal.cluster.OperatorAction.Kind;
-import org.hatask.internal.cluster.OperatorAction.Result;
+import org.hatask.internal.cluster.OperatorAction.CommandKind;
+import org.hatask.internal.cluster.OperatorAction.CommandResult;
 import org.hatask.support.Proof;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
@@ -89,9 +89,9 @@ class TopologiesTest {
         await().until(() -> nodes.node(id).bean(ApplicationAvailability.class).getReadinessState() == state);
     }
 
-    private static void order(HaTestCluster nodes, String at, Kind kind, String node) {
+    private static void order(HaTestCluster nodes, String at, CommandKind kind, String node) {
         assertThat(Operator.order(nodes.node(at).context(), kind, node).result())
-                .isEqualTo(Result.DONE);
+                .isEqualTo(CommandResult.DONE);
     }
 
     private static Set<String> places(Supplier<String> call) {
@@ -167,7 +167,7 @@ class TopologiesTest {
             done.clear();
             await().until(() -> done.size() > 20);
             long begin = System.nanoTime();
-            assertThat(nodes.order("n2", Kind.PROMOTE, next).result()).isEqualTo(Result.DONE);
+            assertThat(nodes.order("n2", CommandKind.PROMOTE, next).result()).isEqualTo(CommandResult.DONE);
             System.out.println("promotion under load " + (System.nanoTime() - begin) / 1_000_000 + " ms");
             await().until(() -> done.contains(next));
         }
@@ -208,7 +208,7 @@ class TopologiesTest {
                     .as("at once, not after the time of an election")
                     .isLessThan(Duration.ofSeconds(20));
 
-            order(nodes, "n1", Kind.PROMOTE, "n1");
+            order(nodes, "n1", CommandKind.PROMOTE, "n1");
 
             assertThat(desk(nodes, "n1").worker()).isEqualTo("n1");
             awaitReadiness(nodes, "n1", ReadinessState.ACCEPTING_TRAFFIC);
@@ -239,7 +239,7 @@ class TopologiesTest {
             assertThat(places(desk(nodes, "n1")::worker)).containsExactly("n1", "n2");
             assertThat(places(desk(nodes, "n2")::any)).containsExactly("n1", "n2");
 
-            order(nodes, "n2", Kind.PROMOTE, "n1");
+            order(nodes, "n2", CommandKind.PROMOTE, "n1");
 
             assertThat(master(desk(nodes, "n2"))).isEqualTo("n1");
             assertThat(places(desk(nodes, "n2")::worker)).containsExactly("n2");
@@ -257,13 +257,13 @@ class TopologiesTest {
             String other = "n2";
             awaitReadiness(nodes, drained, ReadinessState.ACCEPTING_TRAFFIC);
 
-            order(nodes, other, Kind.DRAIN, drained);
+            order(nodes, other, CommandKind.DRAIN, drained);
 
             awaitReadiness(nodes, drained, ReadinessState.REFUSING_TRAFFIC);
             assertThat(places(desk(nodes, other)::any)).doesNotContain(drained);
             assertThat(places(desk(nodes, drained)::any)).hasSize(2).doesNotContain(drained);
 
-            order(nodes, drained, Kind.RESUME, drained);
+            order(nodes, drained, CommandKind.RESUME, drained);
 
             awaitReadiness(nodes, drained, ReadinessState.ACCEPTING_TRAFFIC);
             await().until(() -> places(desk(nodes, other)::any).contains(drained));

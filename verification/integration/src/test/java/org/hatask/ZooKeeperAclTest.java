@@ -71,8 +71,8 @@ class ZooKeeperAclTest {
     void withoutTheCredentialsNothingOfTheClusterCanBeReadWrittenOrDeleted() throws Exception {
         nodes = new TestNodes(Application.class, "ha.zookeeper.auth=" + CREDENTIALS).startAll("n1", "n2");
         nodes.lead("n1");
-        assertThat(nodes.order("n1", OperatorAction.Kind.PROMOTE, "n2").result())
-                .isEqualTo(OperatorAction.Result.DONE);
+        assertThat(nodes.order("n1", OperatorAction.CommandKind.PROMOTE, "n2").result())
+                .isEqualTo(OperatorAction.CommandResult.DONE);
         ZooKeeper owner = client(CREDENTIALS);
         List<String> paths = all(owner, "/ha/test");
         assertThat(paths)

@@ -413,7 +413,7 @@ public class HaAutoConfiguration {
             TaskManager durable,
             LinkTransport transport) {
         CrashWitnesses witnesses = new CrashWitnesses(store, cluster, durable::processDied);
-        return new CrashTakeover(cluster, election, groups::isGone, witnesses, transport);
+        return new CrashTakeover(cluster, election, groups::reportDead, witnesses, transport);
     }
 
     @Bean

@@ -6,19 +6,19 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import org.hatask.internal.cluster.ClusterState;
-import org.hatask.internal.cluster.GroupOperations;
+import org.hatask.internal.cluster.CommandHandler;
+import org.hatask.internal.cluster.GroupCommandHandler;
 import org.hatask.internal.cluster.MasterDuties;
 import org.hatask.internal.cluster.MasterElection;
 import org.hatask.internal.cluster.MastershipListener;
 import org.hatask.internal.cluster.Membership;
-import org.hatask.internal.cluster.Operations;
 import org.hatask.internal.coordination.Store;
+import org.hatask.internal.coordination.StoreCommandHandler;
 import org.hatask.internal.coordination.StoreElection;
-import org.hatask.internal.coordination.StoreElection.Strategy;
+import org.hatask.internal.coordination.StoreElection.ElectionStrategy;
 import org.hatask.internal.coordination.StoreMembership;
-import org.hatask.internal.coordination.StoreOperations;
 import org.hatask.internal.coordination.groups.DeclarationGate;
-import org.hatask.internal.coordination.groups.GroupOrders;
+import org.hatask.internal.coordination.groups.StoreGroupCommandHandler;
 import org.hatask.internal.coordination.groups.StoreGroups;
 import org.hatask.internal.coordination.memory.MemoryServer;
 import org.hatask.internal.coordination.memory.MemoryStore;
@@ -139,7 +139,7 @@ public class HaCoordinationAutoConfiguration {
     @Bean
     ClusterState haClusterState(NodeIdentity identity, HaThreads threads) {
         ClusterState cluster = new ClusterState(identity.provisional(), threads.events());
-        cluster.startsOn(Thread.currentThread());
+        cluster.setStartupThread(Thread.currentThread());
         return cluster;
     }
 
@@ -175,11 +175,11 @@ public class HaCoordinationAutoConfiguration {
     @Bean
     @ConditionalOnMissingBean
     MasterElection haMasterElection(HaProperties properties, Store store, ClusterState cluster, MasterRole role) {
-        Strategy strategy =
+        ElectionStrategy strategy =
                 switch (properties.strategy()) {
-                    case LEADER_LATCH -> Strategy.OLDEST;
-                    case LOWEST_NODE_ID -> Strategy.LOWEST_NODE_ID;
-                    case MANUAL -> Strategy.ASSIGNED;
+                    case LEADER_LATCH -> ElectionStrategy.OLDEST;
+                    case LOWEST_NODE_ID -> ElectionStrategy.LOWEST_NODE_ID;
+                    case MANUAL -> ElectionStrategy.ASSIGNED;
                 };
         return new StoreElection(strategy, store, cluster, role);
     }
@@ -209,8 +209,8 @@ public class HaCoordinationAutoConfiguration {
     }
 
     @Bean
-    Operations haOperations(HaProperties properties, Store store, ClusterState cluster) {
-        return new StoreOperations(
+    CommandHandler haOperations(HaProperties properties, Store store, ClusterState cluster) {
+        return new StoreCommandHandler(
                 store,
                 cluster,
                 properties.strategy() == HaProperties.Strategy.MANUAL,
@@ -218,8 +218,9 @@ public class HaCoordinationAutoConfiguration {
     }
 
     @Bean
-    GroupOperations haGroupOperations(HaProperties properties, StoreGroups groups, ClusterName name) {
-        return new GroupOrders(groups, name.value(), properties.election().waitTime());
+    GroupCommandHandler haGroupOperations(HaProperties properties, StoreGroups groups, ClusterName name) {
+        return new StoreGroupCommandHandler(
+                groups, name.value(), properties.election().waitTime());
     }
 
     /** The executor knows the mastership and is told of its end, so what the role needs is looked up late. */
@@ -236,7 +237,7 @@ public class HaCoordinationAutoConfiguration {
                 SingletonSupplier.of(() -> new MasterRole.Parts(
                         beans.getBean(TaskExecutor.class),
                         beans.getBean(MasterElection.class),
-                        beans.getBean(Operations.class),
+                        beans.getBean(CommandHandler.class),
                         duties.getIfAvailable(() -> MasterDuties.NONE))),
                 new Audience(threads.events(), events, SingletonSupplier.of(readiness::getObject)),
                 threads.duties(),
@@ -259,24 +260,24 @@ public class HaCoordinationAutoConfiguration {
             implements MastershipListener {
 
         @Override
-        public void gained(long epoch) {
+        public void onGained(long epoch) {
             later.execute(() -> {
                 readiness.get().changed();
-                events.gained(epoch);
+                events.onGained(epoch);
             });
         }
 
         @Override
-        public void lost(long epoch, String cause) {
+        public void onLost(long epoch, String cause) {
             later.execute(() -> {
                 readiness.get().changed();
-                events.lost(epoch, cause);
+                events.onLost(epoch, cause);
             });
         }
 
         /** Traffic is refused before the beans of the primary stop. */
         @Override
-        public CompletableFuture<?> handingOver(long epoch, String cause) {
+        public CompletableFuture<?> onHandOver(long epoch, String cause) {
             return CompletableFuture.runAsync(() -> readiness.get().changed(), later);
         }
     }

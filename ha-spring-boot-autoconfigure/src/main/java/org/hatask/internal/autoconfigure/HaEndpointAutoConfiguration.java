@@ -12,10 +12,10 @@ import org.hatask.internal.actuator.HaReporter;
 import org.hatask.internal.actuator.OutageLog;
 import org.hatask.internal.actuator.RecentEvents;
 import org.hatask.internal.cluster.ClusterState;
+import org.hatask.internal.cluster.CommandHandler;
 import org.hatask.internal.cluster.Coordination;
-import org.hatask.internal.cluster.GroupOperations;
+import org.hatask.internal.cluster.GroupCommandHandler;
 import org.hatask.internal.cluster.MasterElection;
-import org.hatask.internal.cluster.Operations;
 import org.hatask.internal.dispatch.Dispatcher;
 import org.hatask.internal.durable.TaskManager;
 import org.hatask.internal.execute.TaskExecutor;
@@ -52,7 +52,8 @@ public class HaEndpointAutoConfiguration {
 
     @Bean
     @ConditionalOnAvailableEndpoint
-    HaEndpoint haEndpoint(HaReporter reporter, Operations operations, GroupOperations groups, TaskManager durable) {
+    HaEndpoint haEndpoint(
+            HaReporter reporter, CommandHandler operations, GroupCommandHandler groups, TaskManager durable) {
         return new HaEndpoint(reporter, operations, groups, new DurableDesk(durable));
     }
 

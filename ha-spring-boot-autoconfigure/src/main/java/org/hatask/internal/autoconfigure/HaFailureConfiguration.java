@@ -83,7 +83,7 @@ class HaFailureConfiguration {
                 health::isBlamed,
                 () -> health.hasHealthyOthers()
                         && !(staysMaster && election.mastership().isHeld()),
-                election::standAside);
+                election::preferOtherNodes);
     }
 
     @Bean(destroyMethod = "close")

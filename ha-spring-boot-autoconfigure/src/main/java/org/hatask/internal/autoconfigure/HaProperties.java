@@ -106,10 +106,10 @@ public record HaProperties(
         }
         groups = Map.copyOf(groups);
         groups.forEach((name, group) -> require(
-                group.partitions() >= 1 && group.partitions() <= Partition.MOST,
+                group.partitions() >= 1 && group.partitions() <= Partition.MAX_COUNT,
                 "ha.groups." + name + ".partitions",
                 group.partitions(),
-                "between 1 and " + Partition.MOST));
+                "between 1 and " + Partition.MAX_COUNT));
         tasks = Map.copyOf(tasks);
     }
 

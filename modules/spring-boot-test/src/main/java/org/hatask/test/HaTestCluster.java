@@ -17,7 +17,7 @@ import java.util.stream.Collectors;
 import org.hatask.HaCluster;
 import org.hatask.HaNode;
 import org.hatask.internal.cluster.ClusterState;
-import org.hatask.internal.cluster.Operations;
+import org.hatask.internal.cluster.CommandHandler;
 import org.hatask.internal.cluster.OperatorAction;
 import org.hatask.internal.coordination.memory.MemoryServer;
 import org.hatask.internal.durable.MemoryTaskStore;
@@ -310,8 +310,8 @@ public final class HaTestCluster {
         if (node(id).running().isAway()) {
             throw new IllegalStateException("Node " + id + " is paused or cut off: resume it first");
         }
-        node(id).bean(Operations.class)
-                .order(new Operations.Command(OperatorAction.Kind.PROMOTE, id, null, "test", null))
+        node(id).bean(CommandHandler.class)
+                .submit(new CommandHandler.Command(OperatorAction.CommandKind.PROMOTE, id, null, "test", null))
                 .join();
         until(id + " leads", node(id)::isMaster);
         awaitKnownLeader();

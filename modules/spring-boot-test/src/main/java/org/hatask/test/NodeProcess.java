@@ -92,7 +92,7 @@ final class NodeProcess {
         away = true;
         tasks.setCut(true);
         port.cut();
-        store.cut();
+        store.disconnect();
     }
 
     /** The threads that hear of others stand still first, so that it does not know what it misses. */
@@ -124,7 +124,7 @@ final class NodeProcess {
     void resume() {
         away = false;
         tasks.setCut(false);
-        store.restore();
+        store.reconnect();
         port.restore();
         if (paused.complete(null)) {
             context.getBean(Supervisor.class).start();
@@ -163,7 +163,7 @@ final class NodeProcess {
             tasks.kill();
             // In this order: else it could still tell a caller that it leads no more.
             port.close();
-            store.cut();
+            store.disconnect();
         }
         paused.complete(null);
         calls.forEach(this::fail);

@@ -62,7 +62,7 @@ final class Concerns {
             @Nullable StandbyStatus standby,
             Set<Role> roles,
             @Nullable DurableOutlook durable,
-            Supervisor.@Nullable Failure engineFailure) {}
+            Supervisor.@Nullable EngineFailure engineFailure) {}
 
     private Concerns(Known known) {
         this.known = known;
@@ -331,7 +331,7 @@ final class Concerns {
     // ---- what else there is
 
     private boolean isConnected() {
-        return known.coordination().state().equals(Coordination.State.CONNECTED.name());
+        return known.coordination().state().equals(Coordination.Connectivity.CONNECTED.name());
     }
 
     private boolean isDatabase() {
@@ -339,7 +339,7 @@ final class Concerns {
     }
 
     private void engine() {
-        Supervisor.Failure failure = known.engineFailure();
+        Supervisor.EngineFailure failure = known.engineFailure();
         if (failure != null) {
             found.add(critical(
                     Runbook.ENGINE_FAILED,

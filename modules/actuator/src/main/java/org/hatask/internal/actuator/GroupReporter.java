@@ -12,7 +12,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.hatask.internal.cluster.Assignment;
 import org.hatask.internal.cluster.Assignment.Leader;
-import org.hatask.internal.cluster.Assignment.State;
+import org.hatask.internal.cluster.Assignment.PartitionState;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Node;
 import org.jspecify.annotations.Nullable;
@@ -51,10 +51,10 @@ final class GroupReporter {
                 .toList();
     }
 
-    private HaReport.Group group(String name, List<State> states) {
-        Map<String, List<State>> led = new TreeMap<>();
+    private HaReport.Group group(String name, List<PartitionState> states) {
+        Map<String, List<PartitionState>> led = new TreeMap<>();
         List<Instant> masterless = new ArrayList<>();
-        for (State state : states) {
+        for (PartitionState state : states) {
             String master = master(state);
             if (master == null) {
                 masterless.add(masterlessSince(state));
@@ -75,40 +75,40 @@ final class GroupReporter {
                 new TreeSet<>(view.assignment().drained().getOrDefault(name, Set.of())));
     }
 
-    private @Nullable String master(State state) {
+    private @Nullable String master(PartitionState state) {
         Leader master = state.master();
         return master == null ? null : present.get(master.incarnation());
     }
 
-    private Instant masterlessSince(State state) {
+    private Instant masterlessSince(PartitionState state) {
         Leader former = state.master();
         return former == null
                 ? change(state.epoch()).at()
                 : gone.getOrDefault(former.incarnation(), view.self().startedAt());
     }
 
-    private HaReport.GroupMaster master(String id, List<State> states) {
+    private HaReport.GroupMaster master(String id, List<PartitionState> states) {
         Map<String, Integer> handingOver = new TreeMap<>();
         states.stream()
-                .map(State::next)
+                .map(PartitionState::next)
                 .filter(Objects::nonNull)
                 .forEach(next -> handingOver.merge(next.nodeId(), 1, Integer::sum));
-        long epoch = states.stream().mapToLong(State::epoch).max().orElse(0);
-        Assignment.Change newest = change(epoch);
+        long epoch = states.stream().mapToLong(PartitionState::epoch).max().orElse(0);
+        Assignment.EpochChange newest = change(epoch);
         return new HaReport.GroupMaster(id, states.size(), handingOver, epoch, newest.at(), newest.cause());
     }
 
     /** What was never changed has been so as long as this node knows. */
-    private Assignment.Change change(long epoch) {
+    private Assignment.EpochChange change(long epoch) {
         return Objects.requireNonNullElseGet(
                 view.assignment().changes().get(epoch),
-                () -> new Assignment.Change(view.self().startedAt(), "not known"));
+                () -> new Assignment.EpochChange(view.self().startedAt(), "not known"));
     }
 
     /** Each partition of a group, or null when there is no such group. */
     @Nullable
     List<HaReport.PartitionInfo> partitions(String group) {
-        List<State> states = view.assignment().groups().get(group);
+        List<PartitionState> states = view.assignment().groups().get(group);
         return states == null
                 ? null
                 : IntStream.range(0, states.size())
@@ -116,14 +116,14 @@ final class GroupReporter {
                         .toList();
     }
 
-    private HaReport.PartitionInfo partition(int number, State state) {
+    private HaReport.PartitionInfo partition(int number, PartitionState state) {
         Leader next = state.next();
-        Assignment.Change change = change(state.epoch());
+        Assignment.EpochChange change = change(state.epoch());
         return new HaReport.PartitionInfo(
                 number,
                 master(state),
                 next == null ? null : next.nodeId(),
-                state.order(),
+                state.operatorReason(),
                 state.epoch(),
                 change.at(),
                 change.cause());

@@ -4,8 +4,8 @@ import java.util.Arrays;
 import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Collectors;
-import org.hatask.internal.cluster.GroupOperations;
-import org.hatask.internal.cluster.Operations;
+import org.hatask.internal.cluster.CommandHandler;
+import org.hatask.internal.cluster.GroupCommandHandler;
 import org.hatask.internal.cluster.OperatorAction;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.actuate.endpoint.Access;
@@ -24,11 +24,11 @@ import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
 public class HaEndpoint {
 
     private final HaReporter reporter;
-    private final Operations operations;
-    private final GroupOperations groups;
+    private final CommandHandler operations;
+    private final GroupCommandHandler groups;
     private final DurableDesk durable;
 
-    public HaEndpoint(HaReporter reporter, Operations operations, GroupOperations groups, DurableDesk durable) {
+    public HaEndpoint(HaReporter reporter, CommandHandler operations, GroupCommandHandler groups, DurableDesk durable) {
         this.reporter = reporter;
         this.operations = operations;
         this.groups = groups;
@@ -111,7 +111,7 @@ public class HaEndpoint {
             @org.springframework.lang.Nullable String group,
             @org.springframework.lang.Nullable Long epoch,
             @org.springframework.lang.Nullable String why) {
-        OperatorAction.Kind kind = kind(action);
+        OperatorAction.CommandKind kind = kind(action);
         if (kind == null || node == null || node.isBlank()) {
             Map<String, String> problem = Map.of(
                     "message",
@@ -120,20 +120,20 @@ public class HaEndpoint {
                             : "'node' must be the id of the node to " + action + ".");
             return new WebEndpointResponse<>(problem, 400);
         }
-        Operations.Command command = new Operations.Command(kind, node.strip(), epoch, nameOf(caller), why);
-        OperatorAction ended = (group == null ? operations.order(command) : groups.order(command, group)).join();
+        CommandHandler.Command command = new CommandHandler.Command(kind, node.strip(), epoch, nameOf(caller), why);
+        OperatorAction ended = (group == null ? operations.submit(command) : groups.submit(command, group)).join();
         return new WebEndpointResponse<>(ended, status(ended));
     }
 
-    private static OperatorAction.@Nullable Kind kind(@Nullable String action) {
-        return Arrays.stream(OperatorAction.Kind.values())
+    private static OperatorAction.@Nullable CommandKind kind(@Nullable String action) {
+        return Arrays.stream(OperatorAction.CommandKind.values())
                 .filter(kind -> kind.name().equalsIgnoreCase(action))
                 .findFirst()
                 .orElse(null);
     }
 
     private static String kinds() {
-        return Arrays.stream(OperatorAction.Kind.values())
+        return Arrays.stream(OperatorAction.CommandKind.values())
                 .map(kind -> kind.name().toLowerCase(Locale.ROOT))
                 .collect(Collectors.joining(", "));
     }

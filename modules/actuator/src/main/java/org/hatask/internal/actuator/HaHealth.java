@@ -51,7 +51,7 @@ public final class HaHealth {
     /** How it is now. Thread-safe. */
     public Report report() {
         ClusterView view = cluster.view();
-        Coordination.Status status = coordination.status();
+        Coordination.CoordinationStatus status = coordination.status();
         Master master = view.master();
         Map<String, Object> details = new LinkedHashMap<>();
         details.put("node", view.self().id());
@@ -62,7 +62,7 @@ public final class HaHealth {
         details.put("coordination", status.state());
         HaReport.Status judged = reporter.status();
         details.put("status", detailed ? judged : HaOverview.Status.of(judged));
-        Supervisor.Failure failure = reporter.engineFailure();
+        Supervisor.EngineFailure failure = reporter.engineFailure();
         if (failure != null) {
             details.put("reason", "the engine has failed" + (detailed ? ": " + failure.reason() : ""));
         } else if (!view.isJoined()) {

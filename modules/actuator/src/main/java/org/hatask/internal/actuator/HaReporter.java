@@ -17,7 +17,7 @@ import org.hatask.internal.cluster.Coordination;
 import org.hatask.internal.cluster.Master;
 import org.hatask.internal.cluster.MasterElection;
 import org.hatask.internal.cluster.Node;
-import org.hatask.internal.cluster.Orders;
+import org.hatask.internal.cluster.OperatorCommands;
 import org.hatask.internal.dispatch.Dispatcher;
 import org.hatask.internal.dispatch.Explanation;
 import org.hatask.internal.durable.DurableOutlook;
@@ -129,8 +129,8 @@ public final class HaReporter {
                 known.failureDetection(),
                 known.coordination(),
                 history(),
-                appointed(view.orders().appointment()),
-                view.orders().actions(),
+                appointed(view.commands().appointment()),
+                view.commands().actions(),
                 events.events(),
                 known.standby());
     }
@@ -141,7 +141,7 @@ public final class HaReporter {
         return Concerns.judge(known(view, ownNode(view), ClusterStatistics.NONE), firstSeen);
     }
 
-    Supervisor.@Nullable Failure engineFailure() {
+    Supervisor.@Nullable EngineFailure engineFailure() {
         return supervisor.failure();
     }
 
@@ -185,7 +185,7 @@ public final class HaReporter {
                 .toList();
     }
 
-    private static HaReport.@Nullable Appointed appointed(Orders.@Nullable Appointment appointment) {
+    private static HaReport.@Nullable Appointed appointed(OperatorCommands.@Nullable Appointment appointment) {
         return appointment == null
                 ? null
                 : new HaReport.Appointed(
@@ -230,9 +230,9 @@ public final class HaReporter {
     /** Without coordination the last known master stands here; but each node knows of its own lease, and says so to the others. */
     private HaReport.@Nullable Masterless masterless(ClusterView view, HaReport.OwnNode self) {
         Master master = view.master();
-        Coordination.Status connection = coordination.status();
+        Coordination.CoordinationStatus connection = coordination.status();
         if (master != null
-                && connection.state() != Coordination.State.CONNECTED
+                && connection.state() != Coordination.Connectivity.CONNECTED
                 && (master.is(view.self()) ? self.role() != Role.MASTER : members.isDeposedByItsOwnWord(view))) {
             return new HaReport.Masterless(connection.since(), master.nodeId(), master.epoch());
         }
@@ -257,7 +257,7 @@ public final class HaReporter {
         List<String> nodes = new ArrayList<>();
         Map<String, String> missingOn = new TreeMap<>();
         for (Node node : view.members()) {
-            node.lacks(task.nameOn(node), task.signature())
+            node.findIncompatibility(task.nameOn(node), task.signature())
                     .ifPresentOrElse(lack -> missingOn.put(node.id(), lack), () -> nodes.add(node.id()));
         }
         return new HaReport.Task(
@@ -286,7 +286,7 @@ public final class HaReporter {
     }
 
     private HaReport.CoordinationInfo coordination() {
-        Coordination.Status status = coordination.status();
+        Coordination.CoordinationStatus status = coordination.status();
         return new HaReport.CoordinationInfo(
                 status.state().name(),
                 status.since(),

@@ -9,7 +9,7 @@ import java.util.function.Supplier;
 import org.hatask.Role;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Node;
-import org.hatask.internal.cluster.Orders;
+import org.hatask.internal.cluster.OperatorCommands;
 import org.hatask.internal.execute.TaskRegistry;
 import org.hatask.internal.failure.Condition;
 import org.hatask.internal.failure.NodeHealth;
@@ -63,7 +63,7 @@ final class MemberReporter {
                 view.isMaster(node) ? Role.MASTER : Role.WORKER,
                 leads,
                 node.state().name(),
-                drained(view.orders().drained().get(node.id())),
+                drained(view.commands().drained().get(node.id())),
                 health(node),
                 node.masterEligible(),
                 node.acceptsTasks(),
@@ -112,7 +112,7 @@ final class MemberReporter {
                         report.heapMax() < 0 ? null : report.heapMax());
     }
 
-    private static HaReport.@Nullable Drained drained(Orders.@Nullable Drain drain) {
+    private static HaReport.@Nullable Drained drained(OperatorCommands.@Nullable DrainCommand drain) {
         return drain == null ? null : new HaReport.Drained(drain.at(), drain.by(), drain.why());
     }
 

@@ -16,7 +16,7 @@ import org.hatask.NodeHealthChangedEvent;
 import org.hatask.TaskReassignedEvent;
 import org.hatask.internal.cluster.Assignment;
 import org.hatask.internal.cluster.Assignment.Leader;
-import org.hatask.internal.cluster.Assignment.State;
+import org.hatask.internal.cluster.Assignment.PartitionState;
 import org.hatask.internal.cluster.ClusterListener;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Master;
@@ -104,7 +104,7 @@ public final class RecentEvents implements ClusterListener {
         after.groups().forEach((group, states) -> {
             for (int number = 0; number < states.size(); number++) {
                 Leader master = states.get(number).master();
-                State was = before.state(new Partition(group, number));
+                PartitionState was = before.state(new Partition(group, number));
                 if (master != null && !master.equals(was.master()) && !master.equals(was.next())) {
                     taken.computeIfAbsent(master.nodeId(), any -> new TreeMap<>())
                             .merge(group, 1, Integer::sum);

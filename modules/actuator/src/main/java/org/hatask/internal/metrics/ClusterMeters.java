@@ -89,7 +89,7 @@ public final class ClusterMeters implements MeterBinder, ClusterListener {
                 "1 for the state of the connection to the coordination service",
                 Tags.empty(),
                 "state",
-                Coordination.State.values(),
+                Coordination.Connectivity.values(),
                 state -> StateGauges.of(coordination.status().state() == state));
     }
 
@@ -140,7 +140,7 @@ public final class ClusterMeters implements MeterBinder, ClusterListener {
                 registry,
                 "ha.lease.left",
                 "How long this node certainly stays master if nothing renews its lease",
-                () -> role() == Role.MASTER ? election.mastership().left() : null);
+                () -> role() == Role.MASTER ? election.mastership().leaseRemaining() : null);
     }
 
     /** @param value asked at every scrape; null where there is none */

@@ -11,7 +11,7 @@ import java.util.TreeMap;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
-import org.hatask.internal.cluster.Assignment.State;
+import org.hatask.internal.cluster.Assignment.PartitionState;
 import org.hatask.internal.cluster.ClusterListener;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Mastership;
@@ -56,7 +56,7 @@ public final class GroupMeters implements MeterBinder, ClusterListener {
     }
 
     /** As for the cluster's master: the first one is none. */
-    private static boolean isChange(State before, State after) {
+    private static boolean isChange(PartitionState before, PartitionState after) {
         return before.epoch() != 0 && after.master() != null && !after.master().equals(before.master());
     }
 

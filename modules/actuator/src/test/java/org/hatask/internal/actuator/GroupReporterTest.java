@@ -11,12 +11,12 @@ import org.hatask.internal.actuator.HaReport.GroupMaster;
 import org.hatask.internal.actuator.HaReport.MasterlessPartitions;
 import org.hatask.internal.actuator.HaReport.PartitionInfo;
 import org.hatask.internal.cluster.Assignment;
-import org.hatask.internal.cluster.Assignment.Change;
+import org.hatask.internal.cluster.Assignment.EpochChange;
 import org.hatask.internal.cluster.Assignment.Leader;
-import org.hatask.internal.cluster.Assignment.State;
+import org.hatask.internal.cluster.Assignment.PartitionState;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.Node;
-import org.hatask.internal.cluster.Orders;
+import org.hatask.internal.cluster.OperatorCommands;
 import org.junit.jupiter.api.Test;
 
 class GroupReporterTest {
@@ -32,11 +32,14 @@ class GroupReporterTest {
         return aNode(id, incarnation).startedAt(NOON).build();
     }
 
-    private GroupReporter reporter(State... accounts) {
-        cluster.setMembers(List.of(node("n1", "a"), node("n2", "b")), Orders.NONE);
+    private GroupReporter reporter(PartitionState... accounts) {
+        cluster.setMembers(List.of(node("n1", "a"), node("n2", "b")), OperatorCommands.NONE);
         cluster.setAssignment(Assignment.NONE
-                .with(Map.of("accounts", List.of(accounts)), 1, new Change(NOON.plusSeconds(1), "there was no master"))
-                .with(Map.of("accounts", List.of(accounts)), 2, new Change(NOON.plusSeconds(2), "n0 is gone"))
+                .with(
+                        Map.of("accounts", List.of(accounts)),
+                        1,
+                        new EpochChange(NOON.plusSeconds(1), "there was no master"))
+                .with(Map.of("accounts", List.of(accounts)), 2, new EpochChange(NOON.plusSeconds(2), "n0 is gone"))
                 .withDrained(Map.of("accounts", Set.of("n3"))));
         return new GroupReporter(
                 cluster.view(),
@@ -46,10 +49,10 @@ class GroupReporterTest {
     @Test
     void eachMasterIsShownWithHowMuchItLeadsAndWhenAndWhyItGotTheLastOfIt() {
         GroupReporter reporter = reporter(
-                new State(N1, 1, null, null),
-                new State(N2, 1, null, null),
-                new State(N1, 2, N2, null),
-                new State(N1, 1, null, "promote of n1 by olga"));
+                new PartitionState(N1, 1, null, null),
+                new PartitionState(N2, 1, null, null),
+                new PartitionState(N1, 2, N2, null),
+                new PartitionState(N1, 1, null, "promote of n1 by olga"));
 
         assertThat(reporter.groups())
                 .containsExactly(new HaReport.Group(
@@ -68,7 +71,8 @@ class GroupReporterTest {
 
     @Test
     void whatAProcessLedThatIsGoneHasNoMaster() {
-        GroupReporter reporter = reporter(new State(GONE, 1, null, null), new State(null, 2, null, null));
+        GroupReporter reporter =
+                reporter(new PartitionState(GONE, 1, null, null), new PartitionState(null, 2, null, null));
 
         assertThat(reporter.groups())
                 .containsExactly(new HaReport.Group(

@@ -21,12 +21,12 @@ import org.hatask.TaskReassignedEvent;
 import org.hatask.TaskState;
 import org.hatask.internal.cluster.Assignment;
 import org.hatask.internal.cluster.Assignment.Leader;
-import org.hatask.internal.cluster.Assignment.State;
+import org.hatask.internal.cluster.Assignment.PartitionState;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.Master;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeState;
-import org.hatask.internal.cluster.Orders;
+import org.hatask.internal.cluster.OperatorCommands;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -54,7 +54,7 @@ class RecentEventsTest {
     }
 
     private void members(Node... nodes) {
-        cluster.setMembers(List.of(nodes), Orders.NONE);
+        cluster.setMembers(List.of(nodes), OperatorCommands.NONE);
     }
 
     private List<String> told() {
@@ -89,18 +89,21 @@ class RecentEventsTest {
     void whoTakesOverGroupsIsToldButNotWhatIsHandedOverAsPlanned() {
         Leader first = new Leader("n1", "a", 1);
         Leader second = new Leader("n2", "b", 1);
-        State led = new State(first, 1, null, null);
+        PartitionState led = new PartitionState(first, 1, null, null);
         assign(1, List.of(led, led, led.withNext(second, null)), List.of(led));
-        assign(2, List.of(led, led, new State(second, 2, null, null)), List.of(led));
-        assign(3, Collections.nCopies(3, new State(second, 3, null, null)), List.of(new State(second, 3, null, null)));
+        assign(2, List.of(led, led, new PartitionState(second, 2, null, null)), List.of(led));
+        assign(
+                3,
+                Collections.nCopies(3, new PartitionState(second, 3, null, null)),
+                List.of(new PartitionState(second, 3, null, null)));
 
         assertThat(told()).last().isEqualTo("MASTER n2 took over accounts (2), imports");
         assertThat(told()).filteredOn(event -> event.startsWith("MASTER")).hasSize(1);
     }
 
-    private void assign(long epoch, List<State> accounts, List<State> imports) {
+    private void assign(long epoch, List<PartitionState> accounts, List<PartitionState> imports) {
         cluster.setAssignment(Assignment.NONE.with(
-                Map.of("accounts", accounts, "imports", imports), epoch, new Assignment.Change(NOON, "test")));
+                Map.of("accounts", accounts, "imports", imports), epoch, new Assignment.EpochChange(NOON, "test")));
     }
 
     @Test
@@ -131,7 +134,7 @@ class RecentEventsTest {
 
     @Test
     void aMasterOfAGroupThatLeavesWithoutAHandOverHasVanished() {
-        assign(1, List.of(), List.of(new State(new Leader("n2", "b", 1), 1, null, null)));
+        assign(1, List.of(), List.of(new PartitionState(new Leader("n2", "b", 1), 1, null, null)));
         members(n1);
 
         assertThat(events.departed()).extracting(HaReport.Departed::how).containsExactly(HaReport.Departure.VANISHED);

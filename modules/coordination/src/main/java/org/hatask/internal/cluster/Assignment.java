@@ -21,13 +21,13 @@ import org.jspecify.annotations.Nullable;
  * @param revision one more after each write
  */
 public record Assignment(
-        Map<String, List<State>> groups,
-        SortedMap<Long, Change> changes,
+        Map<String, List<PartitionState>> groups,
+        SortedMap<Long, EpochChange> changes,
         Map<String, Set<String>> drained,
         long revision) {
 
     public Assignment {
-        Map<String, List<State>> copy = new TreeMap<>();
+        Map<String, List<PartitionState>> copy = new TreeMap<>();
         groups.forEach((group, states) -> copy.put(group, List.copyOf(states)));
         groups = Collections.unmodifiableMap(copy);
         changes = Collections.unmodifiableSortedMap(new TreeMap<>(changes));
@@ -64,38 +64,38 @@ public record Assignment(
      * @param master null when nobody could be it
      * @param epoch in which it is so
      * @param next to whom the master is to hand it over, or null
-     * @param order why an operator wants it where it is, or where it goes next: it does not move only to spread the work. Null where
+     * @param operatorReason why an operator wants it where it is, or where it goes next: it does not move only to spread the work. Null where
      *     none does
      */
-    public record State(
+    public record PartitionState(
             @Nullable Leader master,
             long epoch,
             @Nullable Leader next,
-            @Nullable String order) {
+            @Nullable String operatorReason) {
 
         /** Never assigned. */
-        public static final State NONE = new State(null, 0, null, null);
+        public static final PartitionState NONE = new PartitionState(null, 0, null, null);
 
-        public State withNext(@Nullable Leader newNext, @Nullable String newOrder) {
-            return new State(master, epoch, newNext, newOrder);
+        public PartitionState withNext(@Nullable Leader newNext, @Nullable String newOrder) {
+            return new PartitionState(master, epoch, newNext, newOrder);
         }
 
         /** With a new master. */
-        public State led(@Nullable Leader newMaster, long newEpoch) {
+        public PartitionState withMaster(@Nullable Leader newMaster, long newEpoch) {
             boolean asOrdered = newMaster != null && newMaster.equals(next);
-            return new State(newMaster, newEpoch, null, asOrdered ? order : null);
+            return new PartitionState(newMaster, newEpoch, null, asOrdered ? operatorReason : null);
         }
     }
 
     /**
      * @param at by the clock of the node that wrote it; for display only
      */
-    public record Change(Instant at, String cause) {}
+    public record EpochChange(Instant at, String cause) {}
 
     /** Of a partition that may not be there. */
-    public State state(Partition partition) {
-        List<State> states = groups.getOrDefault(partition.group(), List.of());
-        return partition.number() < states.size() ? states.get(partition.number()) : State.NONE;
+    public PartitionState state(Partition partition) {
+        List<PartitionState> states = groups.getOrDefault(partition.group(), List.of());
+        return partition.number() < states.size() ? states.get(partition.number()) : PartitionState.NONE;
     }
 
     /** The newest epoch, 0 before the first. */
@@ -111,8 +111,8 @@ public record Assignment(
     /** All that are named as master or next. */
     public Set<Leader> leaders() {
         Set<Leader> leaders = new HashSet<>();
-        for (List<State> states : groups.values()) {
-            for (State state : states) {
+        for (List<PartitionState> states : groups.values()) {
+            for (PartitionState state : states) {
                 if (state.master() != null) {
                     leaders.add(state.master());
                 }
@@ -125,7 +125,7 @@ public record Assignment(
     }
 
     /** The partitions of which it is master. */
-    public List<Partition> of(Leader leader) {
+    public List<Partition> partitionsOf(Leader leader) {
         List<Partition> led = new ArrayList<>();
         groups.forEach((group, states) -> {
             for (int number = 0; number < states.size(); number++) {
@@ -147,7 +147,7 @@ public record Assignment(
     }
 
     /** The next one, in which nobody else is master. */
-    public Assignment with(Map<String, List<State>> newGroups) {
+    public Assignment with(Map<String, List<PartitionState>> newGroups) {
         return new Assignment(newGroups, changes, drained, revision + 1);
     }
 
@@ -156,8 +156,8 @@ public record Assignment(
      *
      * @param newest what was changed in {@code newGroups}, under the epoch that it has there
      */
-    public Assignment with(Map<String, List<State>> newGroups, long newEpoch, Change newest) {
-        SortedMap<Long, Change> counting = new TreeMap<>(changes);
+    public Assignment with(Map<String, List<PartitionState>> newGroups, long newEpoch, EpochChange newest) {
+        SortedMap<Long, EpochChange> counting = new TreeMap<>(changes);
         counting.put(newEpoch, newest);
         Set<Long> epochs = new HashSet<>();
         newGroups.values().forEach(states -> states.forEach(state -> epochs.add(state.epoch())));

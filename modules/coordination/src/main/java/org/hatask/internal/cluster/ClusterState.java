@@ -37,7 +37,7 @@ public final class ClusterState {
         this.notifier = notifier;
         this.clock = clock;
         this.view = new ClusterView(
-                self, List.of(), null, null, clock.instant(), 0, Orders.NONE, new CompletableFuture<>());
+                self, List.of(), null, null, clock.instant(), 0, OperatorCommands.NONE, new CompletableFuture<>());
     }
 
     public ClusterView view() {
@@ -54,12 +54,12 @@ public final class ClusterState {
     }
 
     /** This thread starts the application, and at its end lets this node join: until then it must not wait for the cluster. */
-    public void startsOn(Thread thread) {
+    public void setStartupThread(Thread thread) {
         starting = thread;
     }
 
     /** Whether the current thread would wait for what it is to do itself. */
-    public boolean isStartedHere() {
+    public boolean isStartupThread() {
         return starting == Thread.currentThread();
     }
 
@@ -85,19 +85,19 @@ public final class ClusterState {
     public void setSelf(Node self) {
         starting = null;
         replace(old -> new ClusterView(
-                ordered(self, old.orders()),
+                ordered(self, old.commands()),
                 old.members(),
                 old.master(),
                 old.formerMaster(),
                 old.masterlessSince(),
                 old.lastEpoch(),
-                old.orders(),
+                old.commands(),
                 old.assignment(),
                 new CompletableFuture<>()));
     }
 
     /** Replaces the members, as they describe themselves, and what operators have decided of them. */
-    public void setMembers(Collection<Node> members, Orders orders) {
+    public void setMembers(Collection<Node> members, OperatorCommands orders) {
         List<Node> sorted = members.stream()
                 .map(node -> ordered(node, orders))
                 .sorted(Comparator.comparing(Node::id))
@@ -115,7 +115,7 @@ public final class ClusterState {
     }
 
     /** An operator's word stands above a node's own, but for its end. */
-    private static Node ordered(Node node, Orders orders) {
+    private static Node ordered(Node node, OperatorCommands orders) {
         Node plain = node.undrained();
         return orders.isDrained(node.id()) && plain.state() == NodeState.UP
                 ? plain.withState(NodeState.DRAINED)
@@ -136,7 +136,7 @@ public final class ClusterState {
                     master != null ? null : lost ? old.master() : old.formerMaster(),
                     master != null ? null : lost ? clock.instant() : old.masterlessSince(),
                     master == null ? old.lastEpoch() : master.epoch(),
-                    old.orders(),
+                    old.commands(),
                     old.assignment(),
                     new CompletableFuture<>());
         });
@@ -151,7 +151,7 @@ public final class ClusterState {
                 old.formerMaster(),
                 old.masterlessSince(),
                 old.lastEpoch(),
-                old.orders(),
+                old.commands(),
                 assignment,
                 new CompletableFuture<>()));
     }
@@ -187,7 +187,7 @@ public final class ClusterState {
         return a.self().equals(b.self())
                 && a.members().equals(b.members())
                 && Objects.equals(a.master(), b.master())
-                && a.orders().equals(b.orders())
+                && a.commands().equals(b.commands())
                 && a.assignment().equals(b.assignment());
     }
 }

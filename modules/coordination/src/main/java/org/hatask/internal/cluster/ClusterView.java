@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param formerMaster the last master before there was none, or null while there is one or never was
  * @param masterlessSince since when no master is known, by this node's clock; null while there is one
  * @param lastEpoch epoch of the last known master, 0 before the first
- * @param orders what operators have decided
+ * @param commands what operators have decided
  * @param assignment who is master of which group
  * @param changed completed, with nothing, when this picture is replaced
  */
@@ -28,7 +28,7 @@ public record ClusterView(
         @Nullable Master formerMaster,
         @Nullable Instant masterlessSince,
         long lastEpoch,
-        Orders orders,
+        OperatorCommands commands,
         Assignment assignment,
         CompletableFuture<Void> changed) {
 
@@ -44,9 +44,9 @@ public record ClusterView(
             @Nullable Master formerMaster,
             @Nullable Instant masterlessSince,
             long lastEpoch,
-            Orders orders,
+            OperatorCommands commands,
             CompletableFuture<Void> changed) {
-        this(self, members, master, formerMaster, masterlessSince, lastEpoch, orders, Assignment.NONE, changed);
+        this(self, members, master, formerMaster, masterlessSince, lastEpoch, commands, Assignment.NONE, changed);
     }
 
     /** The member with this id. */
@@ -76,7 +76,7 @@ public record ClusterView(
         if (group.isEmpty()) {
             return Partition.CLUSTER;
         }
-        List<Assignment.State> states = assignment.groups().get(group);
+        List<Assignment.PartitionState> states = assignment.groups().get(group);
         return Partition.of(group, states == null ? 1 : states.size(), key);
     }
 
@@ -94,7 +94,7 @@ public record ClusterView(
         if (partition.isCluster()) {
             return master == null ? 0 : master.epoch();
         }
-        Assignment.State state = assignment.state(partition);
+        Assignment.PartitionState state = assignment.state(partition);
         return state.master() == null ? 0 : state.epoch();
     }
 
@@ -104,7 +104,7 @@ public record ClusterView(
     }
 
     /** Whether another node could be master. */
-    public boolean mayAnotherLead() {
+    public boolean canAnotherNodeLead() {
         return members.stream().anyMatch(node -> node.mayLead() && !node.isSameProcessAs(self));
     }
 

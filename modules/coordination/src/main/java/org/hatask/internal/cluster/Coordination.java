@@ -11,14 +11,14 @@ public interface Coordination extends AutoCloseable {
     void start();
 
     /** How the connection is, for operators. */
-    Status status();
+    CoordinationStatus status();
 
     /** Ends the session, and with it whatever is left of this node there. */
     @Override
     void close();
 
     /** State of the connection. */
-    enum State {
+    enum Connectivity {
         /** Never connected yet. */
         CONNECTING,
         CONNECTED,
@@ -35,8 +35,8 @@ public interface Coordination extends AutoCloseable {
      * @param sessionTimeout as negotiated, or as asked for while not connected
      * @param problem what an operator should know, or null
      */
-    record Status(
-            State state,
+    record CoordinationStatus(
+            Connectivity state,
             Instant since,
             String connectString,
             Duration sessionTimeout,

@@ -20,7 +20,7 @@ public record FenceFloors(Map<String, List<Long>> groups) {
     }
 
     /** Implemented by the context of a running task, through which a fence finds the floors of the task's cluster. */
-    public interface Source {
+    public interface FloorProvider {
 
         /** Returns the floors that were stored when this node was admitted. */
         FenceFloors fenceFloors();

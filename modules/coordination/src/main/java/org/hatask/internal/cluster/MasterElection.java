@@ -21,7 +21,7 @@ public interface MasterElection extends AutoCloseable {
 
     /**
      * Hands the mastership over in order, if held, and does not stand again. Waits until others can be elected: first what
-     * runs under the mastership ends, see {@link MastershipListener#handingOver}.
+     * runs under the mastership ends, see {@link MastershipListener#onHandOver}.
      *
      * @param cause for the history, such as {@code shutdown of n1}
      * @param atMost longest wait; the hand-over goes on all the same
@@ -34,7 +34,7 @@ public interface MasterElection extends AutoCloseable {
      *
      * @param cause for the history
      */
-    void giveBack(long epoch, String cause);
+    void release(long epoch, String cause);
 
     /**
      * Where masters are elected: as long as {@code why} is not null this node leaves the mastership to any other node that can
@@ -42,16 +42,16 @@ public interface MasterElection extends AutoCloseable {
      *
      * @param why for the history, or null when it stands again
      */
-    void standAside(@Nullable String why);
+    void preferOtherNodes(@Nullable String why);
 
     /**
      * This node saw that the process of the master is gone: nobody listens at its address any more. With enough witnesses it
      * is deposed without waiting for the end of its session. Returns at once.
      */
-    void masterIsGone(Master master);
+    void reportMasterDead(Master master);
 
     /** This node has reached the master that it missed before. Returns at once. */
-    void masterIsBack(Master master);
+    void reportMasterAlive(Master master);
 
     /** The last changes of master, oldest first, as far as known here. */
     List<MasterChange> history();

@@ -16,7 +16,7 @@ public interface Mastership {
     }
 
     /** Returns whether tasks of that partition of a group may start: its gain was announced and it is not given away yet. */
-    default boolean keeps(Partition partition) {
+    default boolean admitsTasks(Partition partition) {
         return true;
     }
 
@@ -49,7 +49,7 @@ public interface Mastership {
      * How long this node certainly stays master if nothing renews its lease any more; zero when it is not master, or there is
      * no lease.
      */
-    default Duration left() {
+    default Duration leaseRemaining() {
         return Duration.ZERO;
     }
 }

@@ -6,17 +6,17 @@ import java.util.concurrent.CompletableFuture;
 public interface MastershipListener {
 
     /** This node became master. */
-    void gained(long epoch);
+    void onGained(long epoch);
 
     /** This node is no longer master: its lease has ended, it resigned or it was deposed. */
-    void lost(long epoch, String cause);
+    void onLost(long epoch, String cause);
 
     /**
      * Starts an orderly hand-over. This node stays master until the returned future completes.
      *
      * @return completes, with whatever, when no task of the master runs or can start any more
      */
-    default CompletableFuture<?> handingOver(long epoch, String cause) {
+    default CompletableFuture<?> onHandOver(long epoch, String cause) {
         return CompletableFuture.completedFuture(null);
     }
 }

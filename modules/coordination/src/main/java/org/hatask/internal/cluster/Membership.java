@@ -17,7 +17,7 @@ public interface Membership extends AutoCloseable {
     /**
      * Writes the record of this node anew, with {@link ClusterView#self()} as it is now. Returns at once.
      */
-    void selfChanged();
+    void publishSelf();
 
     /** Leaves the cluster: removes the own record and does not join again. Waits for it, a few seconds at the most. */
     void leave();

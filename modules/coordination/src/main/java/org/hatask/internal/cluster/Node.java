@@ -61,12 +61,12 @@ public record Node(
     }
 
     /** Whether others can open a link to it: a node without a web server announces nothing but its host. */
-    public boolean listens() {
+    public boolean acceptsLinks() {
         return uri.getPort() >= 0 || !"".equals(uri.getPath());
     }
 
     /** Whether tasks may be sent to it. */
-    public boolean takesTasks() {
+    public boolean canReceiveTasks() {
         return acceptsTasks && state == NodeState.UP;
     }
 
@@ -75,7 +75,7 @@ public record Node(
      *
      * @return empty when it can, or does not say
      */
-    public Optional<String> lacks(String taskName, String signature) {
+    public Optional<String> findIncompatibility(String taskName, String signature) {
         if (tasks == null) {
             return Optional.empty();
         }
@@ -108,7 +108,7 @@ public record Node(
 
     /** Whether it may become master now. */
     public boolean mayLead() {
-        return masterEligible && takesTasks();
+        return masterEligible && canReceiveTasks();
     }
 
     /** The node in messages: its id and address. */

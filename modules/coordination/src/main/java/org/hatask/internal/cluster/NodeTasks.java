@@ -30,11 +30,11 @@ public final class NodeTasks {
     public static @Nullable Map<String, Integer> of(Map<String, String> signatures) {
         Map<String, Integer> hashes = new TreeMap<>();
         signatures.forEach((name, signature) -> hashes.put(name, signature.hashCode()));
-        return isShort(hashes.keySet()) ? Collections.unmodifiableMap(hashes) : null;
+        return fitsInRecord(hashes.keySet()) ? Collections.unmodifiableMap(hashes) : null;
     }
 
     /** Whether tasks of these names fit into a record. */
-    public static boolean isShort(Iterable<String> names) {
+    public static boolean fitsInRecord(Iterable<String> names) {
         long bytes = 0;
         for (String name : names) {
             bytes += name.getBytes(StandardCharsets.UTF_8).length + BYTES_BESIDE_NAME;

@@ -20,18 +20,18 @@ import org.jspecify.annotations.Nullable;
  */
 public record OperatorAction(
         String id,
-        Kind kind,
+        CommandKind kind,
         String node,
         String by,
         @Nullable String why,
         String via,
         Instant at,
-        Result result,
+        CommandResult result,
         @Nullable String message,
         @Nullable Instant endedAt) {
 
     /** What operators can do. */
-    public enum Kind {
+    public enum CommandKind {
         /** Make the node master. */
         PROMOTE,
         /** Let somebody else be master. */
@@ -43,7 +43,7 @@ public record OperatorAction(
     }
 
     /** What became of a command. */
-    public enum Result {
+    public enum CommandResult {
         /** Ordered, and not brought about yet. */
         UNDER_WAY,
         DONE,
@@ -58,7 +58,7 @@ public record OperatorAction(
      *
      * @param via the node that received it
      */
-    public static OperatorAction begun(Operations.Command command, String via, Instant now) {
+    public static OperatorAction received(CommandHandler.Command command, String via, Instant now) {
         return new OperatorAction(
                 UUID.randomUUID().toString(),
                 command.kind(),
@@ -67,17 +67,17 @@ public record OperatorAction(
                 command.why(),
                 via,
                 now,
-                Result.UNDER_WAY,
+                CommandResult.UNDER_WAY,
                 null,
                 null);
     }
 
     /** Returns this command as still under way, with a message for the operator. */
-    public OperatorAction underWay(String newMessage) {
-        return new OperatorAction(id, kind, node, by, why, via, at, Result.UNDER_WAY, newMessage, null);
+    public OperatorAction withProgress(String newMessage) {
+        return new OperatorAction(id, kind, node, by, why, via, at, CommandResult.UNDER_WAY, newMessage, null);
     }
 
-    public OperatorAction ended(Result newResult, String newMessage, Instant now) {
+    public OperatorAction withResult(CommandResult newResult, String newMessage, Instant now) {
         return new OperatorAction(id, kind, node, by, why, via, at, newResult, newMessage, now);
     }
 }

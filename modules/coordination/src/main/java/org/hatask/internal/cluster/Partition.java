@@ -15,7 +15,7 @@ public record Partition(String group, int number) {
     public static final Partition CLUSTER = new Partition("", 0);
 
     /** Most partitions of a group. */
-    public static final int MOST = 10_000;
+    public static final int MAX_COUNT = 10_000;
 
     /**
      * The partition of a key. Every node and every version of Java finds the same one.

@@ -5,7 +5,7 @@ import java.util.Optional;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Node;
-import org.hatask.internal.cluster.Orders;
+import org.hatask.internal.cluster.OperatorCommands;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -30,7 +30,7 @@ final class AssignedCandidacy implements Candidacy {
     private int staleVersion = -1;
 
     /** The appointment under which this node could not start its duties. */
-    private Orders.@Nullable Appointment failed;
+    private OperatorCommands.@Nullable Appointment failed;
 
     AssignedCandidacy(Store store, ClusterState state) {
         this.store = store;
@@ -39,7 +39,7 @@ final class AssignedCandidacy implements Candidacy {
     }
 
     @Override
-    public void stand() {
+    public void enterElection() {
         if (standing) {
             staleVersion = guardedVersion;
         }
@@ -47,36 +47,36 @@ final class AssignedCandidacy implements Candidacy {
     }
 
     @Override
-    public boolean isStanding() {
+    public boolean isCandidate() {
         return standing;
     }
 
     @Override
-    public Decision evaluate(boolean isMaster) {
+    public ElectionDecision evaluate(boolean isMaster) {
         ClusterView view = state.view();
         Node self = view.self();
-        Orders orders = view.orders();
-        Orders.Appointment appointment = orders.appointment();
-        Optional<String> placeTaken = Standing.placeTaken(view);
+        OperatorCommands orders = view.commands();
+        OperatorCommands.Appointment appointment = orders.appointment();
+        Optional<String> placeTaken = Eligibility.findIdConflict(view);
         if (appointment == null) {
             if (standing && view.isJoined() && self.mayLead()) {
                 appointSelf(orders, self);
             }
         } else if (!appointment.appoints(self) || !self.mayLead() || placeTaken.isPresent()) {
-            return new HandOver(placeTaken.orElseGet(() -> handOverCause(appointment, orders, self)));
+            return new StepDown(placeTaken.orElseGet(() -> handOverCause(appointment, orders, self)));
         } else if (standing
                 && orders.version() != staleVersion
-                && !appointment.hasFailedBy(self)
+                && !appointment.hasFailedOn(self)
                 && !appointment.equals(failed)) {
             guardedVersion = orders.version();
-            List<Write> guards = List.of(Write.check(store.paths().assigned(), orders.version()));
-            return new Lead(new Entitlement(guards, List.of(), List.of(), null));
+            List<StoreWrite> guards = List.of(StoreWrite.check(store.paths().assigned(), orders.version()));
+            return new Lead(new MastershipConditions(guards, List.of(), List.of(), null));
         }
-        return Decision.WAIT;
+        return ElectionDecision.WAIT;
     }
 
-    private static String handOverCause(Orders.Appointment appointment, Orders orders, Node self) {
-        Orders.Drain drain = orders.drained().get(self.id());
+    private static String handOverCause(OperatorCommands.Appointment appointment, OperatorCommands orders, Node self) {
+        OperatorCommands.DrainCommand drain = orders.drained().get(self.id());
         if (appointment.appoints(self)) {
             return drain == null ? "shutdown of " + self.id() : "drain of " + self.id() + " by " + drain.by();
         }
@@ -85,14 +85,14 @@ final class AssignedCandidacy implements Candidacy {
                 : "promotion of " + appointment.nodeId() + " by " + appointment.by();
     }
 
-    private void appointSelf(Orders orders, Node self) {
+    private void appointSelf(OperatorCommands orders, Node self) {
         StoreSession session = store.session();
         if (session == null) {
             return;
         }
-        Orders.Appointment own = new Orders.Appointment(
+        OperatorCommands.Appointment own = new OperatorCommands.Appointment(
                 self.id(), null, null, null, null, null, store.loop().now(), "first node");
-        Write write = OrdersWatch.write(store.paths().assigned(), orders.withAppointment(own));
+        StoreWrite write = OperatorCommandsWatch.write(store.paths().assigned(), orders.withAppointment(own));
         appointWrite.run(() -> session.write(List.of(write)), answer -> {
             if (answer.isDone()) {
                 log.info("[{}] No master was ever appointed; node {} appoints itself", store.cluster(), self.id());
@@ -101,7 +101,7 @@ final class AssignedCandidacy implements Candidacy {
     }
 
     @Override
-    public List<Write> guards() {
+    public List<StoreWrite> guards() {
         return List.of();
     }
 
@@ -123,6 +123,6 @@ final class AssignedCandidacy implements Candidacy {
 
     @Override
     public void onPromotionFailed() {
-        failed = state.view().orders().appointment();
+        failed = state.view().commands().appointment();
     }
 }

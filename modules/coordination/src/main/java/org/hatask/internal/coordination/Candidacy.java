@@ -7,24 +7,24 @@ import org.jspecify.annotations.Nullable;
 /**
  * An election strategy: decides whether this node is entitled to the mastership. The {@link MastershipHolder} acts on the decision.
  *
- * <p>Called on the loop. A candidacy has no reference to the holder. It returns a {@link Decision}, and requests a new evaluation
+ * <p>Called on the loop. A candidacy has no reference to the holder. It returns a {@link ElectionDecision}, and requests a new evaluation
  * through a callback that only queues a task on the loop.
  */
 interface Candidacy {
 
     /** The result of {@link #evaluate}. */
-    sealed interface Decision {
-        Decision WAIT = new Wait();
+    sealed interface ElectionDecision {
+        ElectionDecision WAIT = new NoChange();
     }
 
     /** This node may become master as soon as no other node is master. */
-    record Lead(Entitlement entitlement) implements Decision {}
+    record Lead(MastershipConditions conditions) implements ElectionDecision {}
 
     /** This node may not become master, but keeps a mastership that it already holds. */
-    record Wait() implements Decision {}
+    record NoChange() implements ElectionDecision {}
 
     /** This node may not become master, and hands over a mastership that it already holds. */
-    record HandOver(String cause) implements Decision {}
+    record StepDown(String cause) implements ElectionDecision {}
 
     /**
      * Creates the candidacy for a strategy.
@@ -32,7 +32,11 @@ interface Candidacy {
      * @param changed called on the loop when {@link #evaluate} may have a different result
      */
     static Candidacy create(
-            StoreElection.Strategy strategy, Store store, ClusterState state, LeaseKeeper lease, Runnable changed) {
+            StoreElection.ElectionStrategy strategy,
+            Store store,
+            ClusterState state,
+            LeaseRenewer lease,
+            Runnable changed) {
         Runnable queued = () -> store.loop().execute(changed);
         return switch (strategy) {
             case OLDEST -> new OldestCandidacy(store, state, queued);
@@ -42,29 +46,29 @@ interface Candidacy {
     }
 
     /** Enters the election with the current session, if this node may lead. A node that is already a candidate loses its position. */
-    void stand();
+    void enterElection();
 
-    boolean isStanding();
+    boolean isCandidate();
 
     /** Leaves the election. */
     void withdraw();
 
     /** Decides on the current members and operator commands. May enter or leave the election. */
-    Decision evaluate(boolean isMaster);
+    ElectionDecision evaluate(boolean isMaster);
 
     /** Returns whether this node is among the next to lead. The other candidates save load by not keeping their lease valid. */
     boolean mayLeadSoon();
 
     /** Returns the conditions that hold while this node is a candidate; empty if it has no record. */
-    List<Write> guards();
+    List<StoreWrite> guards();
 
     /** Retries whatever has failed. Called on every tick while this node waits or leads. */
     void check();
 
     /** Prefers any other node that can lead, until it is called with null. */
-    default void standAside(@Nullable String reason) {}
+    default void preferOtherNodes(@Nullable String reason) {}
 
-    /** Records that other nodes have deposed this node. {@link #stand} follows. */
+    /** Records that other nodes have deposed this node. {@link #enterElection} follows. */
     default void onDeposed() {}
 
     /** Records that this node released the mastership because it could not start its duties. */

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 public interface CandidateQueue {
 
     /** So many candidates, the master among them, are ready to lead at once. */
-    int FRONT = 8;
+    int FRONT_SIZE = 8;
 
     /** Stands at its end, with the current session. */
     void enter();
@@ -22,7 +22,7 @@ public interface CandidateQueue {
     /** Whether nobody stands before this node, for all that is known. */
     boolean isFirst();
 
-    /** Whether fewer than {@link #FRONT} stand before it, for all that is known. */
+    /** Whether fewer than {@link #FRONT_SIZE} stand before it, for all that is known. */
     boolean isInFront();
 
     /** Regularly, while connected: sees to it that this node takes part, and that nobody stands in the way who is none. */

@@ -39,7 +39,7 @@ public final class CrashWitnesses {
     private final RecordCache cache;
 
     /** The records of this node, by the incarnation that they are about. */
-    private final Map<String, OwnRecord> records = new HashMap<>();
+    private final Map<String, EphemeralRecord> records = new HashMap<>();
 
     /** The incarnations that refused this node's last connection. */
     private final Set<String> refusing = new HashSet<>();
@@ -62,7 +62,7 @@ public final class CrashWitnesses {
         this.dead = dead;
         this.cache = new RecordCache(store, store.paths().refused(), true, this::evaluate);
         state.addObserver(() -> loop.execute(this::viewChanged));
-        store.followSession(session -> records.values().forEach(OwnRecord::check), () -> {});
+        store.followSession(session -> records.values().forEach(EphemeralRecord::reconcile), () -> {});
     }
 
     /** Records that a member, which this node has reached before, refuses connections, or withdraws that record. */
@@ -71,19 +71,19 @@ public final class CrashWitnesses {
             if (!refused) {
                 withdraw(member.incarnation());
             } else if (refusing.add(member.incarnation())) {
-                record(member.incarnation()).want(new byte[0]);
+                record(member.incarnation()).setDesired(new byte[0]);
             }
         });
     }
 
     private void withdraw(String incarnation) {
         if (refusing.remove(incarnation)) {
-            record(incarnation).want(null);
+            record(incarnation).setDesired(null);
         }
     }
 
-    private OwnRecord record(String incarnation) {
-        return records.computeIfAbsent(incarnation, any -> new OwnRecord(store, path(any, self())));
+    private EphemeralRecord record(String incarnation) {
+        return records.computeIfAbsent(incarnation, any -> new EphemeralRecord(store, path(any, self())));
     }
 
     private String path(String member, String witness) {
@@ -114,7 +114,7 @@ public final class CrashWitnesses {
         List.copyOf(refusing).stream().filter(each -> !members.contains(each)).forEach(this::withdraw);
         records.entrySet()
                 .removeIf(each ->
-                        !members.contains(each.getKey()) && each.getValue().isGone());
+                        !members.contains(each.getKey()) && each.getValue().isAbsent());
     }
 
     private void evaluate() {
@@ -168,7 +168,7 @@ public final class CrashWitnesses {
         return parseAnswer(cache.get(path(member, member)).orElse(null));
     }
 
-    private static List<String> parseAnswer(@Nullable Entry answer) {
+    private static List<String> parseAnswer(@Nullable StoreRecord answer) {
         return answer == null
                 ? List.of()
                 : List.of(new String(answer.value(), StandardCharsets.UTF_8).split(SEPARATOR));
@@ -177,7 +177,7 @@ public final class CrashWitnesses {
     /** Returns the witnesses of each incarnation. Only members count as witnesses. */
     private Map<String, Set<String>> readWitnesses(Set<String> members) {
         Map<String, Set<String>> witnesses = new HashMap<>();
-        for (Entry entry : cache.all()) {
+        for (StoreRecord entry : cache.all()) {
             String[] names =
                     entry.path().substring(entry.path().lastIndexOf('/') + 1).split(SEPARATOR);
             if (names.length == 2 && !names[0].equals(names[1]) && members.contains(names[1])) {
@@ -189,9 +189,9 @@ public final class CrashWitnesses {
 
     private void answer(@Nullable Set<String> witnesses) {
         if (witnesses != null) {
-            record(self()).want(String.join(SEPARATOR, witnesses).getBytes(StandardCharsets.UTF_8));
+            record(self()).setDesired(String.join(SEPARATOR, witnesses).getBytes(StandardCharsets.UTF_8));
         } else if (records.containsKey(self())) {
-            record(self()).want(null);
+            record(self()).setDesired(null);
         }
     }
 }

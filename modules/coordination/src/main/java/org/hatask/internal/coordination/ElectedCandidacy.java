@@ -7,8 +7,8 @@ import java.util.Objects;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Node;
-import org.hatask.internal.cluster.OperatorAction.Result;
-import org.hatask.internal.cluster.Orders;
+import org.hatask.internal.cluster.OperatorAction.CommandResult;
+import org.hatask.internal.cluster.OperatorCommands;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -28,7 +28,7 @@ abstract class ElectedCandidacy implements Candidacy {
     private @Nullable String standingAside;
 
     /** The newest appointment, and when this node first saw it. */
-    private Orders.@Nullable Appointment appointment;
+    private OperatorCommands.@Nullable Appointment appointment;
 
     private Instant appointedSince;
 
@@ -42,11 +42,11 @@ abstract class ElectedCandidacy implements Candidacy {
         this.appointedSince = store.loop().now();
     }
 
-    private Standing standing() {
+    private Eligibility standing() {
         ClusterView view = state.view();
         Instant now = store.loop().now();
-        if (!Objects.equals(appointment, view.orders().appointment())) {
-            appointment = view.orders().appointment();
+        if (!Objects.equals(appointment, view.commands().appointment())) {
+            appointment = view.commands().appointment();
             appointedSince = now;
             appointmentExpired = false;
         }
@@ -56,73 +56,74 @@ abstract class ElectedCandidacy implements Candidacy {
             Duration patience = store.sessionTimeout().multipliedBy(PATIENCE_IN_SESSIONS);
             appointmentExpired |= waiting.plus(patience).isBefore(now);
         }
-        return Standing.of(view, standingAside, appointmentExpired);
+        return Eligibility.of(view, standingAside, appointmentExpired);
     }
 
     @Override
-    public final void stand() {
+    public final void enterElection() {
         withdraw();
-        switch (standing().meaning()) {
+        switch (standing().status()) {
             case APPOINTED, ELECTABLE, DEFERS -> enter();
-            case STANDS_ASIDE, BARRED, NO_MEMBER -> {}
+            case PREFERS_OTHERS, BARRED, NOT_A_MEMBER -> {}
         }
     }
 
     @Override
     public final boolean mayLeadSoon() {
-        return standing().meaning() == Standing.Meaning.APPOINTED || isInFront();
+        return standing().status() == Eligibility.EligibilityStatus.APPOINTED || isInFront();
     }
 
-    /** Returns whether fewer than {@link CandidateQueue#FRONT} known candidates would lead before this node. */
+    /** Returns whether fewer than {@link CandidateQueue#FRONT_SIZE} known candidates would lead before this node. */
     abstract boolean isInFront();
 
     /** Enters the election behind all other candidates. */
     abstract void enter();
 
     @Override
-    public final Decision evaluate(boolean isMaster) {
-        Standing standing = standing();
-        return switch (standing.meaning()) {
+    public final ElectionDecision evaluate(boolean isMaster) {
+        Eligibility standing = standing();
+        return switch (standing.status()) {
             case APPOINTED, ELECTABLE -> {
                 enterIfMissing();
-                yield decide(standing.meaning() == Standing.Meaning.APPOINTED);
+                yield decide(standing.status() == Eligibility.EligibilityStatus.APPOINTED);
             }
             case DEFERS -> {
                 enterIfMissing();
-                yield new HandOver(standing.because());
+                yield new StepDown(standing.cause());
             }
-            case STANDS_ASIDE -> {
-                cancelOwnAppointment(standing.because());
-                yield stepDown(isMaster, standing.because());
+            case PREFERS_OTHERS -> {
+                cancelOwnAppointment(standing.cause());
+                yield stepDown(isMaster, standing.cause());
             }
-            case BARRED -> stepDown(isMaster, standing.because());
-            case NO_MEMBER -> isStanding() ? decide(false) : Decision.WAIT;
+            case BARRED -> stepDown(isMaster, standing.cause());
+            case NOT_A_MEMBER -> isCandidate() ? decide(false) : ElectionDecision.WAIT;
         };
     }
 
     /** A master keeps its candidate record until the hand-over has finished. */
-    private Decision stepDown(boolean isMaster, String cause) {
-        if (!isMaster && isStanding()) {
+    private ElectionDecision stepDown(boolean isMaster, String cause) {
+        if (!isMaster && isCandidate()) {
             withdraw();
         }
-        return new HandOver(cause);
+        return new StepDown(cause);
     }
 
     /** Lets the strategy decide again. Otherwise the other nodes would wait for an appointed node that stands aside. */
     private void cancelOwnAppointment(String cause) {
         Node self = state.view().self();
-        Orders orders = state.view().orders();
-        Orders.Appointment own = orders.appointment();
+        OperatorCommands orders = state.view().commands();
+        OperatorCommands.Appointment own = orders.appointment();
         StoreSession session = store.session();
         if (session == null || own == null || !own.appoints(self)) {
             return;
         }
         String message = "Node " + self.id() + " does not lead while another node can: " + cause;
-        Orders next = orders.withAppointment(null)
+        OperatorCommands next = orders.withAppointment(null)
                 .updateUnderWay(action -> action.id().equals(own.actionId())
-                        ? action.ended(Result.FAILED, message, store.loop().now())
+                        ? action.withResult(
+                                CommandResult.FAILED, message, store.loop().now())
                         : action);
-        Write write = OrdersWatch.write(store.paths().assigned(), next);
+        StoreWrite write = OperatorCommandsWatch.write(store.paths().assigned(), next);
         cancelWrite.run(() -> session.write(List.of(write)), answer -> {
             if (answer.isDone()) {
                 log.info(
@@ -136,7 +137,7 @@ abstract class ElectedCandidacy implements Candidacy {
     }
 
     private void enterIfMissing() {
-        if (!isStanding()) {
+        if (!isCandidate()) {
             enter();
         }
     }
@@ -146,10 +147,10 @@ abstract class ElectedCandidacy implements Candidacy {
      *
      * @param appointed whether an operator has appointed this node, which overrides its position among the candidates
      */
-    abstract Decision decide(boolean appointed);
+    abstract ElectionDecision decide(boolean appointed);
 
     @Override
-    public final void standAside(@Nullable String reason) {
+    public final void preferOtherNodes(@Nullable String reason) {
         standingAside = reason;
     }
 }

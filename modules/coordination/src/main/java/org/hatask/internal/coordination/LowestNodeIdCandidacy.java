@@ -5,7 +5,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.Node;
-import org.hatask.internal.cluster.Orders;
+import org.hatask.internal.cluster.OperatorCommands;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -14,7 +14,7 @@ import org.slf4j.LoggerFactory;
  * Elects the candidate with the lowest node id, unless an operator has appointed a node. A node creates its candidate record only when
  * it could act as master at once, so the previous master never hands over to a returning node that is not ready.
  */
-final class LowestNodeIdCandidacy extends ElectedCandidacy implements OwnRecord.Watcher {
+final class LowestNodeIdCandidacy extends ElectedCandidacy implements EphemeralRecord.RecordListener {
 
     private static final Logger log = LoggerFactory.getLogger(LowestNodeIdCandidacy.class);
     private static final String PROBLEM = "election";
@@ -25,12 +25,12 @@ final class LowestNodeIdCandidacy extends ElectedCandidacy implements OwnRecord.
     private static final char SEPARATOR = '~';
 
     /** Backs off after being deposed. Otherwise an unreachable node with the lowest id is re-elected in a loop. */
-    private final DepositionBackoff backoff;
+    private final ReelectionBackoff backoff;
 
-    private final LeaseKeeper lease;
+    private final LeaseRenewer lease;
     private final Runnable changed;
     private final String id;
-    private final OwnRecord record;
+    private final EphemeralRecord record;
 
     /** Shared by all reads, so that the store sends one notification per change. */
     private final Runnable namesChanged;
@@ -41,13 +41,13 @@ final class LowestNodeIdCandidacy extends ElectedCandidacy implements OwnRecord.
     /** Whether the names may be stale with no notification pending, because a read failed or was postponed. */
     private boolean unread;
 
-    LowestNodeIdCandidacy(Store store, ClusterState state, LeaseKeeper lease, Runnable changed) {
+    LowestNodeIdCandidacy(Store store, ClusterState state, LeaseRenewer lease, Runnable changed) {
         super(store, state);
         this.lease = lease;
         this.changed = changed;
-        this.backoff = new DepositionBackoff(store.sessionTimeout().multipliedBy(YIELDS_FOR_SESSIONS));
+        this.backoff = new ReelectionBackoff(store.sessionTimeout().multipliedBy(YIELDS_FOR_SESSIONS));
         this.id = state.view().self().id();
-        this.record = new OwnRecord(
+        this.record = new EphemeralRecord(
                 store, store.paths().election() + "/" + name(state.view().self()), this);
         this.namesChanged = () -> store.loop().execute(this::namesChanged);
     }
@@ -70,7 +70,7 @@ final class LowestNodeIdCandidacy extends ElectedCandidacy implements OwnRecord.
     }
 
     private boolean isOfInterest() {
-        return !record.isThere() || isInFront() || state.view().master() == null;
+        return !record.exists() || isInFront() || state.view().master() == null;
     }
 
     private void readNames() {
@@ -80,7 +80,7 @@ final class LowestNodeIdCandidacy extends ElectedCandidacy implements OwnRecord.
             return;
         }
         unread = false;
-        store.loop().onResult(current.names(store.paths().election(), namesChanged), found -> {
+        store.loop().onResult(current.listChildren(store.paths().election(), namesChanged), found -> {
             if (found == null) {
                 unread = true;
             } else if (standing) {
@@ -91,14 +91,14 @@ final class LowestNodeIdCandidacy extends ElectedCandidacy implements OwnRecord.
     }
 
     @Override
-    Decision decide(boolean appointed) {
+    ElectionDecision decide(boolean appointed) {
         String smallest = smallest();
-        if (!record.isThere() || smallest == null) {
-            return Decision.WAIT;
+        if (!record.exists() || smallest == null) {
+            return ElectionDecision.WAIT;
         }
         return appointed || smallest.equals(id)
-                ? new Lead(Entitlement.ofCandidate(record.path()))
-                : new HandOver(smallest + " has a smaller id");
+                ? new Lead(MastershipConditions.ofCandidate(record.path()))
+                : new StepDown(smallest + " has a smaller id");
     }
 
     private @Nullable String smallest() {
@@ -120,7 +120,7 @@ final class LowestNodeIdCandidacy extends ElectedCandidacy implements OwnRecord.
                 .map(Node::id)
                 .filter(other -> NodeIdOrder.INSTANCE.compare(other, id) < 0)
                 .count();
-        return before < CandidateQueue.FRONT;
+        return before < CandidateQueue.FRONT_SIZE;
     }
 
     private static String name(Node node) {
@@ -128,13 +128,13 @@ final class LowestNodeIdCandidacy extends ElectedCandidacy implements OwnRecord.
     }
 
     @Override
-    public boolean isStanding() {
+    public boolean isCandidate() {
         return standing;
     }
 
     @Override
-    public List<Write> guards() {
-        return record.isThere() ? List.of(Write.exists(record.path())) : List.of();
+    public List<StoreWrite> guards() {
+        return record.exists() ? List.of(StoreWrite.exists(record.path())) : List.of();
     }
 
     /** Deletes the record, because all nodes with a higher id would wait for this node. */
@@ -142,16 +142,16 @@ final class LowestNodeIdCandidacy extends ElectedCandidacy implements OwnRecord.
     public void withdraw() {
         standing = false;
         names = null;
-        record.want(null);
+        record.setDesired(null);
     }
 
     @Override
     public void onDeposed() {
-        backoff.deposed(store.loop().nanoTime());
+        backoff.onDeposed(store.loop().nanoTime());
     }
 
     private boolean shouldYield() {
-        Orders.Appointment appointment = state.view().orders().appointment();
+        OperatorCommands.Appointment appointment = state.view().commands().appointment();
         boolean wanted =
                 appointment != null && appointment.appoints(state.view().self());
         boolean yields = !backoff.isOver(store.loop().nanoTime()) && (names == null || smallest() != null);
@@ -167,20 +167,20 @@ final class LowestNodeIdCandidacy extends ElectedCandidacy implements OwnRecord.
             readNames();
         }
         if (!standing) {
-            record.check();
-        } else if (!record.isThere() && lease.isWarm() && !shouldYield()) {
-            record.want(NOTHING);
+            record.reconcile();
+        } else if (!record.exists() && lease.isValid() && !shouldYield()) {
+            record.setDesired(NOTHING);
         }
     }
 
     @Override
-    public void asWanted() {
+    public void onReconciled() {
         store.problems().clear(PROBLEM);
         changed.run();
     }
 
     @Override
-    public void refused(Answer answer) {
+    public void onRefused(StoreResponse answer) {
         String text = "this node takes no part in the election: " + record.path() + " could not be created ("
                 + answer.detail() + "); check the rights on its parent";
         if (store.problems().show(PROBLEM, text)) {

@@ -15,15 +15,16 @@ final class MasterWatch {
 
     private final Store store;
     private final Loop loop;
-    private final Paths paths;
+    private final StorePaths paths;
     private final ClusterState state;
     private final MastershipHolder holder;
-    private final Takeover takeover;
-    private final LeaseKeeper lease;
+    private final MastershipAcquirer takeover;
+    private final LeaseRenewer lease;
     private final RecordCache cache;
     private volatile List<MasterChange> history = List.of();
 
-    MasterWatch(Store store, ClusterState state, MastershipHolder holder, LeaseKeeper lease, Takeover takeover) {
+    MasterWatch(
+            Store store, ClusterState state, MastershipHolder holder, LeaseRenewer lease, MastershipAcquirer takeover) {
         this.store = store;
         this.loop = store.loop();
         this.paths = store.paths();
@@ -49,12 +50,12 @@ final class MasterWatch {
 
     /** The record of the master is another one, or may be. */
     void refresh() {
-        StoreSession session = lease.connected();
+        StoreSession session = lease.connectedSession();
         if (session == null || !cache.isLoaded()) {
             return;
         }
-        Entry seen = cache.get(paths.master()).orElse(null);
-        Term term = holder.term();
+        StoreRecord seen = cache.get(paths.master()).orElse(null);
+        MasterTerm term = holder.term();
         if (term != null) {
             checkOwn(term, seen);
         } else if (seen == null) {
@@ -70,12 +71,12 @@ final class MasterWatch {
      * A renewal sees that the record is gone, but not whose it is: one that was put in the place of ours is as new. So where the copy
      * is not ours, which may be late, the store is asked.
      */
-    private void checkOwn(Term term, @Nullable Entry seen) {
+    private void checkOwn(MasterTerm term, @Nullable StoreRecord seen) {
         if (seen == null) {
             holder.renew();
         } else if (!isOf(term, seen)) {
             loop.onResult(term.session().read(List.of(paths.master())), read -> {
-                Entry found = read.entry(0);
+                StoreRecord found = read.entry(0);
                 if (found != null && !isOf(term, found) && term == holder.term()) {
                     holder.onDeposed("the record of the master is another's");
                 }
@@ -83,55 +84,56 @@ final class MasterWatch {
         }
     }
 
-    private static boolean isOf(Term term, Entry record) {
-        return record.owner() == term.session().id() && MasterRecords.epochOf(record) == term.epoch();
+    private static boolean isOf(MasterTerm term, StoreRecord record) {
+        return record.owner() == term.session().id() && MasterTransactions.epochOf(record) == term.epoch();
     }
 
-    private void checkOther(StoreSession session, Entry seen) {
-        Optional<Master> master = Records.readMaster(seen.value());
+    private void checkOther(StoreSession session, StoreRecord seen) {
+        Optional<Master> master = RecordCodec.readMaster(seen.value());
         boolean known = master.isPresent() && master.get().equals(state.view().master());
-        boolean ours = MasterRecords.isOf(seen, state.view().self()) || seen.owner() == session.id();
+        boolean ours = MasterTransactions.belongsTo(seen, state.view().self()) || seen.owner() == session.id();
         if (known && !ours) {
             return;
         }
         loop.onResult(session.read(List.of(paths.epoch(), paths.master())), read -> {
-            Entry epoch = read.entry(0);
-            Entry found = read.entry(1);
+            StoreRecord epoch = read.entry(0);
+            StoreRecord found = read.entry(1);
             // Another revision: the copy will tell of it, too.
             if (epoch != null
                     && found != null
                     && found.revision() == seen.revision()
                     && holder.term() == null
-                    && lease.connected() == session) {
+                    && lease.connectedSession() == session) {
                 judge(session, epoch, found);
             }
         });
     }
 
     /** Is it a master? */
-    private void judge(StoreSession session, Entry epoch, Entry found) {
+    private void judge(StoreSession session, StoreRecord epoch, StoreRecord found) {
         Optional<Master> master =
-                Records.readMaster(found.value()).filter(record -> MasterRecords.isGenuine(epoch, found));
+                RecordCodec.readMaster(found.value()).filter(record -> MasterTransactions.isValid(epoch, found));
         long lastEpoch = state.view().lastEpoch();
         if (master.isEmpty()) {
             store.problems()
-                    .report(found, "is no record of the master of epoch " + epoch.version() + " and is ignored");
+                    .logInvalidRecord(
+                            found, "is no record of the master of epoch " + epoch.version() + " and is ignored");
             state.setMaster(null);
         } else if (master.get().epoch() < lastEpoch) {
             store.problems()
-                    .report(
+                    .logInvalidRecord(
                             found,
                             "names master " + master.get().nodeId() + " of epoch "
                                     + master.get().epoch() + ", but epoch " + lastEpoch
                                     + " was already seen: it is ignored");
             // A master who does not know the epochs that this node has seen must not stay: raising the epoch deposes
             // it.
-            loop.onResult(takeover.raise(session, epoch.version()), raised -> holder.tryAcquire());
+            loop.onResult(takeover.restoreEpoch(session, epoch.version()), raised -> holder.tryAcquire());
         } else {
             state.setMaster(master.get());
             readHistoryIfIncomplete();
         }
-        boolean ours = MasterRecords.isOf(found, state.view().self()) || found.owner() == session.id();
+        boolean ours = MasterTransactions.belongsTo(found, state.view().self()) || found.owner() == session.id();
         if (ours && holder.isLeftover(found, session)) {
             // The answer to its removal, or to its creation, got lost. Nobody can begin while it stands.
             loop.onResult(session.write(takeover.removal(epoch, found)), removed -> refresh());
@@ -145,12 +147,12 @@ final class MasterWatch {
         boolean complete = newest != null
                 && newest.epoch() == state.view().lastEpoch()
                 && (newest.gap() != null || known.size() == 1);
-        StoreSession session = lease.connected();
+        StoreSession session = lease.connectedSession();
         if (!complete && session != null) {
             loop.onResult(session.read(List.of(paths.history())), read -> {
-                Entry found = read.entry(0);
+                StoreRecord found = read.entry(0);
                 if (found != null) {
-                    history = List.copyOf(Records.readHistory(found.value()));
+                    history = List.copyOf(RecordCodec.readHistory(found.value()));
                 }
             });
         }

@@ -9,19 +9,19 @@ import org.hatask.internal.cluster.Master;
 import org.hatask.internal.cluster.MasterChange;
 import org.hatask.internal.cluster.Mastership;
 import org.hatask.internal.cluster.MastershipListener;
-import org.hatask.internal.coordination.Answer.Result;
-import org.hatask.internal.coordination.MastershipState.Phase;
-import org.hatask.internal.coordination.Takeover.Attempt;
-import org.hatask.internal.coordination.Takeover.NotAllowed;
-import org.hatask.internal.coordination.Takeover.NotTaken;
-import org.hatask.internal.coordination.Takeover.Taken;
+import org.hatask.internal.coordination.MastershipAcquirer.AcquireResult;
+import org.hatask.internal.coordination.MastershipAcquirer.Acquired;
+import org.hatask.internal.coordination.MastershipAcquirer.NotAcquired;
+import org.hatask.internal.coordination.MastershipAcquirer.WriteDenied;
+import org.hatask.internal.coordination.MastershipState.ElectionPhase;
+import org.hatask.internal.coordination.StoreResponse.ResultCode;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * The state machine that acquires, holds and releases the mastership of the cluster. The {@link Candidacy} decides whether this node
- * is entitled, and the {@link LeaseKeeper} provides the session and the ticks.
+ * is entitled, and the {@link LeaseRenewer} provides the session and the ticks.
  *
  * <p>An entitled node acquires the mastership in one transaction, which raises the epoch and fails if a master exists. The node counts
  * as master only while its lease is valid, so it stops before the store lets another node start.
@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
  * <p>A result that arrives after its {@link MastershipState} was left is ignored; the next step reads the store again. The loop owns
  * the state. The methods of {@link Mastership} are thread-safe.
  */
-final class MastershipHolder implements Mastership, LeaseKeeper.Client {
+final class MastershipHolder implements Mastership, LeaseRenewer.LeaseUser {
 
     private static final Logger log = LoggerFactory.getLogger(MastershipHolder.class);
     private static final String PROBLEM = "mastership";
@@ -43,15 +43,15 @@ final class MastershipHolder implements Mastership, LeaseKeeper.Client {
     private final Store store;
     private final Loop loop;
     private final ClusterState cluster;
-    private final MasterRecords records;
-    private final Takeover takeover;
-    private final LeaseKeeper lease;
+    private final MasterTransactions records;
+    private final MastershipAcquirer takeover;
+    private final LeaseRenewer lease;
     private final MasterWatch watch;
     private final MastershipNotifier notifier;
     private final Candidacy candidacy;
     private final CompletableFuture<Void> resigned = new CompletableFuture<>();
-    private volatile MastershipState state = new MastershipState(Phase.UNPREPARED, null);
-    private @Nullable Entitlement entitlement;
+    private volatile MastershipState state = new MastershipState(ElectionPhase.UNPREPARED, null);
+    private @Nullable MastershipConditions entitlement;
 
     /** The last epoch that has ended on this node. It is never resumed. */
     private long endedEpoch;
@@ -61,13 +61,14 @@ final class MastershipHolder implements Mastership, LeaseKeeper.Client {
 
     private String releaseCause = "";
 
-    MastershipHolder(StoreElection.Strategy strategy, Store store, ClusterState cluster, MastershipListener listener) {
+    MastershipHolder(
+            StoreElection.ElectionStrategy strategy, Store store, ClusterState cluster, MastershipListener listener) {
         this.store = store;
         this.loop = store.loop();
         this.cluster = cluster;
-        this.records = new MasterRecords(store.paths());
-        this.takeover = new Takeover(store, cluster, records);
-        this.lease = new LeaseKeeper(store, this);
+        this.records = new MasterTransactions(store.paths());
+        this.takeover = new MastershipAcquirer(store, cluster, records);
+        this.lease = new LeaseRenewer(store, this);
         this.watch = new MasterWatch(store, cluster, this, lease, takeover);
         this.notifier = new MastershipNotifier(store, cluster, lease, listener);
         this.candidacy = Candidacy.create(strategy, store, cluster, lease, this::evaluate);
@@ -75,18 +76,18 @@ final class MastershipHolder implements Mastership, LeaseKeeper.Client {
 
     @Override
     public long heldEpoch() {
-        Term term = term();
-        return term != null && term.session().holds() ? term.epoch() : 0;
+        MasterTerm term = term();
+        return term != null && term.session().hasValidLease() ? term.epoch() : 0;
     }
 
     @Override
-    public Duration left() {
-        Term term = term();
-        return term != null && term.session().holds() ? term.session().certain() : Duration.ZERO;
+    public Duration leaseRemaining() {
+        MasterTerm term = term();
+        return term != null && term.session().hasValidLease() ? term.session().leaseRemaining() : Duration.ZERO;
     }
 
     @Nullable
-    Term term() {
+    MasterTerm term() {
         return state.heldTerm();
     }
 
@@ -94,8 +95,8 @@ final class MastershipHolder implements Mastership, LeaseKeeper.Client {
         return watch.history();
     }
 
-    boolean isWarm() {
-        return lease.isWarm();
+    boolean hasValidLease() {
+        return lease.isValid();
     }
 
     // ---- commands
@@ -119,16 +120,16 @@ final class MastershipHolder implements Mastership, LeaseKeeper.Client {
     }
 
     /** Releases the mastership at once, because this node cannot start its duties. */
-    void giveBack(long epoch, String cause) {
-        Term term = term();
+    void releaseAfterFailure(long epoch, String cause) {
+        MasterTerm term = term();
         if (term != null && term.epoch() == epoch) {
             candidacy.onPromotionFailed();
             release(term, cause);
         }
     }
 
-    void standAside(@Nullable String reason) {
-        candidacy.standAside(reason);
+    void preferOtherNodes(@Nullable String reason) {
+        candidacy.preferOtherNodes(reason);
         evaluate();
     }
 
@@ -152,22 +153,22 @@ final class MastershipHolder implements Mastership, LeaseKeeper.Client {
 
     @Override
     public void onSessionLost() {
-        if (state.phase != Phase.RESIGNED) {
+        if (state.phase != ElectionPhase.RESIGNED) {
             reset("lost its session");
         }
     }
 
     @Override
     public void onTick(StoreSession session, long tick) {
-        if (tick == LeaseKeeper.TICKS_PER_STANDBY_RENEWAL) {
-            takeover.rehearse();
+        if (tick == LeaseRenewer.TICKS_PER_STANDBY_RENEWAL) {
+            takeover.warmUp();
         }
         switch (state.phase) {
             case UNPREPARED -> prepare(session);
             case WAITING -> {
                 int interval =
-                        candidacy.mayLeadSoon() ? LeaseKeeper.TICKS_PER_STANDBY_RENEWAL : TICKS_PER_DISTANT_HEARTBEAT;
-                if (tick % interval == 0 && candidacy.isStanding()) {
+                        candidacy.mayLeadSoon() ? LeaseRenewer.TICKS_PER_STANDBY_RENEWAL : TICKS_PER_DISTANT_HEARTBEAT;
+                if (tick % interval == 0 && candidacy.isCandidate()) {
                     heartbeat(session);
                 }
                 candidacy.check();
@@ -180,7 +181,7 @@ final class MastershipHolder implements Mastership, LeaseKeeper.Client {
             case HANDING_OVER -> renew();
             case PREPARING, ACQUIRING, REFUSED, RELEASING, RESIGNED -> {}
         }
-        if (tick % LeaseKeeper.TICKS_PER_SESSION == 0) {
+        if (tick % LeaseRenewer.TICKS_PER_SESSION == 0) {
             watch.refresh();
             evaluate();
         }
@@ -189,8 +190,8 @@ final class MastershipHolder implements Mastership, LeaseKeeper.Client {
     // ---- as a candidate
 
     private void prepare(StoreSession session) {
-        transition(Phase.PREPARING, takeover.prepare(session), prepared -> {
-            enter(prepared ? Phase.WAITING : Phase.UNPREPARED); // The next tick retries.
+        transition(ElectionPhase.PREPARING, takeover.prepare(session), prepared -> {
+            enter(prepared ? ElectionPhase.WAITING : ElectionPhase.UNPREPARED); // The next tick retries.
             if (prepared) {
                 watch.start();
                 heartbeat(session);
@@ -201,14 +202,16 @@ final class MastershipHolder implements Mastership, LeaseKeeper.Client {
 
     /** Keeps a candidate's lease valid, so that it can act at once when it wins, and detects that its record was deleted. */
     private void heartbeat(StoreSession session) {
-        List<Write> guards = candidacy.guards();
+        List<StoreWrite> guards = candidacy.guards();
         onResult(
                 session.write(
-                        guards.isEmpty() ? List.of(Write.exists(store.paths().root())) : guards),
+                        guards.isEmpty()
+                                ? List.of(StoreWrite.exists(store.paths().root()))
+                                : guards),
                 answer -> {
-                    if (answer.result() == Result.MISSING && guards.isEmpty()) {
-                        enter(Phase.UNPREPARED); // The store is empty.
-                    } else if (answer.result() == Result.MISSING
+                    if (answer.result() == ResultCode.MISSING && guards.isEmpty()) {
+                        enter(ElectionPhase.UNPREPARED); // The store is empty.
+                    } else if (answer.result() == ResultCode.MISSING
                             && candidacy.guards().equals(guards)) {
                         log.info(
                                 "[{}] The candidate record of node {} was deleted; re-entering the election",
@@ -222,13 +225,13 @@ final class MastershipHolder implements Mastership, LeaseKeeper.Client {
     private void stand() {
         if (resignCause == null) {
             entitlement = null;
-            candidacy.stand();
+            candidacy.enterElection();
             evaluate();
             watch.refresh();
         }
     }
 
-    private void withdraw(Phase next) {
+    private void withdraw(ElectionPhase next) {
         enter(next);
         entitlement = null;
         candidacy.withdraw();
@@ -236,53 +239,56 @@ final class MastershipHolder implements Mastership, LeaseKeeper.Client {
 
     /** Acts on the candidacy's current decision. */
     private void evaluate() {
-        boolean participates =
-                state.phase == Phase.WAITING || state.phase == Phase.ACQUIRING || state.phase == Phase.LEADING;
-        if (!participates || resignCause != null || lease.connected() == null) {
+        boolean participates = state.phase == ElectionPhase.WAITING
+                || state.phase == ElectionPhase.ACQUIRING
+                || state.phase == ElectionPhase.LEADING;
+        if (!participates || resignCause != null || lease.connectedSession() == null) {
             return;
         }
-        Candidacy.Decision decision = candidacy.evaluate(term() != null);
-        entitlement = decision instanceof Candidacy.Lead lead ? lead.entitlement() : null;
-        if (decision instanceof Candidacy.HandOver handOver) {
+        Candidacy.ElectionDecision decision = candidacy.evaluate(term() != null);
+        entitlement = decision instanceof Candidacy.Lead lead ? lead.conditions() : null;
+        if (decision instanceof Candidacy.StepDown handOver) {
             handOver(handOver.cause());
         }
         tryAcquire();
     }
 
     void tryAcquire() {
-        StoreSession session = lease.connected();
-        if (state.phase == Phase.WAITING && resignCause == null && session != null && entitlement != null) {
+        StoreSession session = lease.connectedSession();
+        if (state.phase == ElectionPhase.WAITING && resignCause == null && session != null && entitlement != null) {
             transition(
-                    Phase.ACQUIRING,
+                    ElectionPhase.ACQUIRING,
                     takeover.attempt(session, entitlement, endedEpoch, lease.isNewNode()),
                     this::onAttempt);
         }
     }
 
-    private void onAttempt(Attempt attempt) {
-        if (attempt instanceof Taken taken) {
+    private void onAttempt(AcquireResult attempt) {
+        if (attempt instanceof Acquired taken) {
             lead(taken.term(), taken.master());
             return;
         }
-        enter(attempt == NotTaken.EMPTY_STORE ? Phase.UNPREPARED : Phase.WAITING);
+        enter(attempt == NotAcquired.EMPTY_STORE ? ElectionPhase.UNPREPARED : ElectionPhase.WAITING);
         if (resignCause != null) {
             finishResigning();
-        } else if (attempt instanceof NotAllowed refusal) {
+        } else if (attempt instanceof WriteDenied refusal) {
             reportRefusal("cannot become master", refusal.detail());
-            withdraw(Phase.REFUSED);
+            withdraw(ElectionPhase.REFUSED);
             loop.schedule(store.sessionTimeout(), inThisState(this::standAgain));
-        } else if (attempt == NotTaken.TRY_AGAIN) {
+        } else if (attempt == NotAcquired.TRY_AGAIN) {
             tryAcquire();
-        } else if (attempt == NotTaken.NOT_ENTITLED) {
+        } else if (attempt == NotAcquired.CONDITION_FAILED) {
             stand();
         }
     }
 
     /** Returns whether a master record that names this node must be deleted, because this node will not lead with it. */
-    boolean isLeftover(Entry master, StoreSession session) {
+    boolean isLeftover(StoreRecord master, StoreSession session) {
         return switch (state.phase) {
             case WAITING ->
-                entitlement == null || master.owner() != session.id() || MasterRecords.epochOf(master) <= endedEpoch;
+                entitlement == null
+                        || master.owner() != session.id()
+                        || MasterTransactions.epochOf(master) <= endedEpoch;
             case REFUSED, RESIGNED -> true;
             case UNPREPARED, PREPARING, ACQUIRING, LEADING, HANDING_OVER, RELEASING -> false;
         };
@@ -290,26 +296,26 @@ final class MastershipHolder implements Mastership, LeaseKeeper.Client {
 
     // ---- as master
 
-    private void lead(Term term, Master master) {
-        state = new MastershipState(Phase.LEADING, term);
+    private void lead(MasterTerm term, Master master) {
+        state = new MastershipState(ElectionPhase.LEADING, term);
         store.problems().clear(PROBLEM);
         cluster.setMaster(master);
         if (resignCause != null) {
             handOver(resignCause);
             return;
         }
-        notifier.gained(term); // First, because calls are waiting for a master.
-        String candidate = term.entitlement().candidate();
+        notifier.notifyGained(term); // First, because calls are waiting for a master.
+        String candidate = term.conditions().candidatePath();
         if (candidate != null) {
             // The result of a renewal shows whether this node was deposed.
-            term.session().watchEnd(candidate, () -> loop.execute(this::renew));
+            term.session().watchDeletion(candidate, () -> loop.execute(this::renew));
         }
         lease.establish(term.session(), this::renew);
     }
 
     /** Renews the lease, on condition that this node is still master and still entitled. */
     void renew() {
-        Term term = term();
+        MasterTerm term = term();
         if (term != null) {
             lease.renew(records.renewal(cluster.view().self(), term), answer -> {
                 if (term == term()) {
@@ -319,16 +325,17 @@ final class MastershipHolder implements Mastership, LeaseKeeper.Client {
         }
     }
 
-    private void onRenewal(Term term, Answer answer) {
+    private void onRenewal(MasterTerm term, StoreResponse answer) {
         switch (answer.result()) {
             case DONE -> {
-                if (state.phase == Phase.LEADING) {
-                    notifier.gained(term);
+                if (state.phase == ElectionPhase.LEADING) {
+                    notifier.notifyGained(term);
                 }
             }
             case SESSION_ENDED -> lease.endSession();
             case MISSING, CHANGED -> {
-                boolean entitled = answer.failed() >= term.entitlement().keeps().size();
+                boolean entitled =
+                        answer.failedIndex() >= term.conditions().toKeep().size();
                 onDeposed(entitled ? "the record of the master is gone" : "its entitlement was deleted");
             }
             case REFUSED ->
@@ -345,8 +352,8 @@ final class MastershipHolder implements Mastership, LeaseKeeper.Client {
     void onDeposed(String detail) {
         reset("was deposed: " + detail);
         candidacy.onDeposed();
-        StoreSession session = lease.connected();
-        if (state.phase == Phase.UNPREPARED && session != null) {
+        StoreSession session = lease.connectedSession();
+        if (state.phase == ElectionPhase.UNPREPARED && session != null) {
             prepare(session);
         }
     }
@@ -355,37 +362,38 @@ final class MastershipHolder implements Mastership, LeaseKeeper.Client {
 
     /** Waits for the running MASTER tasks and then releases the mastership. Does nothing unless this node leads. */
     private void handOver(String cause) {
-        Term term = term();
-        if (term != null && state.phase == Phase.LEADING) {
+        MasterTerm term = term();
+        if (term != null && state.phase == ElectionPhase.LEADING) {
             log.info(
                     "[{}] Node {} hands over the mastership of epoch {}: {}",
                     store.cluster(),
                     nodeId(),
                     term.epoch(),
                     cause);
-            state = new MastershipState(Phase.HANDING_OVER, term);
+            state = new MastershipState(ElectionPhase.HANDING_OVER, term);
             Runnable release = inThisState(() -> release(term, cause));
-            loop.onCompletion(notifier.handingOver(cause), (result, failure) -> release.run());
+            loop.onCompletion(notifier.notifyHandOver(cause), (result, failure) -> release.run());
         }
     }
 
-    private void release(Term term, String cause) {
+    private void release(MasterTerm term, String cause) {
         endedEpoch = Math.max(endedEpoch, term.epoch());
         releaseCause = cause;
-        state = new MastershipState(Phase.RELEASING, term);
-        notifier.lost(cause);
+        state = new MastershipState(ElectionPhase.RELEASING, term);
+        notifier.notifyLost(cause);
         // Without a connection the session expires soon anyway, so a shutdown need not wait long.
         loop.schedule(
-                lease.connected() == null ? RELEASE_WAIT_UNCONNECTED : RELEASE_WAIT, inThisState(this::standAgain));
+                lease.connectedSession() == null ? RELEASE_WAIT_UNCONNECTED : RELEASE_WAIT,
+                inThisState(this::standAgain));
         deleteRecords();
     }
 
     private void deleteRecords() {
-        StoreSession session = lease.connected();
-        Term term = state.term;
+        StoreSession session = lease.connectedSession();
+        MasterTerm term = state.term;
         if (session != null && term != null) { // Otherwise the next connection retries, or the session expires.
             onResult(records.release(session, cluster.view().self(), term, releaseCause), answer -> {
-                if (answer.result() != Result.UNKNOWN) {
+                if (answer.result() != ResultCode.UNKNOWN) {
                     standAgain();
                 }
             });
@@ -396,40 +404,40 @@ final class MastershipHolder implements Mastership, LeaseKeeper.Client {
         if (resignCause != null) {
             finishResigning();
         } else {
-            enter(Phase.WAITING);
+            enter(ElectionPhase.WAITING);
             stand();
         }
     }
 
     /** Drops the mastership and the candidacy without a hand-over. */
     private void reset(String cause) {
-        Term term = term();
+        MasterTerm term = term();
         if (term != null) {
             endedEpoch = Math.max(endedEpoch, term.epoch());
         }
-        enter(Phase.UNPREPARED);
-        notifier.lost(cause);
+        enter(ElectionPhase.UNPREPARED);
+        notifier.notifyLost(cause);
         if (resignCause != null) {
             finishResigning();
         } else {
-            withdraw(Phase.UNPREPARED);
+            withdraw(ElectionPhase.UNPREPARED);
         }
     }
 
     private void finishResigning() {
-        withdraw(Phase.RESIGNED);
+        withdraw(ElectionPhase.RESIGNED);
         watch.refresh(); // Deletes the master record of an attempt whose answer was lost.
         resigned.complete(null);
     }
 
     // ---- helpers
 
-    private void enter(Phase next) {
+    private void enter(ElectionPhase next) {
         state = new MastershipState(next, null);
     }
 
     /** Enters a phase that lasts until the request completes. */
-    private <T> void transition(Phase next, CompletableFuture<T> request, Consumer<T> callback) {
+    private <T> void transition(ElectionPhase next, CompletableFuture<T> request, Consumer<T> callback) {
         enter(next);
         onResult(request, callback);
     }
@@ -470,7 +478,7 @@ final class MastershipHolder implements Mastership, LeaseKeeper.Client {
 
     @Override
     public String toString() {
-        Term term = term();
+        MasterTerm term = term();
         return state.phase
                 + (term == null ? "" : " in epoch " + term.epoch())
                 + (entitlement == null ? ", not entitled" : ", entitled");

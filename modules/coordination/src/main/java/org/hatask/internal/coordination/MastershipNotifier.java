@@ -20,11 +20,11 @@ final class MastershipNotifier {
 
     private final Store store;
     private final ClusterState state;
-    private final LeaseKeeper lease;
+    private final LeaseRenewer lease;
     private final MastershipListener listener;
-    private @Nullable Term announced;
+    private @Nullable MasterTerm announced;
 
-    MastershipNotifier(Store store, ClusterState state, LeaseKeeper lease, MastershipListener listener) {
+    MastershipNotifier(Store store, ClusterState state, LeaseRenewer lease, MastershipListener listener) {
         this.store = store;
         this.state = state;
         this.lease = lease;
@@ -32,36 +32,36 @@ final class MastershipNotifier {
     }
 
     /** Announces the term, unless it is announced already or its lease is not valid yet. */
-    void gained(Term term) {
-        if (announced == null && term.session().holds()) {
+    void notifyGained(MasterTerm term) {
+        if (announced == null && term.session().hasValidLease()) {
             announced = term;
-            notifyListener(() -> listener.gained(term.epoch()));
+            notifyListener(() -> listener.onGained(term.epoch()));
             lease.watchExpiry(term.session(), () -> announced == term, () -> {
                 log.warn(
                         "[{}] Node {} is no longer master of epoch {}: {}",
                         store.cluster(),
                         state.view().self().id(),
                         term.epoch(),
-                        LeaseKeeper.EXPIRED);
-                lost(LeaseKeeper.EXPIRED);
+                        LeaseRenewer.EXPIRED);
+                notifyLost(LeaseRenewer.EXPIRED);
             });
         }
     }
 
     /** Announces the loss of the announced term, if there is one. */
-    void lost(String cause) {
-        Term ended = announced;
+    void notifyLost(String cause) {
+        MasterTerm ended = announced;
         if (ended != null) {
             announced = null;
-            notifyListener(() -> listener.lost(ended.epoch(), cause));
+            notifyListener(() -> listener.onLost(ended.epoch(), cause));
         }
     }
 
     /** Announces a hand-over. The future completes when no MASTER task runs any more. */
-    CompletableFuture<?> handingOver(String cause) {
+    CompletableFuture<?> notifyHandOver(String cause) {
         if (announced != null) {
             try {
-                return listener.handingOver(announced.epoch(), cause);
+                return listener.onHandOver(announced.epoch(), cause);
             } catch (RuntimeException | LinkageError e) {
                 logFailure(e);
             }

@@ -15,7 +15,7 @@ final class MastershipState {
      * UNPREPARED ─► PREPARING ─► WAITING ─► ACQUIRING ─► LEADING ─► HANDING_OVER ─► RELEASING ─► WAITING, or RESIGNED
      * </pre>
      */
-    enum Phase {
+    enum ElectionPhase {
         /** There is no session, or the store turned out to be empty. */
         UNPREPARED,
         /** The node creates missing records and restores epochs that the store has lost. */
@@ -36,19 +36,19 @@ final class MastershipState {
         RESIGNED
     }
 
-    final Phase phase;
+    final ElectionPhase phase;
 
     /** The term that is held or being released, otherwise null. */
-    final @Nullable Term term;
+    final @Nullable MasterTerm term;
 
-    MastershipState(Phase phase, @Nullable Term term) {
+    MastershipState(ElectionPhase phase, @Nullable MasterTerm term) {
         this.phase = phase;
         this.term = term;
     }
 
     /** Returns the term that this node has not given up, even if its lease has expired, or null. */
     @Nullable
-    Term heldTerm() {
-        return phase == Phase.LEADING || phase == Phase.HANDING_OVER ? term : null;
+    MasterTerm heldTerm() {
+        return phase == ElectionPhase.LEADING || phase == ElectionPhase.HANDING_OVER ? term : null;
     }
 }

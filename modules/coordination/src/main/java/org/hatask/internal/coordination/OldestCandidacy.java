@@ -20,9 +20,11 @@ final class OldestCandidacy extends ElectedCandidacy {
     }
 
     @Override
-    Decision decide(boolean appointed) {
+    ElectionDecision decide(boolean appointed) {
         String path = queue.path();
-        return path != null && (appointed || queue.isFirst()) ? new Lead(Entitlement.ofCandidate(path)) : Decision.WAIT;
+        return path != null && (appointed || queue.isFirst())
+                ? new Lead(MastershipConditions.ofCandidate(path))
+                : ElectionDecision.WAIT;
     }
 
     @Override
@@ -31,14 +33,14 @@ final class OldestCandidacy extends ElectedCandidacy {
     }
 
     @Override
-    public boolean isStanding() {
+    public boolean isCandidate() {
         return queue.isEntered();
     }
 
     @Override
-    public List<Write> guards() {
+    public List<StoreWrite> guards() {
         @Nullable String path = queue.path();
-        return path == null ? List.of() : List.of(Write.exists(path));
+        return path == null ? List.of() : List.of(StoreWrite.exists(path));
     }
 
     @Override

@@ -17,8 +17,8 @@ public final class RecordQueue implements CandidateQueue {
     private final RecordCache cache;
     private final String prefix;
     private final Runnable changed;
-    private final List<OwnRecord> former = new ArrayList<>();
-    private @Nullable OwnRecord place;
+    private final List<EphemeralRecord> former = new ArrayList<>();
+    private @Nullable EphemeralRecord place;
     private int entered;
 
     public RecordQueue(Store store, ClusterState state, Runnable changed) {
@@ -33,14 +33,14 @@ public final class RecordQueue implements CandidateQueue {
     public void enter() {
         leave();
         cache.start();
-        OwnRecord fresh = new OwnRecord(store, prefix + ++entered, new OwnRecord.Watcher() {
+        EphemeralRecord fresh = new EphemeralRecord(store, prefix + ++entered, new EphemeralRecord.RecordListener() {
             @Override
-            public void asWanted() {
+            public void onReconciled() {
                 changed.run();
             }
         });
         place = fresh;
-        fresh.want(NOTHING);
+        fresh.setDesired(NOTHING);
     }
 
     @Override
@@ -50,8 +50,8 @@ public final class RecordQueue implements CandidateQueue {
 
     @Override
     public @Nullable String path() {
-        OwnRecord own = place;
-        return own != null && own.isThere() ? own.path() : null;
+        EphemeralRecord own = place;
+        return own != null && own.exists() ? own.path() : null;
     }
 
     @Override
@@ -61,7 +61,7 @@ public final class RecordQueue implements CandidateQueue {
 
     @Override
     public boolean isInFront() {
-        return before() < FRONT;
+        return before() < FRONT_SIZE;
     }
 
     /** How many stand before this node; negative while that is not known. */
@@ -69,28 +69,28 @@ public final class RecordQueue implements CandidateQueue {
         String own = path();
         List<String> all = cache.all().stream()
                 .filter(entry -> entry.owner() != 0)
-                .sorted(Comparator.comparingLong(Entry::revision))
-                .map(Entry::path)
+                .sorted(Comparator.comparingLong(StoreRecord::revision))
+                .map(StoreRecord::path)
                 .toList();
         return own == null ? -1 : all.indexOf(own);
     }
 
     @Override
     public void check() {
-        former.removeIf(OwnRecord::isGone);
-        former.forEach(OwnRecord::check);
-        if (place != null && !place.isThere()) {
-            place.check();
+        former.removeIf(EphemeralRecord::isAbsent);
+        former.forEach(EphemeralRecord::reconcile);
+        if (place != null && !place.exists()) {
+            place.reconcile();
         }
     }
 
     @Override
     public void leave() {
-        OwnRecord own = place;
+        EphemeralRecord own = place;
         place = null;
         if (own != null) {
             former.add(own);
-            own.want(null);
+            own.setDesired(null);
         }
     }
 }

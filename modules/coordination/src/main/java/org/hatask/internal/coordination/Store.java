@@ -24,7 +24,7 @@ public interface Store {
     String cluster();
 
     /** Where the cluster keeps what. */
-    Paths paths();
+    StorePaths paths();
 
     /** The node's thread for all that concerns this store. */
     Loop loop();
@@ -33,7 +33,7 @@ public interface Store {
     Duration sessionTimeout();
 
     /** How long after an acknowledged write another one proves that the session lives; zero where one is enough. */
-    Duration proofDelay();
+    Duration confirmationDelay();
 
     /** Returns the longest time between two polls for changes; zero if the store notifies its clients. Called on the loop. */
     default Duration pollInterval() {
@@ -44,7 +44,7 @@ public interface Store {
     @Nullable
     StoreSession session();
 
-    void addListener(Listener listener);
+    void addListener(SessionListener listener);
 
     /**
      * Tells on the {@link #loop()} what becomes of the session.
@@ -53,26 +53,26 @@ public interface Store {
      * @param lost the session is gone, or must be taken as gone
      */
     default void followSession(Consumer<StoreSession> connected, Runnable lost) {
-        addListener(new Listener() {
+        addListener(new SessionListener() {
             @Override
-            public void connected(StoreSession session) {
+            public void onConnected(StoreSession session) {
                 loop().execute(() -> connected.accept(session));
             }
 
             @Override
-            public void lost() {
+            public void onSessionLost() {
                 loop().execute(lost);
             }
         });
     }
 
     /**
-     * A copy of the record at {@code path}, or of all directly below it, kept up to date from {@link Copy#start()} on.
+     * A copy of the record at {@code path}, or of all directly below it, kept up to date from {@link LocalCopy#start()} on.
      *
      * @param filled told on the loop when it is complete for the first time
      * @param changed told on the loop of every change, also before
      */
-    Copy copy(String path, boolean below, Runnable filled, Runnable changed);
+    LocalCopy localCopy(String path, boolean below, Runnable filled, Runnable changed);
 
     /**
      * The queue of candidates.
@@ -82,31 +82,31 @@ public interface Store {
     CandidateQueue queue(ClusterState state, Runnable changed);
 
     /** What operators should know. */
-    Problems problems();
+    CoordinationProblems problems();
 
     /** Told on the store's thread: set a flag, hand over, return. */
-    interface Listener {
+    interface SessionListener {
 
         /** Connected, with a session that may be the former one or a new one. */
-        default void connected(StoreSession session) {}
+        default void onConnected(StoreSession session) {}
 
         /** No connection; the session may still live. */
-        default void interrupted() {}
+        default void onInterrupted() {}
 
         /** The session is gone, or must be taken as gone. */
-        default void lost() {}
+        default void onSessionLost() {}
     }
 
     /** A local copy of records. Belongs to the loop. */
-    interface Copy extends AutoCloseable {
+    interface LocalCopy extends AutoCloseable {
 
         void start();
 
         /** The record as far as it is known here. */
-        Optional<Entry> get(String path);
+        Optional<StoreRecord> get(String path);
 
         /** All of them. */
-        List<Entry> all();
+        List<StoreRecord> all();
 
         @Override
         void close();

@@ -31,10 +31,10 @@ public final class StoreElection implements MasterElection {
     private final Loop loop;
     private final ClusterState state;
     private final MastershipHolder holder;
-    private final Deposition deposition;
+    private final DeadMasterRemover deposition;
 
     /** How the master is chosen. */
-    public enum Strategy {
+    public enum ElectionStrategy {
         /** Who has waited longest. */
         OLDEST,
         /** The node with the smallest id, which takes over in order when it returns. */
@@ -46,17 +46,17 @@ public final class StoreElection implements MasterElection {
     /**
      * @param listener told on the store's loop
      */
-    public StoreElection(Strategy strategy, Store store, ClusterState state, MastershipListener listener) {
+    public StoreElection(ElectionStrategy strategy, Store store, ClusterState state, MastershipListener listener) {
         this.loop = store.loop();
         this.state = state;
         this.holder = new MastershipHolder(strategy, store, state, listener);
-        this.deposition = new Deposition(store, state);
+        this.deposition = new DeadMasterRemover(store, state);
     }
 
     @Override
     public void start() {
         loop.execute(holder::start);
-        loop.schedule(SETTLED, deposition::rehearse);
+        loop.schedule(SETTLED, deposition::warmUp);
     }
 
     @Override
@@ -65,8 +65,8 @@ public final class StoreElection implements MasterElection {
     }
 
     /** Whether it would hold the mastership as soon as it won it. */
-    public boolean isWarm() {
-        return holder.isWarm();
+    public boolean hasValidLease() {
+        return holder.hasValidLease();
     }
 
     @Override
@@ -80,23 +80,23 @@ public final class StoreElection implements MasterElection {
     }
 
     @Override
-    public void giveBack(long epoch, String cause) {
-        loop.execute(() -> holder.giveBack(epoch, cause));
+    public void release(long epoch, String cause) {
+        loop.execute(() -> holder.releaseAfterFailure(epoch, cause));
     }
 
     @Override
-    public void standAside(@Nullable String why) {
-        loop.execute(() -> holder.standAside(why));
+    public void preferOtherNodes(@Nullable String why) {
+        loop.execute(() -> holder.preferOtherNodes(why));
     }
 
     @Override
-    public void masterIsGone(Master master) {
-        loop.execute(() -> deposition.gone(master));
+    public void reportMasterDead(Master master) {
+        loop.execute(() -> deposition.reportDead(master));
     }
 
     @Override
-    public void masterIsBack(Master master) {
-        loop.execute(() -> deposition.back(master));
+    public void reportMasterAlive(Master master) {
+        loop.execute(() -> deposition.reportAlive(master));
     }
 
     @Override

@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
  * interrupted it is believed at once. When this process is killed or paused, its record goes with its session; continued, it
  * joins again by itself.
  */
-public final class StoreMembership implements Membership, OwnRecord.Watcher {
+public final class StoreMembership implements Membership, EphemeralRecord.RecordListener {
 
     private static final Logger log = LoggerFactory.getLogger(StoreMembership.class);
     private static final Duration LEAVE_WAIT = Duration.ofSeconds(3);
@@ -33,11 +33,11 @@ public final class StoreMembership implements Membership, OwnRecord.Watcher {
 
     private final Store store;
     private final Loop loop;
-    private final Paths paths;
+    private final StorePaths paths;
     private final ClusterState state;
     private final RecordCache cache;
-    private final OrdersWatch orders;
-    private final OwnRecord record;
+    private final OperatorCommandsWatch orders;
+    private final EphemeralRecord record;
 
     /** Set on the store's thread before anything that happens on the new connection can be seen. */
     private volatile boolean interrupted = true;
@@ -69,16 +69,16 @@ public final class StoreMembership implements Membership, OwnRecord.Watcher {
                     "ha.node.id is '" + id + "': it must be a name that is not empty and has no slash");
         }
         this.cache = new RecordCache(store, paths.members(), true, this::recomputeSoon);
-        this.orders = new OrdersWatch(store, this::recomputeSoon);
-        this.record = new OwnRecord(store, paths.member(id), this);
-        store.addListener(new Store.Listener() {
+        this.orders = new OperatorCommandsWatch(store, this::recomputeSoon);
+        this.record = new EphemeralRecord(store, paths.member(id), this);
+        store.addListener(new Store.SessionListener() {
             @Override
-            public void connected(StoreSession session) {
-                loop.execute(() -> onConnected(session));
+            public void onConnected(StoreSession session) {
+                loop.execute(() -> join(session));
             }
 
             @Override
-            public void interrupted() {
+            public void onInterrupted() {
                 interrupted = true;
             }
         });
@@ -93,7 +93,7 @@ public final class StoreMembership implements Membership, OwnRecord.Watcher {
             started = true;
             StoreSession current = store.session();
             if (current != null) {
-                onConnected(current);
+                join(current);
             }
             loop.schedule(store.sessionTimeout(), this::tick);
         });
@@ -105,11 +105,11 @@ public final class StoreMembership implements Membership, OwnRecord.Watcher {
             loop.schedule(store.sessionTimeout(), this::tick);
             orders.read();
             recompute();
-            record.check();
+            record.reconcile();
         }
     }
 
-    private void onConnected(StoreSession current) {
+    private void join(StoreSession current) {
         if (!started || closed) {
             return;
         }
@@ -132,8 +132,8 @@ public final class StoreMembership implements Membership, OwnRecord.Watcher {
     }
 
     /** Shows or clears the problem that the store denies access to the cluster's records. */
-    public static void reportAccess(Store store, Answer answer) {
-        if (answer.result() == Answer.Result.REFUSED) {
+    public static void reportAccess(Store store, StoreResponse answer) {
+        if (answer.result() == StoreResponse.ResultCode.REFUSED) {
             String text =
                     store.name() + " refuses access below " + store.paths().root() + " (" + answer.detail()
                             + "): check ha.zookeeper.auth against the ACLs of the existing nodes";
@@ -148,21 +148,21 @@ public final class StoreMembership implements Membership, OwnRecord.Watcher {
     // ---- the own record
 
     @Override
-    public void selfChanged() {
+    public void publishSelf() {
         loop.execute(this::describe);
     }
 
     /** Has the own record say what this node says of itself. */
     private void describe() {
         if (started && !closed && leaving == null) {
-            record.want(Records.write(state.view().self().undrained()));
+            record.setDesired(RecordCodec.write(state.view().self().undrained()));
         }
     }
 
     @Override
-    public boolean mayReplace(Entry found) {
+    public boolean mayReplace(StoreRecord found) {
         Node self = state.view().self();
-        Optional<Node> other = Records.readNode(found.value());
+        Optional<Node> other = RecordCodec.readNode(found.value());
         boolean ownFormerSession = other.isPresent() && other.get().isSameProcessAs(self);
         // Whoever had our address before we came cannot live any more, for we have it now. But who takes the place of a
         // member has an address that is not his alone, and both would go on replacing each other.
@@ -171,7 +171,7 @@ public final class StoreMembership implements Membership, OwnRecord.Watcher {
         // Members are owned by their sessions, so nobody lives behind one that is not; but our place is taken by it.
         boolean nobody = found.owner() == 0;
         if (nobody) {
-            store.problems().report(found, "was made by no node of this cluster and is replaced");
+            store.problems().logInvalidRecord(found, "was made by no node of this cluster and is replaced");
         }
         if (ownFormerSession || formerSelf || nobody) {
             return true;
@@ -180,7 +180,7 @@ public final class StoreMembership implements Membership, OwnRecord.Watcher {
         return false;
     }
 
-    private void refuse(Node self, Optional<Node> other, Entry found) {
+    private void refuse(Node self, Optional<Node> other, StoreRecord found) {
         String holder = other.map(node -> "the node at " + node.uri() + " (incarnation " + node.incarnation() + ")")
                 .orElse("a record that cannot be read");
         String text = "node id '" + self.id() + "' is in use by " + holder + ", so this node at " + self.uri()
@@ -193,7 +193,7 @@ public final class StoreMembership implements Membership, OwnRecord.Watcher {
     }
 
     @Override
-    public void asWanted() {
+    public void onReconciled() {
         CompletableFuture<Void> left = leaving;
         if (left == null) {
             store.problems().clear(PROBLEM);
@@ -206,7 +206,7 @@ public final class StoreMembership implements Membership, OwnRecord.Watcher {
     }
 
     @Override
-    public void refused(Answer answer) {
+    public void onRefused(StoreResponse answer) {
         reportAccess(store, answer);
     }
 
@@ -222,16 +222,16 @@ public final class StoreMembership implements Membership, OwnRecord.Watcher {
     /** Makes the new picture from what the copy holds and what must not be forgotten yet. */
     private void recompute() {
         recomputeQueued = false;
-        if (!cache.isLoaded() || !orders.isFilled() || closed) {
+        if (!cache.isLoaded() || !orders.isLoaded() || closed) {
             return;
         }
         Map<String, Node> picture = new TreeMap<>();
         Set<String> seen = new HashSet<>();
-        for (Entry entry : cache.all()) {
+        for (StoreRecord entry : cache.all()) {
             seen.add(entry.path());
             read(entry).ifPresent(node -> picture.put(node.id(), node));
         }
-        store.problems().oddRecords().retain(paths.members(), seen);
+        store.problems().invalidRecords().retain(paths.members(), seen);
         Long end = graceEnd;
         if (end != null && !interrupted && loop.nanoTime() - end >= 0) {
             graceEnd = null;
@@ -245,24 +245,24 @@ public final class StoreMembership implements Membership, OwnRecord.Watcher {
                 }
             }
         }
-        state.setMembers(picture.values(), orders.orders());
+        state.setMembers(picture.values(), orders.commands());
         ownRecordChanged();
     }
 
     /** Somebody deleted or overwrote our record, or the one that kept us out is gone. */
     private void ownRecordChanged() {
         Node self = state.view().self().undrained();
-        Optional<Node> own = cache.get(record.path()).flatMap(entry -> Records.readNode(entry.value()));
+        Optional<Node> own = cache.get(record.path()).flatMap(entry -> RecordCodec.readNode(entry.value()));
         if (own.isEmpty() || !own.get().equals(self)) {
-            record.check();
+            record.reconcile();
         }
     }
 
-    private Optional<Node> read(Entry entry) {
+    private Optional<Node> read(StoreRecord entry) {
         Optional<Node> node =
-                Records.readNode(entry.value()).filter(read -> entry.path().equals(paths.member(read.id())));
+                RecordCodec.readNode(entry.value()).filter(read -> entry.path().equals(paths.member(read.id())));
         if (node.isEmpty()) {
-            store.problems().report(entry, "is no record of a member and is ignored");
+            store.problems().logInvalidRecord(entry, "is no record of a member and is ignored");
         }
         return node;
     }
@@ -275,8 +275,8 @@ public final class StoreMembership implements Membership, OwnRecord.Watcher {
         loop.execute(() -> {
             if (leaving == null) {
                 leaving = left;
-                record.want(null);
-                if (record.isGone()) {
+                record.setDesired(null);
+                if (record.isAbsent()) {
                     left.complete(null);
                 }
             } else {

@@ -22,32 +22,32 @@ public interface StoreSession {
      * How long it certainly lives yet, whatever happens; zero when that is over or was never proved. By this process's monotonic
      * clock, so that whoever wakes from a pause asks and knows.
      */
-    Duration certain();
+    Duration leaseRemaining();
 
     /** Whether a write was acknowledged that was sent after the last interruption. */
-    boolean isProved();
+    boolean isConfirmed();
 
     /** Whether it certainly lives, and this node is in touch with the store. */
-    default boolean holds() {
-        return isProved() && !certain().isZero();
+    default boolean hasValidLease() {
+        return isConfirmed() && !leaseRemaining().isZero();
     }
 
     /** All or none. Every one that is acknowledged is a sign of life. */
-    CompletableFuture<Answer> write(List<Write> writes);
+    CompletableFuture<StoreResponse> write(List<StoreWrite> writes);
 
     /** The records at these paths, all of the same moment. */
-    CompletableFuture<Answer> read(List<String> paths);
+    CompletableFuture<StoreResponse> read(List<String> paths);
 
     /**
      * Names of the records directly below; completes with null when they cannot be read.
      *
      * @param changed told once, on any thread, when they change; the same object is told once for all of its questions
      */
-    CompletableFuture<@Nullable List<String>> names(String path, @Nullable Runnable changed);
+    CompletableFuture<@Nullable List<String>> listChildren(String path, @Nullable Runnable changed);
 
     /** Tells once when the record has been deleted. */
-    void watchEnd(String path, Runnable ended);
+    void watchDeletion(String path, Runnable ended);
 
     /** Makes what is missing, in order, each empty and owned by nobody. Completes with the first answer that is a problem, or with DONE. */
-    CompletableFuture<Answer> createMissing(List<String> paths);
+    CompletableFuture<StoreResponse> createMissing(List<String> paths);
 }

@@ -30,7 +30,7 @@ public final class FirstError implements Supervised {
     /** Logs the failure, if there is one, and remembers it if it is an {@link Error}. Never throws. */
     public void report(@Nullable Throwable failure) {
         if (failure != null) {
-            Heap.awaitRoom();
+            HeapGuard.awaitAvailable();
             if (error == null && isError(failure)) {
                 error = unwrap(failure);
             }

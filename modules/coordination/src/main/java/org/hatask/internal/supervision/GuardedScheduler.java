@@ -10,7 +10,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The scheduler for the engine's timers and loops. Unlike its superclass, it logs whatever a {@link Runnable} throws, keeps running a
- * periodic task that has thrown, pauses while the {@link Heap} is exhausted, and replaces a thread that died during the exhaustion.
+ * periodic task that has thrown, pauses while the {@link HeapGuard} is exhausted, and replaces a thread that died during the exhaustion.
  */
 public class GuardedScheduler extends ScheduledThreadPoolExecutor {
 
@@ -31,7 +31,7 @@ public class GuardedScheduler extends ScheduledThreadPoolExecutor {
             worker.run();
         } catch (Throwable e) {
             for (int i = 0; i < TRIES; i++) {
-                Heap.awaitRoom();
+                HeapGuard.awaitAvailable();
                 try {
                     prestartCoreThread();
                     break;
@@ -58,7 +58,7 @@ public class GuardedScheduler extends ScheduledThreadPoolExecutor {
                     failed(e);
                     throw e;
                 }
-                Heap.awaitRoom();
+                HeapGuard.awaitAvailable();
             }
         }
     }
@@ -84,7 +84,7 @@ public class GuardedScheduler extends ScheduledThreadPoolExecutor {
     }
 
     private void runGuarded(Runnable task) {
-        Heap.awaitRoom();
+        HeapGuard.awaitAvailable();
         try {
             task.run();
         } catch (Throwable e) {
@@ -99,7 +99,7 @@ public class GuardedScheduler extends ScheduledThreadPoolExecutor {
 
     /** Logs an unexpected failure of the current thread as soon as the heap has room. Never throws. */
     public static void logFailure(Throwable error) {
-        Heap.awaitRoom();
+        HeapGuard.awaitAvailable();
         try {
             log.error(
                     "Unexpected failure on engine thread {}",

@@ -23,7 +23,7 @@ public final class Supervisor implements SmartLifecycle {
      * @param reason the part and what happened to it
      * @param since when the supervisor detected the failure
      */
-    public record Failure(String reason, Instant since) {}
+    public record EngineFailure(String reason, Instant since) {}
 
     private static final Logger log = LoggerFactory.getLogger(Supervisor.class);
 
@@ -33,9 +33,9 @@ public final class Supervisor implements SmartLifecycle {
     private final long periodNanos;
 
     private volatile @Nullable Thread thread;
-    private volatile @Nullable Failure failure;
+    private volatile @Nullable EngineFailure failure;
     private boolean leaving;
-    private int exhaustions = Heap.exhaustions();
+    private int exhaustions = HeapGuard.exhaustions();
 
     /**
      * @param leave gives up masterships, leases and the membership; called once, on a thread of its own, and may block
@@ -50,7 +50,7 @@ public final class Supervisor implements SmartLifecycle {
     }
 
     /** Returns why the engine has failed, or null while it works. Thread-safe. */
-    public @Nullable Failure failure() {
+    public @Nullable EngineFailure failure() {
         return failure;
     }
 
@@ -66,7 +66,7 @@ public final class Supervisor implements SmartLifecycle {
             try {
                 supervise();
             } catch (Throwable e) {
-                if (Heap.hasRoom()) {
+                if (HeapGuard.isAvailable()) {
                     GuardedScheduler.logFailure(e);
                 }
             }
@@ -75,18 +75,18 @@ public final class Supervisor implements SmartLifecycle {
     }
 
     private void supervise() {
-        if (Heap.hasRoom() && exhaustions != Heap.exhaustions()) {
-            exhaustions = Heap.exhaustions();
+        if (HeapGuard.isAvailable() && exhaustions != HeapGuard.exhaustions()) {
+            exhaustions = HeapGuard.exhaustions();
             log.warn(
                     "The heap was exhausted. HA Task paused and now resumes. Find the code that filled the heap, or raise -Xmx");
         }
         for (int i = 0; i < parts.length && failure == null; i++) {
             String reason = parts[i].check();
             if (reason != null) {
-                failure = new Failure(reason, Instant.now());
+                failure = new EngineFailure(reason, Instant.now());
             }
         }
-        Failure found = failure;
+        EngineFailure found = failure;
         if (found == null) {
             return;
         }

@@ -36,7 +36,7 @@ class ClusterStateTest {
             for (List<Node> members : List.of(List.of(node("n1")), List.of(node("n1"), node("n2")))) {
                 ClusterView before = state.view();
 
-                state.setMembers(members, Orders.NONE);
+                state.setMembers(members, OperatorCommands.NONE);
 
                 assertThat(before.changed()).succeedsWithin(Duration.ofSeconds(5));
                 assertThat(state.view().members()).isEqualTo(members);

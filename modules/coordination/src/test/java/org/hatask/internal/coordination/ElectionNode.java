@@ -13,15 +13,15 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import org.hatask.internal.cluster.ClusterState;
+import org.hatask.internal.cluster.CommandHandler;
 import org.hatask.internal.cluster.Coordination;
 import org.hatask.internal.cluster.Master;
 import org.hatask.internal.cluster.MasterElection;
 import org.hatask.internal.cluster.MastershipListener;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeState;
-import org.hatask.internal.cluster.Operations;
 import org.hatask.internal.cluster.OperatorAction;
-import org.hatask.internal.cluster.OperatorAction.Kind;
+import org.hatask.internal.cluster.OperatorAction.CommandKind;
 import org.slf4j.LoggerFactory;
 
 /** A node of its own inside this process, over any store: its session, its membership and, if wanted, its election. */
@@ -39,12 +39,12 @@ public class ElectionNode implements AutoCloseable {
         MasterElection create(Store store, ClusterState state, MastershipListener listener);
     }
 
-    public static final Strategy OLDEST =
-            (store, state, listener) -> new StoreElection(StoreElection.Strategy.OLDEST, store, state, listener);
+    public static final Strategy OLDEST = (store, state, listener) ->
+            new StoreElection(StoreElection.ElectionStrategy.OLDEST, store, state, listener);
     public static final Strategy LOWEST = (store, state, listener) ->
-            new StoreElection(StoreElection.Strategy.LOWEST_NODE_ID, store, state, listener);
-    public static final Strategy ASSIGNED =
-            (store, state, listener) -> new StoreElection(StoreElection.Strategy.ASSIGNED, store, state, listener);
+            new StoreElection(StoreElection.ElectionStrategy.LOWEST_NODE_ID, store, state, listener);
+    public static final Strategy ASSIGNED = (store, state, listener) ->
+            new StoreElection(StoreElection.ElectionStrategy.ASSIGNED, store, state, listener);
 
     public final Node node;
     public final ClusterState state;
@@ -55,7 +55,7 @@ public class ElectionNode implements AutoCloseable {
     private final Coordination coordination;
     private final ExecutorService notifier = Executors.newSingleThreadExecutor();
     private final MasterElection election;
-    private final StoreOperations operations;
+    private final StoreCommandHandler operations;
 
     /** Why it cannot take its mastership up, or null. */
     public volatile String failing;
@@ -75,30 +75,30 @@ public class ElectionNode implements AutoCloseable {
         this.anyStore = store;
         this.coordination = store;
         this.membership = new StoreMembership(store, state);
-        this.operations = new StoreOperations(store, state, operated, SOON);
+        this.operations = new StoreCommandHandler(store, state, operated, SOON);
         this.election = strategy == null
                 ? null
                 : strategy.create(store, state, new MastershipListener() {
                     @Override
-                    public void gained(long epoch) {
+                    public void onGained(long epoch) {
                         gainedNanos = System.nanoTime();
                         events.add("gained " + epoch);
                         if (failing == null) {
-                            operations.masterTookUp(epoch);
+                            operations.onPromoted(epoch);
                         } else {
-                            operations.masterFailed(failing);
-                            election().giveBack(epoch, "it could not take up its duties: " + failing);
+                            operations.onPromotionFailed(failing);
+                            election().release(epoch, "it could not take up its duties: " + failing);
                         }
                     }
 
                     @Override
-                    public void lost(long epoch, String cause) {
+                    public void onLost(long epoch, String cause) {
                         events.add("lost " + epoch + ": " + cause);
-                        operations.masterLaidDown();
+                        operations.onDemoted();
                     }
 
                     @Override
-                    public CompletableFuture<?> handingOver(long epoch, String cause) {
+                    public CompletableFuture<?> onHandOver(long epoch, String cause) {
                         return quiet;
                     }
                 });
@@ -125,25 +125,25 @@ public class ElectionNode implements AutoCloseable {
         return election;
     }
 
-    public Coordination.Status status() {
+    public Coordination.CoordinationStatus status() {
         return coordination.status();
     }
 
     /** Whether it would lead at once. */
     public boolean isWarm() {
-        return ((StoreElection) election).isWarm();
+        return ((StoreElection) election).hasValidLease();
     }
 
     /** Does it with this node's session. */
-    public Answer.Result write(Write... writes) {
+    public StoreResponse.ResultCode write(StoreWrite... writes) {
         StoreSession session = anyStore.session();
         return session == null
-                ? Answer.Result.UNKNOWN
+                ? StoreResponse.ResultCode.UNKNOWN
                 : session.write(List.of(writes)).join().result();
     }
 
     /** What stands there, as far as this node can ask; else null. */
-    public Entry read(String path) {
+    public StoreRecord read(String path) {
         StoreSession session = anyStore.session();
         return session == null ? null : session.read(List.of(path)).join().entry(0);
     }
@@ -151,20 +151,20 @@ public class ElectionNode implements AutoCloseable {
     /** Names below that path, or null when this node cannot ask. */
     public List<String> names(String path) {
         StoreSession session = anyStore.session();
-        return session == null ? null : session.names(path, null).join();
+        return session == null ? null : session.listChildren(path, null).join();
     }
 
     /** Gives an order here and waits for its end. */
-    public OperatorAction order(Kind kind, String nodeId) {
+    public OperatorAction order(CommandKind kind, String nodeId) {
         return order(kind, nodeId, null);
     }
 
-    public OperatorAction order(Kind kind, String nodeId, Long epoch) {
+    public OperatorAction order(CommandKind kind, String nodeId, Long epoch) {
         return ordering(kind, nodeId, epoch).join();
     }
 
-    public CompletableFuture<OperatorAction> ordering(Kind kind, String nodeId, Long epoch) {
-        return operations.order(new Operations.Command(kind, nodeId, epoch, "alice", "test"));
+    public CompletableFuture<OperatorAction> ordering(CommandKind kind, String nodeId, Long epoch) {
+        return operations.submit(new CommandHandler.Command(kind, nodeId, epoch, "alice", "test"));
     }
 
     public NodeState stateOf(String id) {

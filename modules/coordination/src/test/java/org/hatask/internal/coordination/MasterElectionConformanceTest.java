@@ -22,8 +22,8 @@ import org.hatask.internal.cluster.MasterElection;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeState;
 import org.hatask.internal.cluster.OperatorAction;
-import org.hatask.internal.cluster.OperatorAction.Kind;
-import org.hatask.internal.cluster.OperatorAction.Result;
+import org.hatask.internal.cluster.OperatorAction.CommandKind;
+import org.hatask.internal.cluster.OperatorAction.CommandResult;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -40,7 +40,7 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
     /** For what must come without the end of a session. */
     private static final Duration LONG_SESSION = Duration.ofSeconds(10);
 
-    protected final Paths paths = new Paths("test");
+    protected final StorePaths paths = new StorePaths("test");
     private final List<N> nodes = new ArrayList<>();
 
     protected abstract ElectionNode.Strategy strategy();
@@ -148,12 +148,13 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
     @Test
     void aMastershipWonUnnoticedByANodeThatIsNotEntitledAnyMoreIsGivenFree() {
         N n0 = start(ElectionNode.node("n0", 1, false));
-        await().until(() -> n0.write(Write.exists(paths.lease()), Write.exists(paths.epoch())) == Answer.Result.DONE);
+        await().until(() -> n0.write(StoreWrite.exists(paths.lease()), StoreWrite.exists(paths.epoch()))
+                == StoreResponse.ResultCode.DONE);
         Master unnoticed = new Master("n0", n0.node.incarnation(), 1, Instant.now(), "test");
         assertThat(n0.write(
-                        Write.createOwned(paths.master(), Records.write(unnoticed)),
-                        Write.set(paths.epoch(), Records.write(new Records.Epoch(1, "n0")), 0)))
-                .isEqualTo(Answer.Result.DONE);
+                        StoreWrite.createEphemeral(paths.master(), RecordCodec.write(unnoticed)),
+                        StoreWrite.set(paths.epoch(), RecordCodec.write(new RecordCodec.EpochRecord(1, "n0")), 0)))
+                .isEqualTo(StoreResponse.ResultCode.DONE);
 
         N n1 = startAsMaster("n1");
 
@@ -165,7 +166,8 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
     void aMasterWhoseRecordIsDeletedIsDeposedAtOnce() {
         N n1 = startAsMaster("n1");
         long begin = System.nanoTime();
-        assertThat(n1.write(Write.delete(paths.master(), Write.ANY))).isEqualTo(Answer.Result.DONE);
+        assertThat(n1.write(StoreWrite.delete(paths.master(), StoreWrite.ANY_VERSION)))
+                .isEqualTo(StoreResponse.ResultCode.DONE);
         await().pollInterval(PAUSE).until(() -> n1.events.size() > 1);
         System.out.println("deposition noticed after " + (System.nanoTime() - begin) / 1_000_000 + " ms");
         assertThat(n1.events.get(1)).startsWith("lost 1: was deposed");
@@ -198,7 +200,8 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
     void nothingIsHeldWhileTheConnectionIsGoneAndTheSameEpochGoesOnWhenItIsBackInTime() throws Exception {
         N n1 = startAsMaster("n1");
         stopStore();
-        await().pollInterval(PAUSE).until(() -> n1.status().state() != Coordination.State.CONNECTED && !n1.isMaster());
+        await().pollInterval(PAUSE)
+                .until(() -> n1.status().state() != Coordination.Connectivity.CONNECTED && !n1.isMaster());
         assertThat(n1.masterId()).isEqualTo("n1");
         restartStore();
         awaitHeld(n1);
@@ -223,7 +226,7 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
         N n1 = startAsMaster("n1");
         for (int i = 2; i <= 4; i++) {
             int epoch = i;
-            n1.write(Write.delete(paths.master(), Write.ANY));
+            n1.write(StoreWrite.delete(paths.master(), StoreWrite.ANY_VERSION));
             await().until(() -> n1.epoch() == epoch);
         }
         emptyStore();
@@ -239,7 +242,8 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
         // As if n2 had seen more before ZooKeeper was emptied.
         n2.state.setMaster(new Master("n0", "gone", 40, Instant.now(), "earlier"));
         // At its regular look n2 may have outbid it already.
-        assertThat(n1.write(Write.delete(paths.master(), Write.ANY))).isIn(Answer.Result.DONE, Answer.Result.MISSING);
+        assertThat(n1.write(StoreWrite.delete(paths.master(), StoreWrite.ANY_VERSION)))
+                .isIn(StoreResponse.ResultCode.DONE, StoreResponse.ResultCode.MISSING);
         await().until(() -> n1.epoch() > 40 || n2.epoch() > 40);
         await().until(() -> n2.masterId().equals(n1.masterId()));
     }
@@ -249,12 +253,12 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
         N n1 = startAsMaster("n1");
         n1.election().resign("test", ElectionNode.SOON);
         byte[] junk = "junk".getBytes(StandardCharsets.UTF_8);
-        n1.write(Write.create(paths.master(), junk));
+        n1.write(StoreWrite.create(paths.master(), junk));
         // After two sessions it is rightly taken away, and a busy machine may take that long to look.
         long patienceEnds = System.nanoTime() + session().multipliedBy(2).toNanos();
         N n2 = start("n2");
         await().during(Duration.ofMillis(800)).until(() -> !n2.isMaster() || n2.gainedNanos - patienceEnds > 0);
-        n1.write(Write.delete(paths.master(), Write.ANY));
+        n1.write(StoreWrite.delete(paths.master(), StoreWrite.ANY_VERSION));
         awaitHeld(n2);
     }
 
@@ -263,18 +267,18 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
         ElectionNode.Strategy throwing = (store, state, listener) -> strategy()
                 .create(store, state, new org.hatask.internal.cluster.MastershipListener() {
                     @Override
-                    public void gained(long epoch) {
+                    public void onGained(long epoch) {
                         throw new IllegalStateException("deliberate");
                     }
 
                     @Override
-                    public void lost(long epoch, String cause) {
+                    public void onLost(long epoch, String cause) {
                         throw new IllegalStateException("deliberate");
                     }
                 });
         N n1 = start(ElectionNode.node("n1", 1, true), session(), throwing);
         await().until(n1::isMaster);
-        n1.write(Write.delete(paths.master(), Write.ANY));
+        n1.write(StoreWrite.delete(paths.master(), StoreWrite.ANY_VERSION));
         await().until(() -> n1.epoch() == 2);
     }
 
@@ -292,7 +296,7 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
     void aMasterStopsSoonWhenTheStoreIsGone() throws Exception {
         N n1 = startAsMaster("n1");
         stopStore();
-        await().until(() -> n1.status().state() != Coordination.State.CONNECTED);
+        await().until(() -> n1.status().state() != Coordination.Connectivity.CONNECTED);
         long begin = System.nanoTime();
         n1.close();
         Duration lasted = Duration.ofNanos(System.nanoTime() - begin);
@@ -359,12 +363,12 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
         N n2 = start("n2");
         awaitStanding(n2);
 
-        n1.election().standAside("n1 is suspect");
+        n1.election().preferOtherNodes("n1 is suspect");
 
         awaitHeld(n2);
         assertThat(n1.events).containsExactly("gained 1", "lost 1: n1 is suspect");
         await().during(Duration.ofMillis(600)).until(n2::isMaster);
-        n1.election().standAside(null);
+        n1.election().preferOtherNodes(null);
         awaitStanding(n1);
         n2.election().resign("test", ElectionNode.SOON);
         awaitHeld(n1);
@@ -373,7 +377,7 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
     @Test
     void whoStandsAsideLeadsAllTheSameWhileNobodyElseCan() {
         N n1 = startAsMaster("n1");
-        n1.election().standAside("n1 is suspect");
+        n1.election().preferOtherNodes("n1 is suspect");
         await().during(Duration.ofMillis(500)).until(n1::isMaster);
 
         N n2 = start("n2");
@@ -389,18 +393,18 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
         awaitHeld(n1);
         N n2 = start("n2", LONG_SESSION);
         awaitStanding(n2);
-        assertThat(n1.order(Kind.PROMOTE, "n2").result()).isEqualTo(Result.DONE);
+        assertThat(n1.order(CommandKind.PROMOTE, "n2").result()).isEqualTo(CommandResult.DONE);
         awaitStanding(n1);
 
-        n2.election().standAside("n2 is suspect");
+        n2.election().preferOtherNodes("n2 is suspect");
 
         await().atMost(LONG_SESSION).until(n1::isMaster);
-        await().until(() -> n1.state.view().orders().appointment() == null);
-        n2.election().standAside(null);
+        await().until(() -> n1.state.view().commands().appointment() == null);
+        n2.election().preferOtherNodes(null);
         await().during(Duration.ofSeconds(1)).until(n1::isMaster);
-        assertThat(n1.state.view().orders().actions())
+        assertThat(n1.state.view().commands().actions())
                 .extracting(OperatorAction::result)
-                .containsExactly(Result.DONE);
+                .containsExactly(CommandResult.DONE);
     }
 
     @Test
@@ -409,11 +413,11 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
         awaitHeld(n1);
         N n2 = start("n2", LONG_SESSION);
         awaitStanding(n2);
-        n2.election().standAside("n2 is suspect");
+        n2.election().preferOtherNodes("n2 is suspect");
 
-        OperatorAction action = n1.order(Kind.PROMOTE, "n2");
+        OperatorAction action = n1.order(CommandKind.PROMOTE, "n2");
 
-        assertThat(action.result()).isEqualTo(Result.FAILED);
+        assertThat(action.result()).isEqualTo(CommandResult.FAILED);
         assertThat(action.message()).contains("n2 does not lead while another node can: n2 is suspect");
         await().atMost(LONG_SESSION).until(n1::isMaster);
     }
@@ -429,9 +433,9 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
         awaitStanding(n3);
         Master first = n2.state.view().master();
 
-        n2.election().masterIsGone(first);
+        n2.election().reportMasterDead(first);
         await().during(Duration.ofMillis(500)).until(n1::isMaster);
-        n3.election().masterIsGone(first);
+        n3.election().reportMasterDead(first);
 
         // It lives, as behind a firewall that rejects: it is deposed all the same, notices, and stands anew.
         await().until(() -> n1.events.size() >= 2);
@@ -449,7 +453,7 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
         awaitStanding(n2);
         long begin = System.nanoTime();
 
-        n2.election().masterIsGone(n2.state.view().master());
+        n2.election().reportMasterDead(n2.state.view().master());
 
         await().pollInterval(PAUSE).until(() -> n1.events.size() >= 2);
         System.out.println("deposed after " + (System.nanoTime() - begin) / 1_000_000 + " ms");
@@ -465,11 +469,11 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
         awaitStanding(n3);
         Master master = n2.state.view().master();
 
-        n2.election().masterIsGone(master);
+        n2.election().reportMasterDead(master);
         await().until(() -> List.of("1~n2").equals(n3.names(paths.gone())));
-        n2.election().masterIsBack(master);
+        n2.election().reportMasterAlive(master);
         await().until(() -> List.of().equals(n3.names(paths.gone())));
-        n3.election().masterIsGone(master);
+        n3.election().reportMasterDead(master);
 
         await().during(Duration.ofMillis(500)).until(n1::isMaster);
         assertThat(n1.events).containsExactly("gained 1");
@@ -483,10 +487,11 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
         Master master = n2.state.view().master();
 
         n2.election()
-                .masterIsGone(new Master(master.nodeId(), master.incarnation(), 99, master.since(), master.cause()));
+                .reportMasterDead(
+                        new Master(master.nodeId(), master.incarnation(), 99, master.since(), master.cause()));
         byte[] nothing = new byte[0];
-        n1.write(Write.create(paths.gone() + "/junk", nothing));
-        n1.write(Write.create(paths.gone() + "/1~nobody", nothing));
+        n1.write(StoreWrite.create(paths.gone() + "/junk", nothing));
+        n1.write(StoreWrite.create(paths.gone() + "/1~nobody", nothing));
 
         await().during(Duration.ofMillis(500)).until(n1::isMaster);
     }
@@ -503,13 +508,13 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
         CompletableFuture<Void> running = new CompletableFuture<>();
         n1.quiet = running;
 
-        CompletableFuture<OperatorAction> order = n3.ordering(Kind.PROMOTE, "n2", null);
+        CompletableFuture<OperatorAction> order = n3.ordering(CommandKind.PROMOTE, "n2", null);
         await("the hand-over waits").until(() -> running.getNumberOfDependents() > 0);
 
         await().during(Duration.ofMillis(300)).until(n1::isMaster);
         running.complete(null);
         assertThat(order).succeedsWithin(ElectionNode.SOON).satisfies(action -> {
-            assertThat(action.result()).isEqualTo(Result.DONE);
+            assertThat(action.result()).isEqualTo(CommandResult.DONE);
             assertThat(action.message()).contains("n2 is master of epoch 2");
             assertThat(action.via()).isEqualTo("n3");
         });
@@ -534,7 +539,7 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
         N n2 = start("n2");
         awaitStanding(n2);
 
-        assertThat(n2.order(Kind.DEMOTE, "n1").result()).isEqualTo(Result.DONE);
+        assertThat(n2.order(CommandKind.DEMOTE, "n1").result()).isEqualTo(CommandResult.DONE);
 
         assertThat(n2.isMaster()).isTrue();
         await().during(Duration.ofMillis(1000)).until(n2::isMaster);
@@ -549,7 +554,7 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
         N n2 = start("n2");
         awaitStanding(n2);
 
-        assertThat(n1.order(Kind.DRAIN, "n1").result()).isEqualTo(Result.DONE);
+        assertThat(n1.order(CommandKind.DRAIN, "n1").result()).isEqualTo(CommandResult.DONE);
 
         assertThat(n2.epoch()).isEqualTo(2);
         for (N node : List.of(n1, n2)) {
@@ -563,7 +568,7 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
         n2.close();
         await().during(Duration.ofMillis(800)).until(() -> !again.isMaster());
 
-        assertThat(again.order(Kind.RESUME, "n1").result()).isEqualTo(Result.DONE);
+        assertThat(again.order(CommandKind.RESUME, "n1").result()).isEqualTo(CommandResult.DONE);
 
         awaitHeld(again);
         await().until(() -> again.stateOf("n1") == NodeState.UP);
@@ -579,20 +584,22 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
         // Whichever is written first stays under way until the other is answered.
         n1.quiet = new CompletableFuture<>();
 
-        CompletableFuture<OperatorAction> first = n2.ordering(Kind.PROMOTE, "n2", null);
-        CompletableFuture<OperatorAction> second = n3.ordering(Kind.PROMOTE, "n3", null);
+        CompletableFuture<OperatorAction> first = n2.ordering(CommandKind.PROMOTE, "n2", null);
+        CompletableFuture<OperatorAction> second = n3.ordering(CommandKind.PROMOTE, "n3", null);
         CompletableFuture.anyOf(first, second).join();
         n1.quiet.complete(null);
 
         List<OperatorAction> both = List.of(first.join(), second.join());
-        assertThat(both).extracting(OperatorAction::result).containsExactlyInAnyOrder(Result.DONE, Result.REFUSED);
-        String winner = both.get(0).result() == Result.DONE ? "n2" : "n3";
+        assertThat(both)
+                .extracting(OperatorAction::result)
+                .containsExactlyInAnyOrder(CommandResult.DONE, CommandResult.REFUSED);
+        String winner = both.get(0).result() == CommandResult.DONE ? "n2" : "n3";
         await().until(() -> n2.masterId().equals(winner));
         await().during(Duration.ofMillis(500)).until(() -> n2.masterId().equals(winner));
         // Both are in the record, for whoever looks at it.
-        await().untilAsserted(() -> assertThat(n2.state.view().orders().actions())
+        await().untilAsserted(() -> assertThat(n2.state.view().commands().actions())
                 .extracting(OperatorAction::result)
-                .containsExactlyInAnyOrder(Result.DONE, Result.REFUSED));
+                .containsExactlyInAnyOrder(CommandResult.DONE, CommandResult.REFUSED));
     }
 
     @Test
@@ -603,25 +610,27 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
         awaitStanding(n2);
         await().until(() -> n1.memberIds().size() == 3);
 
-        assertThat(refusal(n1, Kind.PROMOTE, "n7", null))
+        assertThat(refusal(n1, CommandKind.PROMOTE, "n7", null))
                 .contains("no member n7")
                 .contains("n1, n2, n9");
-        assertThat(refusal(n1, Kind.PROMOTE, "n9", null)).contains("ha.node.master-eligible");
-        assertThat(refusal(n1, Kind.PROMOTE, "n1", null)).contains("is master already");
-        assertThat(refusal(n1, Kind.PROMOTE, "n2", 7L)).contains("epoch 7").contains("in epoch 1");
-        assertThat(refusal(n1, Kind.DEMOTE, "n2", null)).contains("that is n1");
-        assertThat(refusal(n1, Kind.RESUME, "n2", null)).contains("not drained");
-        assertThat(n1.order(Kind.DRAIN, "n2").result()).isEqualTo(Result.DONE);
+        assertThat(refusal(n1, CommandKind.PROMOTE, "n9", null)).contains("ha.node.master-eligible");
+        assertThat(refusal(n1, CommandKind.PROMOTE, "n1", null)).contains("is master already");
+        assertThat(refusal(n1, CommandKind.PROMOTE, "n2", 7L))
+                .contains("epoch 7")
+                .contains("in epoch 1");
+        assertThat(refusal(n1, CommandKind.DEMOTE, "n2", null)).contains("that is n1");
+        assertThat(refusal(n1, CommandKind.RESUME, "n2", null)).contains("not drained");
+        assertThat(n1.order(CommandKind.DRAIN, "n2").result()).isEqualTo(CommandResult.DONE);
         await().until(() -> n1.stateOf("n2") == NodeState.DRAINED);
-        assertThat(refusal(n1, Kind.PROMOTE, "n2", null)).contains("resume it first");
-        assertThat(refusal(n1, Kind.DRAIN, "n1", null)).contains("no other node could be");
+        assertThat(refusal(n1, CommandKind.PROMOTE, "n2", null)).contains("resume it first");
+        assertThat(refusal(n1, CommandKind.DRAIN, "n1", null)).contains("no other node could be");
         assertThat(n1.epoch()).isEqualTo(1);
         assertThat(n1.events).containsExactly("gained 1");
     }
 
-    private static String refusal(ElectionNode node, Kind kind, String id, Long epoch) {
+    private static String refusal(ElectionNode node, CommandKind kind, String id, Long epoch) {
         OperatorAction action = node.order(kind, id, epoch);
-        assertThat(action.result()).as("%s of %s", kind, id).isEqualTo(Result.REFUSED);
+        assertThat(action.result()).as("%s of %s", kind, id).isEqualTo(CommandResult.REFUSED);
         return action.message();
     }
 
@@ -629,9 +638,9 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
     void withoutTheStoreAnOrderIsRefusedAtOnce() throws Exception {
         N n1 = startAsMaster("n1");
         stopStore();
-        await().until(() -> n1.status().state() != Coordination.State.CONNECTED);
+        await().until(() -> n1.status().state() != Coordination.Connectivity.CONNECTED);
 
-        assertThat(refusal(n1, Kind.PROMOTE, "n1", null)).contains("not connected to");
+        assertThat(refusal(n1, CommandKind.PROMOTE, "n1", null)).contains("not connected to");
     }
 
     @Test
@@ -639,15 +648,15 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
         N n1 = startAsMaster("n1");
         N n2 = start("n2");
         awaitStanding(n2);
-        assertThat(n1.order(Kind.DRAIN, "n2").result()).isEqualTo(Result.DONE);
+        assertThat(n1.order(CommandKind.DRAIN, "n2").result()).isEqualTo(CommandResult.DONE);
         await().until(() -> n2.stateOf("n2") == NodeState.DRAINED);
         emptyStore();
 
         await().until(() -> n1.isMaster() && n1.memberIds().size() == 2);
         await().until(() -> {
-            Entry stored = n1.read(paths.assigned());
+            StoreRecord stored = n1.read(paths.assigned());
             return stored != null
-                    && Records.readOrders(stored.value())
+                    && RecordCodec.readCommands(stored.value())
                             .filter(orders -> orders.isDrained("n2"))
                             .isPresent();
         });
@@ -659,14 +668,15 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
         N n1 = startAsMaster("n1");
         N n2 = start("n2");
         awaitStanding(n2);
-        assertThat(n1.order(Kind.DRAIN, "n2").result()).isEqualTo(Result.DONE);
+        assertThat(n1.order(CommandKind.DRAIN, "n2").result()).isEqualTo(CommandResult.DONE);
         await().until(() -> n1.stateOf("n2") == NodeState.DRAINED);
 
-        assertThat(n1.write(Write.set(paths.assigned(), "junk".getBytes(StandardCharsets.UTF_8), Write.ANY)))
-                .isEqualTo(Answer.Result.DONE);
+        assertThat(n1.write(StoreWrite.set(
+                        paths.assigned(), "junk".getBytes(StandardCharsets.UTF_8), StoreWrite.ANY_VERSION)))
+                .isEqualTo(StoreResponse.ResultCode.DONE);
 
         await().during(Duration.ofMillis(400)).until(() -> n1.stateOf("n2") == NodeState.DRAINED && n1.isMaster());
-        assertThat(n1.order(Kind.RESUME, "n2").result()).isEqualTo(Result.DONE);
+        assertThat(n1.order(CommandKind.RESUME, "n2").result()).isEqualTo(CommandResult.DONE);
         await().until(() -> n1.stateOf("n2") == NodeState.UP);
     }
 

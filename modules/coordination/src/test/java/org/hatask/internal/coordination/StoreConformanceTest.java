@@ -16,8 +16,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.Node;
-import org.hatask.internal.coordination.Answer.Result;
-import org.hatask.internal.coordination.Store.Copy;
+import org.hatask.internal.coordination.Store.LocalCopy;
+import org.hatask.internal.coordination.StoreResponse.ResultCode;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -69,11 +69,11 @@ public abstract class StoreConformanceTest {
         return Objects.requireNonNull(store.session());
     }
 
-    protected static Answer write(Store store, Write... writes) throws Exception {
+    protected static StoreResponse write(Store store, StoreWrite... writes) throws Exception {
         return session(store).write(List.of(writes)).get(60, TimeUnit.SECONDS);
     }
 
-    protected static Entry read(Store store, String path) throws Exception {
+    protected static StoreRecord read(Store store, String path) throws Exception {
         return session(store).read(List.of(path)).get(60, TimeUnit.SECONDS).entry(0);
     }
 
@@ -86,24 +86,28 @@ public abstract class StoreConformanceTest {
         Store a = connect("a");
         String one = a.paths().members() + "/one";
         String two = a.paths().members() + "/two";
-        assertThat(write(a, Write.create(one, text("ü1")), Write.createOwned(two, text("")))
+        assertThat(write(a, StoreWrite.create(one, text("ü1")), StoreWrite.createEphemeral(two, text("")))
                         .isDone())
                 .isTrue();
 
-        for (Answer refused : List.of(
-                write(a, Write.set(one, text("x"), 0), Write.check(two, 7)),
-                write(a, Write.set(one, text("x"), 0), Write.exists(two + "/none")),
-                write(a, Write.set(one, text("x"), 0), Write.create(two, text(""))))) {
-            assertThat(refused.failed()).isEqualTo(1);
-            assertThat(refused.result()).isIn(Result.CHANGED, Result.MISSING, Result.EXISTS);
+        for (StoreResponse refused : List.of(
+                write(a, StoreWrite.set(one, text("x"), 0), StoreWrite.check(two, 7)),
+                write(a, StoreWrite.set(one, text("x"), 0), StoreWrite.exists(two + "/none")),
+                write(a, StoreWrite.set(one, text("x"), 0), StoreWrite.create(two, text(""))))) {
+            assertThat(refused.failedIndex()).isEqualTo(1);
+            assertThat(refused.result()).isIn(ResultCode.CHANGED, ResultCode.MISSING, ResultCode.EXISTS);
         }
 
-        Entry kept = read(a, one);
+        StoreRecord kept = read(a, one);
         assertThat(kept.value()).isEqualTo(text("ü1"));
         assertThat(kept.version()).isZero();
         assertThat(kept.owner()).isZero();
         assertThat(read(a, two).owner()).isEqualTo(session(a).id());
-        assertThat(write(a, Write.set(one, text("2"), 0), Write.set(one, text("3"), 1), Write.delete(two, 0))
+        assertThat(write(
+                                a,
+                                StoreWrite.set(one, text("2"), 0),
+                                StoreWrite.set(one, text("3"), 1),
+                                StoreWrite.delete(two, 0))
                         .isDone())
                 .isTrue();
         assertThat(read(a, one).version()).isEqualTo(2);
@@ -122,10 +126,11 @@ public abstract class StoreConformanceTest {
                     int done = 0;
                     while (done < each) {
                         StoreSession session = session(store);
-                        Entry seen = session.read(List.of(path)).join().entry(0);
-                        Answer answer = session.write(List.of(Write.set(path, text("same"), seen.version())))
+                        StoreRecord seen = session.read(List.of(path)).join().entry(0);
+                        StoreResponse answer = session.write(
+                                        List.of(StoreWrite.set(path, text("same"), seen.version())))
                                 .join();
-                        assertThat(answer.result()).isIn(Result.DONE, Result.CHANGED);
+                        assertThat(answer.result()).isIn(ResultCode.DONE, ResultCode.CHANGED);
                         done += answer.isDone() ? 1 : 0;
                     }
                 }))
@@ -141,18 +146,21 @@ public abstract class StoreConformanceTest {
         Store b = connect("b");
         String members = a.paths().members();
         AtomicInteger filled = new AtomicInteger();
-        Copy copy = b.copy(members, true, filled::incrementAndGet, () -> {});
+        LocalCopy copy = b.localCopy(members, true, filled::incrementAndGet, () -> {});
         b.loop().execute(copy::start);
         await().until(() -> filled.get() == 1);
 
         for (boolean inOrder : List.of(false, true)) {
             String own = members + "/own-" + inOrder;
-            assertThat(write(a, Write.createOwned(own, text("x"))).isDone()).isTrue();
+            assertThat(write(a, StoreWrite.createEphemeral(own, text("x"))).isDone())
+                    .isTrue();
             await().until(() -> onLoop(b, copy::all).size() == 1);
             CompletableFuture<Void> ended = new CompletableFuture<>();
             CompletableFuture<Void> told = new CompletableFuture<>();
-            session(b).watchEnd(own, () -> ended.complete(null));
-            assertThat(session(b).names(members, () -> told.complete(null)).get(60, TimeUnit.SECONDS))
+            session(b).watchDeletion(own, () -> ended.complete(null));
+            assertThat(session(b)
+                            .listChildren(members, () -> told.complete(null))
+                            .get(60, TimeUnit.SECONDS))
                     .containsExactly("own-" + inOrder);
             long former = session(a).id();
 
@@ -177,9 +185,9 @@ public abstract class StoreConformanceTest {
         Store a = connect("a");
         StoreSession former = session(a);
         CompletableFuture<Void> lost = new CompletableFuture<>();
-        a.addListener(new Store.Listener() {
+        a.addListener(new Store.SessionListener() {
             @Override
-            public void lost() {
+            public void onSessionLost() {
                 lost.complete(null);
             }
         });
@@ -187,10 +195,10 @@ public abstract class StoreConformanceTest {
         endSession(a);
 
         lost.get(60, TimeUnit.SECONDS);
-        assertThat(former.holds()).isFalse();
-        Answer answer = former.write(List.of(Write.create(a.paths().members() + "/late", text(""))))
+        assertThat(former.hasValidLease()).isFalse();
+        StoreResponse answer = former.write(List.of(StoreWrite.create(a.paths().members() + "/late", text(""))))
                 .get(60, TimeUnit.SECONDS);
-        assertThat(answer.result()).isIn(Result.SESSION_ENDED, Result.UNKNOWN);
+        assertThat(answer.result()).isIn(ResultCode.SESSION_ENDED, ResultCode.UNKNOWN);
         await().until(() -> a.session() != null);
         assertThat(read(a, a.paths().members() + "/late")).isNull();
     }
@@ -204,9 +212,9 @@ public abstract class StoreConformanceTest {
             if (session == null) {
                 return false;
             }
-            session.write(List.of(Write.exists(a.paths().root()))).get(60, TimeUnit.SECONDS);
-            assertThat(session.certain()).isLessThan(session.timeout());
-            return session.holds();
+            session.write(List.of(StoreWrite.exists(a.paths().root()))).get(60, TimeUnit.SECONDS);
+            assertThat(session.leaseRemaining()).isLessThan(session.timeout());
+            return session.hasValidLease();
         });
     }
 
@@ -216,15 +224,15 @@ public abstract class StoreConformanceTest {
         Store b = connect("b");
         String top = a.paths().members() + "/top";
         List<String> wanted = List.of(top, top + "/below");
-        CompletableFuture<Answer> one = session(a).createMissing(wanted);
-        CompletableFuture<Answer> other = session(b).createMissing(wanted);
+        CompletableFuture<StoreResponse> one = session(a).createMissing(wanted);
+        CompletableFuture<StoreResponse> other = session(b).createMissing(wanted);
         assertThat(one.get(60, TimeUnit.SECONDS).isDone()).isTrue();
         assertThat(other.get(60, TimeUnit.SECONDS).isDone()).isTrue();
-        assertThat(session(a).names(top, null).get(60, TimeUnit.SECONDS)).containsExactly("below");
-        assertThat(session(a).names(top + "/none", null).get(60, TimeUnit.SECONDS))
+        assertThat(session(a).listChildren(top, null).get(60, TimeUnit.SECONDS)).containsExactly("below");
+        assertThat(session(a).listChildren(top + "/none", null).get(60, TimeUnit.SECONDS))
                 .isNull();
-        assertThat(write(a, Write.create(top + "/none/below", text(""))).result())
-                .isEqualTo(Result.MISSING);
+        assertThat(write(a, StoreWrite.create(top + "/none/below", text(""))).result())
+                .isEqualTo(ResultCode.MISSING);
     }
 
     @Test

@@ -219,7 +219,7 @@ public final class Dispatcher implements AutoCloseable {
     }
 
     private void await(TaskDefinition task, Step.Wait wait) {
-        if (cluster.isStartedHere()) {
+        if (cluster.isStartupThread()) {
             throw new TaskRejectedException(
                     "Task " + task + " was not executed: it was called while the application starts, by the"
                             + " thread that starts it, as from @PostConstruct. The node joins its cluster at the end of the start, so the"

@@ -14,8 +14,8 @@ import org.hatask.OffRole;
 import org.hatask.TaskContext;
 import org.hatask.TaskRejectedException;
 import org.hatask.internal.cluster.ClusterState;
+import org.hatask.internal.cluster.DefaultReturnValue;
 import org.hatask.internal.cluster.Mastership;
-import org.hatask.internal.cluster.NoAnswer;
 import org.hatask.internal.execute.Nesting;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskInvoker;
@@ -197,6 +197,6 @@ public final class HaTaskInterceptor implements MethodInterceptor {
     private static @Nullable Object nothing(TaskDefinition task) {
         return task.async()
                 ? CompletableFuture.completedFuture(null)
-                : NoAnswer.of(task.method().getReturnType());
+                : DefaultReturnValue.of(task.method().getReturnType());
     }
 }

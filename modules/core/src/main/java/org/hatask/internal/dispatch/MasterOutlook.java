@@ -6,7 +6,7 @@ import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Master;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeState;
-import org.hatask.internal.cluster.Orders;
+import org.hatask.internal.cluster.OperatorCommands;
 
 /** Whether a call that finds no master that takes it may hope for one. */
 @FunctionalInterface
@@ -34,7 +34,7 @@ interface MasterOutlook {
      */
     static MasterOutlook operated(Predicate<Node> gone) {
         return view -> {
-            Orders.Appointment appointment = view.orders().appointment();
+            OperatorCommands.Appointment appointment = view.commands().appointment();
             if (appointment == null) {
                 return Optional.empty(); // The first node is just starting.
             }
@@ -48,7 +48,7 @@ interface MasterOutlook {
                 return Optional.empty(); // A hand-over is under way.
             }
             Node node = view.member(appointed).orElse(null);
-            if (node != null && master == null && appointment.hasFailedBy(node)) {
+            if (node != null && master == null && appointment.hasFailedOn(node)) {
                 return Optional.of("The appointed master " + appointed + " could not take it up: "
                         + appointment.problem() + "." + cure(view, ""));
             }

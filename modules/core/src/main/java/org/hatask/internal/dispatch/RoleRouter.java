@@ -25,7 +25,7 @@ public final class RoleRouter {
 
     /** A draining master serves {@code MASTER} calls until it has handed over. */
     private static boolean takesCalls(Node node, Role role) {
-        return role == Role.MASTER ? node.acceptsTasks() : node.takesTasks();
+        return role == Role.MASTER ? node.acceptsTasks() : node.canReceiveTasks();
     }
 
     /**
@@ -82,14 +82,14 @@ public final class RoleRouter {
                 };
         return wrongRole != null
                 ? wrongRole
-                : node.lacks(task.nameOn(node), task.signature())
+                : node.findIncompatibility(task.nameOn(node), task.signature())
                         .map(lack -> "it " + lack)
                         .orElse(null);
     }
 
     /** Those of the candidates that can execute the task, as far as their records tell. */
     static List<Node> able(List<Node> candidates, TaskDefinition task) {
-        return keep(candidates, node -> node.lacks(task.nameOn(node), task.signature())
+        return keep(candidates, node -> node.findIncompatibility(task.nameOn(node), task.signature())
                 .isEmpty());
     }
 
@@ -111,7 +111,7 @@ public final class RoleRouter {
     /** What the candidates lack for the task, as words for a message; empty when all may execute it. */
     static String whyUnable(ClusterView view, List<Node> candidates, TaskDefinition task, Partition partition) {
         return candidates.stream()
-                .flatMap(node -> node.lacks(task.nameOn(node), task.signature()).stream()
+                .flatMap(node -> node.findIncompatibility(task.nameOn(node), task.signature()).stream()
                         .map(lack ->
                                 (view.isMaster(node, partition) ? "the master " : "node ") + node.id() + " " + lack))
                 .collect(Collectors.joining(", "));

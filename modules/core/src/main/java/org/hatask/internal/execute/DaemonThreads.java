@@ -7,7 +7,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.hatask.internal.supervision.EngineThreads;
 import org.hatask.internal.supervision.GuardedScheduler;
-import org.hatask.internal.supervision.Heap;
+import org.hatask.internal.supervision.HeapGuard;
 
 /**
  * Makes the engine's threads, numbered and daemons. They inherit nothing of the thread that happened to need one more: its tenant
@@ -43,7 +43,7 @@ public final class DaemonThreads implements ThreadFactory {
                 core, max, 10, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), new DaemonThreads(prefix)) {
             @Override
             protected void beforeExecute(Thread thread, Runnable task) {
-                Heap.awaitRoom();
+                HeapGuard.awaitAvailable();
             }
         };
     }

@@ -44,7 +44,7 @@ public final class MasterAdmission {
                     Refusal.STALE_EPOCH,
                     "node " + nodeId + " is master of " + partition + " in epoch " + held + ", not " + epoch);
         }
-        if (partition.isCluster() ? held != openEpoch : !mastership.keeps(partition)) {
+        if (partition.isCluster() ? held != openEpoch : !mastership.admitsTasks(partition)) {
             return new Outcome.Refused(
                     Refusal.NOT_MASTER, "node " + nodeId + " is just taking up its mastership or handing it over");
         }

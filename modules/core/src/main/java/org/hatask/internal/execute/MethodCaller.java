@@ -10,7 +10,7 @@ import java.util.function.Supplier;
 import org.hatask.HaException;
 import org.hatask.TaskContext;
 import org.hatask.internal.cluster.Node;
-import org.hatask.internal.supervision.Heap;
+import org.hatask.internal.supervision.HeapGuard;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -105,7 +105,7 @@ final class MethodCaller {
             error = e;
         }
         RunningAttempt.Stop stop = entry.stoppedAtFinish(error != null);
-        Heap.awaitRoom(); // Otherwise the outcome could be lost while another task fills the heap.
+        HeapGuard.awaitAvailable(); // Otherwise the outcome could be lost while another task fills the heap.
         observed.returned();
         return new Ran(observed, result, error, stop);
     }

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * An attempt that this node has taken on, and the context its method sees. Its monitor guards thread and stop: an interrupt
  * can only reach the thread while it runs this attempt, and never what the thread does next.
  */
-final class RunningAttempt implements TaskContext, FenceFloors.Source {
+final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
 
     /** Why an attempt was told to stop. */
     enum Stop {

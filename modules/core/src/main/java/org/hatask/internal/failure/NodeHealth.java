@@ -366,7 +366,7 @@ public final class NodeHealth implements Fitness {
         List<EjectionGuard.Standing> living = new ArrayList<>();
         for (Node node : view.get().members()) {
             NodeBreaker breaker = breakers.get(node.incarnation());
-            if (breaker != null && node.takesTasks() && !breaker.isUnreachable() && !breaker.isForcedOpen()) {
+            if (breaker != null && node.canReceiveTasks() && !breaker.isUnreachable() && !breaker.isForcedOpen()) {
                 living.add(new EjectionGuard.Standing(node.incarnation(), breaker.isSick(), breaker.sickSince()));
             }
         }
@@ -423,7 +423,7 @@ public final class NodeHealth implements Fitness {
     public boolean hasHealthyOthers() {
         ClusterView now = view.get();
         return now.members().stream()
-                .filter(node -> !node.isSameProcessAs(now.self()) && node.takesTasks())
+                .filter(node -> !node.isSameProcessAs(now.self()) && node.canReceiveTasks())
                 .map(node -> condition(node).status())
                 .anyMatch(status -> status != Status.UNREACHABLE && status != Status.SUSPECT && status != Status.SICK);
     }

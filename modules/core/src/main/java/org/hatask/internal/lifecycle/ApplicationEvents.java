@@ -3,8 +3,8 @@ package org.hatask.internal.lifecycle;
 import java.time.Duration;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.function.BooleanSupplier;
+import org.hatask.internal.coordination.CoordinationProblems;
 import org.hatask.internal.coordination.Loop;
-import org.hatask.internal.coordination.Problems;
 import org.hatask.internal.execute.DaemonThreads;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -23,7 +23,7 @@ final class ApplicationEvents implements AutoCloseable {
 
     private final ApplicationEventPublisher publisher;
     private final Loop loop;
-    private final Problems problems;
+    private final CoordinationProblems problems;
     private final ThreadPoolExecutor thread;
 
     /** What a listener of the application has in its hands now. */
@@ -32,7 +32,7 @@ final class ApplicationEvents implements AutoCloseable {
     /**
      * @param loop looks after a while whether a listener hangs
      */
-    ApplicationEvents(ApplicationEventPublisher publisher, Loop loop, Problems problems) {
+    ApplicationEvents(ApplicationEventPublisher publisher, Loop loop, CoordinationProblems problems) {
         this.publisher = publisher;
         this.loop = loop;
         this.problems = problems;

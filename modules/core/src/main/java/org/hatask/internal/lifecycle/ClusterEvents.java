@@ -20,8 +20,8 @@ import org.hatask.internal.cluster.Master;
 import org.hatask.internal.cluster.MastershipListener;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.Partition;
+import org.hatask.internal.coordination.CoordinationProblems;
 import org.hatask.internal.coordination.Loop;
-import org.hatask.internal.coordination.Problems;
 import org.hatask.internal.failure.Condition;
 import org.hatask.internal.failure.SickTask;
 import org.jspecify.annotations.Nullable;
@@ -55,7 +55,8 @@ public final class ClusterEvents implements ClusterListener, MastershipListener,
      * @param loop of the node
      * @param problems where operators see listeners that hang or fail
      */
-    public ClusterEvents(String clusterName, ApplicationEventPublisher publisher, Loop loop, Problems problems) {
+    public ClusterEvents(
+            String clusterName, ApplicationEventPublisher publisher, Loop loop, CoordinationProblems problems) {
         this.clusterName = clusterName;
         this.application = new ApplicationEvents(publisher, loop, problems);
     }
@@ -71,8 +72,8 @@ public final class ClusterEvents implements ClusterListener, MastershipListener,
             publish(new NodeJoinedEvent(LocalCluster.toHaNode(after, node)));
         }
         for (Node node : after.members()) {
-            boolean drained = after.orders().isDrained(node.id());
-            if (drained != before.orders().isDrained(node.id())) {
+            boolean drained = after.commands().isDrained(node.id());
+            if (drained != before.commands().isDrained(node.id())) {
                 log.info("Node {} of cluster '{}' was {}", node.id(), clusterName, drained ? "drained" : "resumed");
             }
         }
@@ -102,7 +103,7 @@ public final class ClusterEvents implements ClusterListener, MastershipListener,
     }
 
     @Override
-    public void gained(long epoch) {
+    public void onGained(long epoch) {
         log.info("This node is master of cluster '{}' in epoch {}", clusterName, epoch);
         Gained gained = new Gained();
         mastership = gained;
@@ -113,7 +114,7 @@ public final class ClusterEvents implements ClusterListener, MastershipListener,
     }
 
     @Override
-    public void lost(long epoch, String cause) {
+    public void onLost(long epoch, String cause) {
         log.info("This node is no longer master of cluster '{}', epoch {}: {}", clusterName, epoch, cause);
         Gained lost = mastership;
         mastership = null;

@@ -113,7 +113,7 @@ public final class CrashTakeover implements LinkTransport.PeerWatcher {
     /** Who will probably lead next: to open a link only then would take as long as the election, and calls wait for both. */
     private static Stream<Node> successors(ClusterView view) {
         return view.members().stream()
-                .filter(node -> node.mayLead() && node.listens() && !view.isMaster(node))
+                .filter(node -> node.mayLead() && node.acceptsLinks() && !view.isMaster(node))
                 .sorted(Comparator.comparing(Node::startedAt))
                 .limit(SUCCESSORS)
                 .filter(node -> !node.isSameProcessAs(view.self()));
@@ -123,7 +123,7 @@ public final class CrashTakeover implements LinkTransport.PeerWatcher {
     private static Stream<Node> neighbours(ClusterView view) {
         String self = view.self().incarnation();
         return view.members().stream()
-                .filter(node -> node.listens() && !node.isSameProcessAs(view.self()))
+                .filter(node -> node.acceptsLinks() && !node.isSameProcessAs(view.self()))
                 .sorted(Comparator.comparing((Node node) -> node.incarnation().compareTo(self) < 0)
                         .thenComparing(Node::incarnation))
                 .limit(NEIGHBOURS);
@@ -175,7 +175,7 @@ public final class CrashTakeover implements LinkTransport.PeerWatcher {
                     target.id(),
                     target.uri());
         } else if (current != null && current.is(target)) {
-            election.masterIsGone(current);
+            election.reportMasterDead(current);
         } else if (current != null && current.is(view.self())) {
             synchronized (this) {
                 reached.remove(target.incarnation()); // Should it live, it is not deposed again and again.
@@ -193,7 +193,7 @@ public final class CrashTakeover implements LinkTransport.PeerWatcher {
         }
         Master current = cluster.view().master();
         if (current != null && current.is(target)) {
-            election.masterIsBack(current);
+            election.reportMasterAlive(current);
         }
     }
 }

@@ -43,7 +43,7 @@ public final class GroupRole implements GroupListener {
     }
 
     @Override
-    public void gained(Map<Partition, Long> epochs) {
+    public void onGained(Map<Partition, Long> epochs) {
         String cause = cluster.view().assignment().changes().entrySet().stream()
                 .filter(change -> epochs.containsValue(change.getKey()))
                 .map(change -> change.getValue().cause())
@@ -53,13 +53,13 @@ public final class GroupRole implements GroupListener {
     }
 
     @Override
-    public void lost(Map<Partition, Long> epochs, String cause) {
+    public void onLost(Map<Partition, Long> epochs, String cause) {
         epochs.forEach(executor.get()::stopMasterTasks);
         audience.lost(epochs, cause);
     }
 
     @Override
-    public CompletableFuture<?> handingOver(Partition partition, long epoch) {
+    public CompletableFuture<?> onHandOver(Partition partition, long epoch) {
         return executor.get().drains().handOver(partition, epoch, limits);
     }
 
@@ -69,7 +69,7 @@ public final class GroupRole implements GroupListener {
     }
 
     @Override
-    public CompletableFuture<Boolean> rebalancing(Partition partition, long epoch) {
+    public CompletableFuture<Boolean> onRebalance(Partition partition, long epoch) {
         return executor.get().drains().rebalance(partition, epoch, limits);
     }
 }

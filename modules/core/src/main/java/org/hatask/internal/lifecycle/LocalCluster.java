@@ -73,11 +73,11 @@ public final class LocalCluster implements HaCluster {
     @Override
     public List<HaPartition> partitions(String group) {
         Assignment now = cluster.view().assignment();
-        List<Assignment.State> states = now.groups().getOrDefault(group, List.of());
+        List<Assignment.PartitionState> states = now.groups().getOrDefault(group, List.of());
         List<HaPartition> led = new ArrayList<>();
         for (int number = 0; number < states.size(); number++) {
-            Assignment.State state = states.get(number);
-            Assignment.Change change = now.changes().get(state.epoch());
+            Assignment.PartitionState state = states.get(number);
+            Assignment.EpochChange change = now.changes().get(state.epoch());
             if (state.master() != null && change != null) {
                 led.add(new HaPartition(
                         new Partition(group, number).toString(),

@@ -6,10 +6,10 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
+import org.hatask.internal.cluster.CommandHandler;
 import org.hatask.internal.cluster.MasterDuties;
 import org.hatask.internal.cluster.MasterElection;
 import org.hatask.internal.cluster.MastershipListener;
-import org.hatask.internal.cluster.Operations;
 import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.execute.Drains;
 import org.hatask.internal.execute.TaskExecutor;
@@ -97,7 +97,8 @@ public final class MasterRole implements MastershipListener, Supervised {
      * @param operations notes what was brought about
      * @param duties what else a master does
      */
-    public record Parts(TaskExecutor executor, MasterElection election, Operations operations, MasterDuties duties) {}
+    public record Parts(
+            TaskExecutor executor, MasterElection election, CommandHandler operations, MasterDuties duties) {}
 
     /**
      * @param audience told when all is done, on the thread of the duties; of a hand-over when it begins, on the election's, and
@@ -134,7 +135,7 @@ public final class MasterRole implements MastershipListener, Supervised {
     }
 
     @Override
-    public void gained(long epoch) {
+    public void onGained(long epoch) {
         Gain gain = new Gain(epoch);
         current = gain;
         if (parts.get().duties() == MasterDuties.NONE) {
@@ -165,7 +166,7 @@ public final class MasterRole implements MastershipListener, Supervised {
         takenUp = gain;
         Throwable problem = null;
         try {
-            engine.duties().takeUp(gain.epoch);
+            engine.duties().onPromoted(gain.epoch);
         } catch (Exception | Error e) {
             takenUp = null;
             problem = e;
@@ -180,28 +181,28 @@ public final class MasterRole implements MastershipListener, Supervised {
                     gain.epoch,
                     reason,
                     problem);
-            engine.operations().masterFailed(reason);
-            engine.election().giveBack(gain.epoch, "it could not take up its duties: " + reason);
+            engine.operations().onPromotionFailed(reason);
+            engine.election().release(gain.epoch, "it could not take up its duties: " + reason);
             return;
         }
         if (engine.duties() != MasterDuties.NONE) {
             open(gain);
         }
-        engine.operations().masterTookUp(gain.epoch);
+        engine.operations().onPromoted(gain.epoch);
         gain.told = true;
-        audience.gained(gain.epoch);
+        audience.onGained(gain.epoch);
     }
 
     @Override
-    public void lost(long epoch, String cause) {
+    public void onLost(long epoch, String cause) {
         Gain gain = end();
         parts.get().executor().stopMasterTasks(Partition.CLUSTER, epoch);
         duties.execute(() -> {
             layDown(gain);
-            parts.get().operations().masterLaidDown();
+            parts.get().operations().onDemoted();
             if (gain != null && gain.told) {
                 gain.told = false;
-                audience.lost(epoch, cause);
+                audience.onLost(epoch, cause);
             }
         });
     }
@@ -221,21 +222,21 @@ public final class MasterRole implements MastershipListener, Supervised {
         }
         takenUp = null;
         try {
-            parts.get().duties().layDown(gain.epoch);
+            parts.get().duties().onDemoted(gain.epoch);
         } catch (RuntimeException e) {
             log.error("Laying down the mastership of epoch {} failed; going on", gain.epoch, e);
         }
     }
 
     @Override
-    public CompletableFuture<?> handingOver(long epoch, String cause) {
+    public CompletableFuture<?> onHandOver(long epoch, String cause) {
         // Admission stays open: the drain decides which calls are still served.
         Gain gain = current;
         if (gain != null) {
             gain.over();
         }
         active = false;
-        audience.handingOver(epoch, cause);
+        audience.onHandOver(epoch, cause);
         CompletableFuture<Void> laidDown = parts.get()
                 .executor()
                 .drains()

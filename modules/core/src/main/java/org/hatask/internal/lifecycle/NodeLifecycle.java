@@ -16,7 +16,7 @@ import org.hatask.internal.cluster.MasterElection;
 import org.hatask.internal.cluster.Membership;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeState;
-import org.hatask.internal.cluster.Orders;
+import org.hatask.internal.cluster.OperatorCommands;
 import org.hatask.internal.coordination.groups.StoreGroups;
 import org.hatask.internal.execute.Drains;
 import org.hatask.internal.execute.TaskDefinition;
@@ -140,7 +140,7 @@ public final class NodeLifecycle implements SmartLifecycle {
         // Before the state changes, which starts the hand-overs: they share the deadline of the shutdown.
         CompletableFuture<Boolean> drained = executor.drains().shutDown(node.id(), limits, new Peers());
         cluster.setSelf(node);
-        membership.selfChanged();
+        membership.publishSelf();
         if (cluster.view().members().size() > 1
                 && (executor.inFlight() > 0 || linksToBusyNodes().findAny().isPresent())) {
             settle(drainEnd);
@@ -216,7 +216,7 @@ public final class NodeLifecycle implements SmartLifecycle {
         @Override
         public boolean hasSuccessor() {
             ClusterView view = cluster.view();
-            Orders.Appointment appointment = view.orders().appointment();
+            OperatorCommands.Appointment appointment = view.commands().appointment();
             return view.members().stream()
                     .filter(node -> node.mayLead() && !node.isSameProcessAs(view.self()))
                     .anyMatch(node -> !operated || appointment != null && appointment.appoints(node));

@@ -223,7 +223,7 @@ final class FrameCodec {
         String signature = string(in, MAX_SIGNATURE);
         String taskId = string(in, MAX_NAME);
         int attempt = inRange(in.getInt(), 1, Integer.MAX_VALUE, "number of an attempt");
-        int partition = inRange(in.getInt(), 0, Partition.MOST - 1, "number of a partition");
+        int partition = inRange(in.getInt(), 0, Partition.MAX_COUNT - 1, "number of a partition");
         long epoch = in.getLong();
         long remainingMillis = in.getLong();
         Map<String, String> headers =

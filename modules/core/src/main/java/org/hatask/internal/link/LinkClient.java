@@ -21,7 +21,7 @@ import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.TrustManager;
-import org.hatask.internal.supervision.Heap;
+import org.hatask.internal.supervision.HeapGuard;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -42,7 +42,7 @@ final class LinkClient implements Connector {
     private final Duration connectTimeout;
     private final Clients plain = new Clients(trustingNobody());
     private Clients secured = new Clients(ClientTls.ofPlatform());
-    private int exhaustions = Heap.exhaustions();
+    private int exhaustions = HeapGuard.exhaustions();
 
     /** They know whom to trust, so each change of that needs others. */
     private static final class Clients {
@@ -135,9 +135,9 @@ final class LinkClient implements Connector {
     public void close() {}
 
     private synchronized HttpClient client(String scheme, ClientTls tls) {
-        if (exhaustions != Heap.exhaustions()) {
+        if (exhaustions != HeapGuard.exhaustions()) {
             // A client never recovers from an error on its thread. Healthy clients keep serving their open links.
-            exhaustions = Heap.exhaustions();
+            exhaustions = HeapGuard.exhaustions();
             plain.made.clear();
             secured.made.clear();
         }

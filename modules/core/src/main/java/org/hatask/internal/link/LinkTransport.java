@@ -230,7 +230,7 @@ public final class LinkTransport implements TaskTransport {
         Link open = peer.firstOpen();
         if (open != null) {
             open.send(new Frame.Poll());
-        } else if (target.listens()) {
+        } else if (target.acceptsLinks()) {
             dialler.ensureLink(target, false);
         }
         return answer;

@@ -96,7 +96,7 @@ public final class ColdStandby
      * @throws InterruptedException when it was interrupted before it began
      */
     @Override
-    public void takeUp(long epoch) throws InterruptedException {
+    public void onPromoted(long epoch) throws InterruptedException {
         scope.work().lockInterruptibly();
         scope.busy().enter();
         try {
@@ -192,7 +192,7 @@ public final class ColdStandby
     // ---- demotion
 
     @Override
-    public void layDown(long epoch) {
+    public void onDemoted(long epoch) {
         if (scope.phase() == Phase.CLOSED) {
             return; // Nothing was taken up, or it was undone already.
         }

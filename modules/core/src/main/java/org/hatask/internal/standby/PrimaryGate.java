@@ -6,7 +6,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
 import org.hatask.StandbyException;
-import org.hatask.internal.cluster.NoAnswer;
+import org.hatask.internal.cluster.DefaultReturnValue;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.ProxyMethodInvocation;
 import org.springframework.aop.scope.ScopedObject;
@@ -63,7 +63,7 @@ final class PrimaryGate implements MethodInterceptor {
         }
         return switch (kind) {
             case BUSINESS -> throw new StandbyException(refusal());
-            case LISTENER -> NoAnswer.of(method.getReturnType());
+            case LISTENER -> DefaultReturnValue.of(method.getReturnType());
             case LIFE_CYCLE -> lifeCycle(method, invocation.getArguments());
             case ABOUT -> about(method);
         };
@@ -109,7 +109,9 @@ final class PrimaryGate implements MethodInterceptor {
         if (arguments.length == 1 && arguments[0] instanceof Runnable stopped) {
             stopped.run();
         }
-        return method.getName().equals("getPhase") ? SmartLifecycle.DEFAULT_PHASE : NoAnswer.of(method.getReturnType());
+        return method.getName().equals("getPhase")
+                ? SmartLifecycle.DEFAULT_PHASE
+                : DefaultReturnValue.of(method.getReturnType());
     }
 
     private Object about(Method method) {

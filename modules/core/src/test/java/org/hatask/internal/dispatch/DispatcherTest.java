@@ -17,7 +17,7 @@ import org.hatask.HaTask;
 import org.hatask.TaskArgumentException;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.Node;
-import org.hatask.internal.cluster.Orders;
+import org.hatask.internal.cluster.OperatorCommands;
 import org.hatask.internal.execute.Attempt;
 import org.hatask.internal.execute.ByValue;
 import org.hatask.internal.execute.CallerContext;
@@ -69,7 +69,7 @@ class DispatcherTest {
     private final Dispatcher dispatcher;
 
     DispatcherTest() {
-        cluster.setMembers(List.of(node("n2")), Orders.NONE);
+        cluster.setMembers(List.of(node("n2")), OperatorCommands.NONE);
         executor = new TaskExecutor(
                 new ExecutorSettings(1, 1, false),
                 () -> 0,
@@ -186,7 +186,7 @@ class DispatcherTest {
 
     @Test
     void whatDependsOnAFutureRunsOnTheThreadsForThatAndNotWhereTheMethodCompletesIt() {
-        cluster.setMembers(List.of(self), Orders.NONE);
+        cluster.setMembers(List.of(self), OperatorCommands.NONE);
         CompletableFuture<Object> call = callLater();
         CompletableFuture<Integer> callbacksBefore = call.thenApply(value -> callbacks.get());
         assertThat(call).isNotDone();

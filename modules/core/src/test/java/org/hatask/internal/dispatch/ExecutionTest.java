@@ -27,7 +27,7 @@ import org.hatask.internal.cluster.Master;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeState;
 import org.hatask.internal.cluster.NodeTasks;
-import org.hatask.internal.cluster.Orders;
+import org.hatask.internal.cluster.OperatorCommands;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.Recorder;
 import org.hatask.internal.execute.Refusal;
@@ -102,7 +102,7 @@ class ExecutionTest {
 
     private ClusterView view(@Nullable Master master, Node... members) {
         return new ClusterView(
-                node("n1"), List.of(members), master, null, null, 7, Orders.NONE, new CompletableFuture<>());
+                node("n1"), List.of(members), master, null, null, 7, OperatorCommands.NONE, new CompletableFuture<>());
     }
 
     private @Nullable Long lastStop;
@@ -960,7 +960,7 @@ class ExecutionTest {
     void theLastNodeThatStopsExecutesWhatItsOwnRequestsStillCall() {
         Node stopping = n1.withState(NodeState.DRAINING);
         view = new ClusterView(
-                stopping, List.of(stopping), null, null, null, 7, Orders.NONE, new CompletableFuture<>());
+                stopping, List.of(stopping), null, null, null, 7, OperatorCommands.NONE, new CompletableFuture<>());
 
         assertThat(tried(execution("any").next()).node()).isEqualTo(stopping);
         assertThat(thrown(execution("master").next()))
@@ -984,7 +984,7 @@ class ExecutionTest {
     void aNestedCallOnAStoppingNodeWaitsForTheInterruptOfItsParentInsteadOfFailing() {
         Node stopping = n1.withState(NodeState.DRAINING);
         view = new ClusterView(
-                stopping, List.of(stopping), null, null, null, 7, Orders.NONE, new CompletableFuture<>());
+                stopping, List.of(stopping), null, null, null, 7, OperatorCommands.NONE, new CompletableFuture<>());
         depth = 1;
 
         assertThat(execution("master").next()).isInstanceOf(Step.Wait.class);
@@ -994,7 +994,7 @@ class ExecutionTest {
     void aNodeThatStopsSendsItsOwnCallsElsewhereWhileThereIsAnother() {
         Node stopping = n1.withState(NodeState.DRAINING);
         view = new ClusterView(
-                stopping, List.of(stopping, n2), null, null, null, 7, Orders.NONE, new CompletableFuture<>());
+                stopping, List.of(stopping, n2), null, null, null, 7, OperatorCommands.NONE, new CompletableFuture<>());
 
         assertThat(tried(execution("any").next()).node()).isEqualTo(n2);
     }

@@ -12,7 +12,7 @@ import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Master;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeState;
-import org.hatask.internal.cluster.Orders;
+import org.hatask.internal.cluster.OperatorCommands;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -31,7 +31,7 @@ class MasterOutlookTest {
     }
 
     private static ClusterView view(
-            List<Node> members, @Nullable Master master, Orders.@Nullable Appointment appointment) {
+            List<Node> members, @Nullable Master master, OperatorCommands.@Nullable Appointment appointment) {
         return new ClusterView(
                 N2,
                 members,
@@ -39,12 +39,12 @@ class MasterOutlookTest {
                 master == null ? BY_N1 : null,
                 master == null ? NOON : null,
                 4,
-                Orders.NONE.withAppointment(appointment),
+                OperatorCommands.NONE.withAppointment(appointment),
                 new CompletableFuture<>());
     }
 
-    private static Orders.Appointment appointed(String id) {
-        return new Orders.Appointment(id, null, null, null, null, null, NOON, "alice");
+    private static OperatorCommands.Appointment appointed(String id) {
+        return new OperatorCommands.Appointment(id, null, null, null, null, null, NOON, "alice");
     }
 
     @Test
@@ -79,7 +79,7 @@ class MasterOutlookTest {
 
     @Test
     void whoCouldNotTakeItUpIsNamedWithTheReasonUntilItsProcessIsAnotherOne() {
-        Orders.Appointment failed = appointed("n1").failedBy(N1, "disk is full");
+        OperatorCommands.Appointment failed = appointed("n1").withFailure(N1, "disk is full");
 
         assertThat(outlook.hopeless(view(List.of(N1, N2), null, failed))).hasValueSatisfying(text -> assertThat(text)
                 .startsWith("The appointed master n1 could not take it up: disk is full.")
@@ -90,7 +90,8 @@ class MasterOutlookTest {
 
     @Test
     void aDemotedMasterIsNamedWithWhoDidIt() {
-        Orders.Appointment demotion = new Orders.Appointment(null, null, "n1", null, null, "n1", NOON, "alice");
+        OperatorCommands.Appointment demotion =
+                new OperatorCommands.Appointment(null, null, "n1", null, null, "n1", NOON, "alice");
 
         assertThat(outlook.hopeless(view(List.of(N1, N2), null, demotion)))
                 .hasValueSatisfying(text ->
@@ -114,6 +115,6 @@ class MasterOutlookTest {
     }
 
     private static ClusterView stopping(Node self, List<Node> members) {
-        return new ClusterView(self, members, null, BY_N1, NOON, 4, Orders.NONE, new CompletableFuture<>());
+        return new ClusterView(self, members, null, BY_N1, NOON, 4, OperatorCommands.NONE, new CompletableFuture<>());
     }
 }

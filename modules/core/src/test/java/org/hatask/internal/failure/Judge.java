@@ -18,7 +18,7 @@ import org.hatask.HaTask;
 import org.hatask.NodeHealthChangedEvent.Status;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Node;
-import org.hatask.internal.cluster.Orders;
+import org.hatask.internal.cluster.OperatorCommands;
 import org.hatask.internal.execute.Attempt;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.TaskDefinition;
@@ -109,7 +109,8 @@ final class Judge implements HealthListener {
 
     private ClusterView view() {
         meanwhile.run();
-        return new ClusterView(members.get(0), members, null, null, null, 0, Orders.NONE, new CompletableFuture<>());
+        return new ClusterView(
+                members.get(0), members, null, null, null, 0, OperatorCommands.NONE, new CompletableFuture<>());
     }
 
     static Node node(String id, String incarnation) {

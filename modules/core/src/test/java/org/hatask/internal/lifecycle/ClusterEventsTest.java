@@ -10,8 +10,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.hatask.MasterGainedEvent;
 import org.hatask.MasterLostEvent;
+import org.hatask.internal.coordination.CoordinationProblems;
 import org.hatask.internal.coordination.Loop;
-import org.hatask.internal.coordination.Problems;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -23,7 +23,7 @@ class ClusterEventsTest {
     private final List<Object> heard = new CopyOnWriteArrayList<>();
     private final CompletableFuture<Void> broker = new CompletableFuture<>();
     private final Later later = new Later();
-    private final Problems problems = new Problems("test", System::nanoTime);
+    private final CoordinationProblems problems = new CoordinationProblems("test", System::nanoTime);
     private final ClusterEvents events = new ClusterEvents("test", this::hear, later, problems);
 
     /** What a listener does, by the event. */
@@ -81,10 +81,10 @@ class ClusterEventsTest {
 
     @Test
     void aListenerThatHangsHoldsUpOnlyOtherEventsAndIsShown() {
-        events.gained(1);
+        events.onGained(1);
         await().atMost(BOUND).until(() -> heard.size() == 1);
 
-        events.lost(1, "test");
+        events.onLost(1, "test");
         later.tasks.forEach(Runnable::run);
 
         assertThat(problems.summary()).contains("still busy with").contains("later events wait");
@@ -96,12 +96,12 @@ class ClusterEventsTest {
 
     @Test
     void aMastershipThatIsOverBeforeItsTurnIsNotTold() {
-        events.gained(1);
+        events.onGained(1);
         await().atMost(BOUND).until(() -> heard.size() == 1);
-        events.lost(1, "test");
-        events.gained(2);
-        events.lost(2, "test");
-        events.gained(3);
+        events.onLost(1, "test");
+        events.onGained(2);
+        events.onLost(2, "test");
+        events.onGained(3);
 
         broker.complete(null);
 
@@ -111,11 +111,11 @@ class ClusterEventsTest {
 
     @Test
     void aListenerThatFailsKeepsNoOtherFromHearingAndIsShown() {
-        events.gained(7);
+        events.onGained(7);
         await().atMost(BOUND).until(() -> problems.summary() != null);
         assertThat(problems.summary()).contains("failed on").contains("deliberate");
 
-        events.lost(7, "test");
+        events.onLost(7, "test");
 
         await().atMost(BOUND).until(() -> heard.size() == 2 && problems.summary() == null);
     }

@@ -12,7 +12,7 @@ import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.Master;
 import org.hatask.internal.cluster.MasterElection;
 import org.hatask.internal.cluster.Node;
-import org.hatask.internal.cluster.Orders;
+import org.hatask.internal.cluster.OperatorCommands;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -48,7 +48,7 @@ class CrashTakeoverTest {
 
     @BeforeEach
     void join() {
-        cluster.setMembers(oldestFirst, Orders.NONE);
+        cluster.setMembers(oldestFirst, OperatorCommands.NONE);
         elect(oldestFirst.get(0), 1);
         takeover.reached(successor);
     }
@@ -82,7 +82,7 @@ class CrashTakeoverTest {
     @Test
     void aDeposedMasterIsNotDialledOnceItIsNoMember() {
         cluster.setMaster(null);
-        cluster.setMembers(oldestFirst.subList(1, 5), Orders.NONE);
+        cluster.setMembers(oldestFirst.subList(1, 5), OperatorCommands.NONE);
 
         assertThat(attended).isEqualTo(oldestFirst.subList(1, 4));
     }
@@ -103,7 +103,7 @@ class CrashTakeoverTest {
                         .startedAt(Instant.ofEpochSecond(i))
                         .build()));
         cluster.setMaster(null);
-        cluster.setMembers(many, Orders.NONE);
+        cluster.setMembers(many, OperatorCommands.NONE);
         assertThat(attended).extracting(Node::incarnation).containsExactly("i1", "i2", "j10", "j11", "j12");
     }
 }

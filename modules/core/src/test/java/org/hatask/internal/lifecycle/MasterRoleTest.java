@@ -14,6 +14,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicLong;
 import org.hatask.HaTask;
 import org.hatask.Role;
+import org.hatask.internal.cluster.CommandHandler;
 import org.hatask.internal.cluster.Master;
 import org.hatask.internal.cluster.MasterChange;
 import org.hatask.internal.cluster.MasterDuties;
@@ -21,7 +22,6 @@ import org.hatask.internal.cluster.MasterElection;
 import org.hatask.internal.cluster.Mastership;
 import org.hatask.internal.cluster.MastershipListener;
 import org.hatask.internal.cluster.Node;
-import org.hatask.internal.cluster.Operations;
 import org.hatask.internal.cluster.OperatorAction;
 import org.hatask.internal.execute.Attempt;
 import org.hatask.internal.execute.CallerContext;
@@ -80,7 +80,7 @@ class MasterRoleTest {
 
     private final MasterDuties duties = new MasterDuties() {
         @Override
-        public void takeUp(long epoch) throws Exception {
+        public void onPromoted(long epoch) throws Exception {
             happened.add("take up " + epoch);
             if (obstacle != null) {
                 throw obstacle;
@@ -88,7 +88,7 @@ class MasterRoleTest {
         }
 
         @Override
-        public void layDown(long epoch) {
+        public void onDemoted(long epoch) {
             happened.add("lay down " + epoch);
         }
     };
@@ -106,18 +106,18 @@ class MasterRoleTest {
         public void resign(String cause, Duration atMost) {}
 
         @Override
-        public void giveBack(long epoch, String cause) {
+        public void release(long epoch, String cause) {
             happened.add("give back " + epoch + ": " + cause);
         }
 
         @Override
-        public void standAside(String why) {}
+        public void preferOtherNodes(String why) {}
 
         @Override
-        public void masterIsGone(Master master) {}
+        public void reportMasterDead(Master master) {}
 
         @Override
-        public void masterIsBack(Master master) {}
+        public void reportMasterAlive(Master master) {}
 
         @Override
         public List<MasterChange> history() {
@@ -128,36 +128,36 @@ class MasterRoleTest {
         public void close() {}
     };
 
-    private final Operations operations = new Operations() {
+    private final CommandHandler operations = new CommandHandler() {
         @Override
-        public CompletableFuture<OperatorAction> order(Command command) {
+        public CompletableFuture<OperatorAction> submit(Command command) {
             throw new IllegalStateException("nobody orders here");
         }
 
         @Override
-        public void masterTookUp(long epoch) {
+        public void onPromoted(long epoch) {
             happened.add("note: took up " + epoch);
         }
 
         @Override
-        public void masterLaidDown() {
+        public void onDemoted() {
             happened.add("note: laid down");
         }
 
         @Override
-        public void masterFailed(String reason) {
+        public void onPromotionFailed(String reason) {
             happened.add("note: failed, " + reason);
         }
     };
 
     private final MastershipListener audience = new MastershipListener() {
         @Override
-        public void gained(long epoch) {
+        public void onGained(long epoch) {
             happened.add("told: gained " + epoch);
         }
 
         @Override
-        public void lost(long epoch, String cause) {
+        public void onLost(long epoch, String cause) {
             happened.add("told: lost " + epoch);
         }
     };
@@ -193,7 +193,7 @@ class MasterRoleTest {
         held.set(3);
         assertThat(attempt()).isInstanceOf(Outcome.Refused.class);
 
-        role.gained(3);
+        role.onGained(3);
 
         assertThat(attempt()).isInstanceOf(Outcome.Succeeded.class);
         assertThat(role.isActive()).isTrue();
@@ -203,7 +203,7 @@ class MasterRoleTest {
     void tasksAreAdmittedAndTheApplicationIsToldOnlyWhenTheDutiesAreTakenUp() {
         MasterRole role = role(duties);
         held.set(3);
-        role.gained(3);
+        role.onGained(3);
         assertThat(attempt())
                 .isEqualTo(new Outcome.Refused(
                         Refusal.NOT_MASTER, "node n1 is just taking up its mastership or handing it over"));
@@ -220,7 +220,7 @@ class MasterRoleTest {
         MasterRole role = role(duties);
         obstacle = new IllegalStateException("disk is full");
         held.set(3);
-        role.gained(3);
+        role.onGained(3);
         runDuties();
 
         assertThat(happened)
@@ -231,7 +231,7 @@ class MasterRoleTest {
         assertThat(attempt()).isInstanceOf(Outcome.Refused.class);
         assertThat(role.isActive()).isFalse();
         // The election tells of the end in its own time; there is nothing to lay down.
-        role.lost(3, "given back");
+        role.onLost(3, "given back");
         runDuties();
         assertThat(happened).doesNotContain("lay down 3");
     }
@@ -240,9 +240,9 @@ class MasterRoleTest {
     void aMastershipLostBeforeItsDutiesBeganIsNotTakenUp() {
         MasterRole role = role(duties);
         held.set(3);
-        role.gained(3);
+        role.onGained(3);
         held.set(0);
-        role.lost(3, "lost its session");
+        role.onLost(3, "lost its session");
         runDuties();
 
         assertThat(happened).containsExactly("note: laid down");
@@ -254,20 +254,20 @@ class MasterRoleTest {
         MasterRole[] role = new MasterRole[1];
         MasterDuties slow = new MasterDuties() {
             @Override
-            public void takeUp(long epoch) {
+            public void onPromoted(long epoch) {
                 happened.add("take up " + epoch);
                 held.set(0);
-                role[0].lost(epoch, "lost its session");
+                role[0].onLost(epoch, "lost its session");
             }
 
             @Override
-            public void layDown(long epoch) {
+            public void onDemoted(long epoch) {
                 happened.add("lay down " + epoch);
             }
         };
         role[0] = role(slow);
         held.set(3);
-        role[0].gained(3);
+        role[0].onGained(3);
         runDuties();
 
         assertThat(happened).containsExactly("take up 3", "lay down 3", "note: laid down");
@@ -282,19 +282,19 @@ class MasterRoleTest {
         CompletableFuture<?>[] quiet = new CompletableFuture<?>[1];
         MasterDuties slow = new MasterDuties() {
             @Override
-            public void takeUp(long epoch) {
+            public void onPromoted(long epoch) {
                 happened.add("take up " + epoch);
-                quiet[0] = role[0].handingOver(epoch, "promotion of n2");
+                quiet[0] = role[0].onHandOver(epoch, "promotion of n2");
             }
 
             @Override
-            public void layDown(long epoch) {
+            public void onDemoted(long epoch) {
                 happened.add("lay down " + epoch);
             }
         };
         role[0] = role(slow);
         held.set(3);
-        role[0].gained(3);
+        role[0].onGained(3);
         runDuties();
 
         assertThat(quiet[0]).isDone();
@@ -307,23 +307,23 @@ class MasterRoleTest {
         CountDownLatch starting = new CountDownLatch(1);
         MasterDuties endless = new MasterDuties() {
             @Override
-            public void takeUp(long epoch) throws InterruptedException {
+            public void onPromoted(long epoch) throws InterruptedException {
                 starting.countDown();
                 new CountDownLatch(1).await();
             }
 
             @Override
-            public void layDown(long epoch) {
+            public void onDemoted(long epoch) {
                 happened.add("lay down " + epoch);
             }
         };
         MasterRole role = role(endless);
         held.set(3);
-        role.gained(3);
+        role.onGained(3);
         CompletableFuture<Void> running = CompletableFuture.runAsync(this::runDuties);
         starting.await();
 
-        role.lost(3, "lost its session");
+        role.onLost(3, "lost its session");
 
         assertThat(running).succeedsWithin(Duration.ofSeconds(20));
         runDuties();
@@ -336,26 +336,26 @@ class MasterRoleTest {
         boolean[] again = new boolean[1];
         MasterDuties slow = new MasterDuties() {
             @Override
-            public void takeUp(long epoch) {
+            public void onPromoted(long epoch) {
                 happened.add("take up " + epoch);
                 if (!again[0]) {
                     again[0] = true;
-                    role[0].lost(epoch, "its lease ended before it could be renewed");
-                    role[0].gained(epoch);
+                    role[0].onLost(epoch, "its lease ended before it could be renewed");
+                    role[0].onGained(epoch);
                 } else {
                     assertThat(attempt()).isInstanceOf(Outcome.Refused.class);
                 }
             }
 
             @Override
-            public void layDown(long epoch) {
+            public void onDemoted(long epoch) {
                 happened.add("lay down " + epoch);
                 assertThat(attempt()).isInstanceOf(Outcome.Refused.class);
             }
         };
         role[0] = role(slow);
         held.set(3);
-        role[0].gained(3);
+        role[0].onGained(3);
         runDuties();
 
         assertThat(happened)
@@ -368,10 +368,10 @@ class MasterRoleTest {
     void theSameEpochGainedOnceMoreIsTakenUpOnceMore() {
         MasterRole role = role(duties);
         held.set(3);
-        role.gained(3);
+        role.onGained(3);
         runDuties();
-        role.lost(3, "its lease ended before it could be renewed");
-        role.gained(3);
+        role.onLost(3, "its lease ended before it could be renewed");
+        role.onGained(3);
         runDuties();
 
         assertThat(happened)
@@ -383,7 +383,7 @@ class MasterRoleTest {
     void aHandOverServesCallsWhileItWaitsForARunningCallAndNoneAfterwards() throws Exception {
         MasterRole role = role(duties);
         held.set(3);
-        role.gained(3);
+        role.onGained(3);
         runDuties();
         CountDownLatch entered = new CountDownLatch(1);
         CountDownLatch leave = new CountDownLatch(1);
@@ -395,7 +395,7 @@ class MasterRoleTest {
                 .join());
         entered.await();
 
-        CompletableFuture<?> quiet = role.handingOver(3, "promotion of n2");
+        CompletableFuture<?> quiet = role.onHandOver(3, "promotion of n2");
 
         assertThat(attempt()).isInstanceOf(Outcome.Succeeded.class);
         assertThat(quiet).isNotDone();
@@ -414,13 +414,13 @@ class MasterRoleTest {
         MasterRole[] role = new MasterRole[1];
         MastershipListener watching = new MastershipListener() {
             @Override
-            public void gained(long epoch) {}
+            public void onGained(long epoch) {}
 
             @Override
-            public void lost(long epoch, String cause) {}
+            public void onLost(long epoch, String cause) {}
 
             @Override
-            public CompletableFuture<?> handingOver(long epoch, String cause) {
+            public CompletableFuture<?> onHandOver(long epoch, String cause) {
                 active.add(role[0].isActive());
                 return new CompletableFuture<>();
             }
@@ -431,10 +431,10 @@ class MasterRoleTest {
                 dutiesThread::add,
                 LIMITS);
         held.set(3);
-        role[0].gained(3);
+        role[0].onGained(3);
         runDuties();
 
-        CompletableFuture<?> quiet = role[0].handingOver(3, "promotion of n2");
+        CompletableFuture<?> quiet = role[0].onHandOver(3, "promotion of n2");
 
         assertThat(active).containsExactly(false);
         runDuties();

@@ -19,7 +19,7 @@ import java.util.stream.Collectors;
 import org.hatask.TaskOutcomeUnknownException;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.Node;
-import org.hatask.internal.cluster.Orders;
+import org.hatask.internal.cluster.OperatorCommands;
 import org.hatask.internal.dispatch.Dispatcher;
 import org.hatask.internal.dispatch.FakeFitness;
 import org.hatask.internal.dispatch.NodeLoads;
@@ -62,7 +62,7 @@ class AskAfterBreakTest {
         behindProxy = b.behind(proxy.port());
         b.tasks.behaviours.put("echo", (attempt, argument) -> ending);
         state = new ClusterState(a.node(), threads);
-        state.setMembers(List.of(behindProxy), Orders.NONE);
+        state.setMembers(List.of(behindProxy), OperatorCommands.NONE);
         dispatcher = new Dispatcher(
                 state,
                 a.tasks.executor,
@@ -267,7 +267,7 @@ class AskAfterBreakTest {
 
         proxy.freeze();
         proxy.cut();
-        state.setMembers(List.of(), Orders.NONE);
+        state.setMembers(List.of(), OperatorCommands.NONE);
 
         assertThat(result)
                 .failsWithin(SOON)

@@ -30,7 +30,7 @@ import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.execute.Trace;
 import org.hatask.internal.supervision.FirstError;
-import org.hatask.internal.supervision.Heap;
+import org.hatask.internal.supervision.HeapGuard;
 import org.hatask.internal.supervision.Supervised;
 import org.hatask.spi.TaskRecord;
 import org.hatask.spi.TaskStore;
@@ -138,7 +138,7 @@ final class AttemptRunner {
     /** Runs the next step of a task when the future completes, and reports an exception of that step. */
     private <T> void then(CompletableFuture<T> future, BiConsumer<T, @Nullable Throwable> step) {
         future.whenComplete((value, error) -> {
-            Heap.awaitRoom();
+            HeapGuard.awaitAvailable();
             try {
                 step.accept(value, error);
             } catch (RuntimeException | Error e) {

@@ -17,7 +17,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.UnaryOperator;
 import org.hatask.internal.supervision.EngineThreads;
 import org.hatask.internal.supervision.GuardedScheduler;
-import org.hatask.internal.supervision.Heap;
+import org.hatask.internal.supervision.HeapGuard;
 import org.hatask.spi.StoreUnavailableException;
 import org.hatask.spi.TaskRecord;
 import org.hatask.spi.TaskStore;
@@ -127,7 +127,7 @@ final class ChangeWriter implements AutoCloseable {
     private void run() {
         while (!Thread.interrupted() && (state.get() == State.OPEN || !pending.isEmpty())) {
             try {
-                Heap.awaitRoom();
+                HeapGuard.awaitAvailable();
                 writeNextBatch();
                 wakeUps.drainPermits();
             } catch (InterruptedException e) {
@@ -283,13 +283,13 @@ final class ChangeWriter implements AutoCloseable {
     }
 
     private void complete(PendingChange change, Result result) {
-        Heap.awaitRoom();
+        HeapGuard.awaitAvailable();
         change.result.complete(result);
         pending.remove(change);
     }
 
     private void fail(PendingChange change, Throwable error) {
-        Heap.awaitRoom();
+        HeapGuard.awaitAvailable();
         change.result.completeExceptionally(error);
         pending.remove(change);
     }

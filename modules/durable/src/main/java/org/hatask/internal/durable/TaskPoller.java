@@ -179,9 +179,10 @@ final class TaskPoller {
         Node self = view.self();
         return view.members().stream()
                 .filter(node -> !node.isSameProcessAs(self)
-                        && node.takesTasks()
+                        && node.canReceiveTasks()
                         && RoleRouter.hasRole(view, node, task.role(), AttemptRunner.partition(task))
-                        && node.lacks(task.nameOn(node), task.signature()).isEmpty())
+                        && node.findIncompatibility(task.nameOn(node), task.signature())
+                                .isEmpty())
                 .map(Node::id)
                 .collect(Collectors.toSet());
     }

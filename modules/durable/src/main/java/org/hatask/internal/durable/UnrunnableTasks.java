@@ -29,7 +29,7 @@ public record UnrunnableTasks(String task, String signature, long waiting, Strin
     }
 
     private static Predicate<Node> lacks(WaitingTasks kind) {
-        return node -> node.lacks(kind.task(), kind.signature()).isPresent();
+        return node -> node.findIncompatibility(kind.task(), kind.signature()).isPresent();
     }
 
     private static String why(WaitingTasks kind, List<Node> members) {

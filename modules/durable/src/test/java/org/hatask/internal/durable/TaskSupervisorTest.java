@@ -25,7 +25,7 @@ import org.hatask.Timing;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeState;
-import org.hatask.internal.cluster.Orders;
+import org.hatask.internal.cluster.OperatorCommands;
 import org.hatask.spi.Lease;
 import org.hatask.spi.TaskFailure;
 import org.hatask.spi.TaskRecord;
@@ -68,7 +68,7 @@ class TaskSupervisorTest {
     @BeforeEach
     void join() {
         cluster.addListener(supervisor);
-        cluster.setMembers(List.of(SELF, OTHER), Orders.NONE);
+        cluster.setMembers(List.of(SELF, OTHER), OperatorCommands.NONE);
         lease.renew();
     }
 
@@ -106,7 +106,7 @@ class TaskSupervisorTest {
                 cluster.view().members().stream()
                         .filter(member -> !member.isSameProcessAs(node))
                         .toList(),
-                Orders.NONE);
+                OperatorCommands.NONE);
         supervisor.supervise();
     }
 
@@ -202,7 +202,7 @@ class TaskSupervisorTest {
     void nodeThatSaidThatItStopsKeepsItsTasksUntilItGivesThemBackOrItsLeaseIsOver() {
         TaskRecord before = running("t", 2);
         Node stopping = node("b", NodeState.DRAINING);
-        cluster.setMembers(List.of(SELF, stopping), Orders.NONE);
+        cluster.setMembers(List.of(SELF, stopping), OperatorCommands.NONE);
 
         die(stopping);
 
@@ -212,8 +212,8 @@ class TaskSupervisorTest {
     @Test
     void nodeThatIsBackBeforeAnybodyLookedKeepsItsTasks() {
         TaskRecord before = running("t", 2);
-        cluster.setMembers(List.of(SELF), Orders.NONE);
-        cluster.setMembers(List.of(SELF, OTHER), Orders.NONE);
+        cluster.setMembers(List.of(SELF), OperatorCommands.NONE);
+        cluster.setMembers(List.of(SELF, OTHER), OperatorCommands.NONE);
 
         supervisor.supervise();
 

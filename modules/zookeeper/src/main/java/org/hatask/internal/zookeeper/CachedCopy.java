@@ -8,14 +8,14 @@ import org.apache.curator.framework.recipes.cache.ChildData;
 import org.apache.curator.framework.recipes.cache.CuratorCache;
 import org.apache.curator.framework.recipes.cache.CuratorCacheListener;
 import org.apache.zookeeper.data.Stat;
-import org.hatask.internal.coordination.Entry;
 import org.hatask.internal.coordination.Loop;
-import org.hatask.internal.coordination.Store.Copy;
+import org.hatask.internal.coordination.Store.LocalCopy;
+import org.hatask.internal.coordination.StoreRecord;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Curator's cache. */
-final class CachedCopy implements Copy {
+final class CachedCopy implements LocalCopy {
 
     private static final Logger log = LoggerFactory.getLogger(CachedCopy.class);
     private static final byte[] NOTHING = {};
@@ -39,8 +39,8 @@ final class CachedCopy implements Copy {
                         .build());
     }
 
-    static Entry entry(String path, byte[] data, Stat stat) {
-        return new Entry(
+    static StoreRecord entry(String path, byte[] data, Stat stat) {
+        return new StoreRecord(
                 path,
                 data == null ? NOTHING : data,
                 stat.getVersion(),
@@ -49,7 +49,7 @@ final class CachedCopy implements Copy {
                 Instant.ofEpochMilli(stat.getMtime()));
     }
 
-    private static Entry entry(ChildData data) {
+    private static StoreRecord entry(ChildData data) {
         return entry(data.getPath(), data.getData(), data.getStat());
     }
 
@@ -59,12 +59,12 @@ final class CachedCopy implements Copy {
     }
 
     @Override
-    public Optional<Entry> get(String wanted) {
+    public Optional<StoreRecord> get(String wanted) {
         return cache.get(wanted).map(CachedCopy::entry);
     }
 
     @Override
-    public List<Entry> all() {
+    public List<StoreRecord> all() {
         return cache.stream()
                 .filter(data -> !data.getPath().equals(path))
                 .map(CachedCopy::entry)

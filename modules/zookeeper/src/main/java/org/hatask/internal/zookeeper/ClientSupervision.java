@@ -17,7 +17,7 @@ import org.apache.zookeeper.Watcher.Event.KeeperState;
 import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.ZooKeeper.States;
 import org.apache.zookeeper.client.HostProvider;
-import org.hatask.internal.supervision.Heap;
+import org.hatask.internal.supervision.HeapGuard;
 import org.hatask.internal.supervision.Supervised;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -150,7 +150,7 @@ final class ClientSupervision implements ZookeeperFactory, ConnectionStateListen
         @Override
         public void process(WatchedEvent event) {
             eventThread = Thread.currentThread();
-            Heap.awaitRoom();
+            HeapGuard.awaitAvailable();
             deliver(event);
         }
 

@@ -9,9 +9,9 @@ import org.apache.curator.framework.CuratorFramework;
 import org.apache.curator.framework.state.ConnectionState;
 import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.data.ACL;
-import org.hatask.internal.cluster.Coordination.State;
+import org.hatask.internal.cluster.Coordination.Connectivity;
 import org.hatask.internal.coordination.Store;
-import org.hatask.internal.supervision.Heap;
+import org.hatask.internal.supervision.HeapGuard;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -27,11 +27,11 @@ final class Connection {
     private final CuratorFramework client;
     private final Duration tickTime;
     private final Function<String, List<ACL>> acl;
-    private final List<Store.Listener> listeners = new CopyOnWriteArrayList<>();
+    private final List<Store.SessionListener> listeners = new CopyOnWriteArrayList<>();
     private final AtomicInteger interruptions = new AtomicInteger(1);
     private final OpenRequests requests = new OpenRequests();
 
-    private volatile State state = State.CONNECTING;
+    private volatile Connectivity state = Connectivity.CONNECTING;
 
     /** The last session, connected or not. Belongs to the connection thread. */
     private @Nullable Session last;
@@ -45,7 +45,7 @@ final class Connection {
         client.getConnectionStateListenable().addListener((ignored, newState) -> stateChanged(newState));
     }
 
-    void addListener(Store.Listener listener) {
+    void addListener(Store.SessionListener listener) {
         listeners.add(listener);
     }
 
@@ -57,7 +57,7 @@ final class Connection {
         return requests;
     }
 
-    State state() {
+    Connectivity state() {
         return state;
     }
 
@@ -68,24 +68,24 @@ final class Connection {
     }
 
     private void stateChanged(ConnectionState newState) {
-        Heap.awaitRoom();
+        HeapGuard.awaitAvailable();
         switch (newState) {
             case CONNECTED, RECONNECTED -> connected();
             case SUSPENDED -> {
-                interrupted(State.SUSPENDED);
-                listeners.forEach(Store.Listener::interrupted);
+                interrupted(Connectivity.SUSPENDED);
+                listeners.forEach(Store.SessionListener::onInterrupted);
             }
             case LOST -> {
-                interrupted(State.LOST);
+                interrupted(Connectivity.LOST);
                 last = null;
-                listeners.forEach(Store.Listener::interrupted);
-                listeners.forEach(Store.Listener::lost);
+                listeners.forEach(Store.SessionListener::onInterrupted);
+                listeners.forEach(Store.SessionListener::onSessionLost);
             }
             case READ_ONLY -> log.trace("read-only connections are never asked for");
         }
     }
 
-    private void interrupted(State now) {
+    private void interrupted(Connectivity now) {
         interruptions.incrementAndGet();
         session = null;
         state = now;
@@ -105,7 +105,7 @@ final class Connection {
         }
         last = current;
         session = current;
-        state = State.CONNECTED;
-        listeners.forEach(listener -> listener.connected(current));
+        state = Connectivity.CONNECTED;
+        listeners.forEach(listener -> listener.onConnected(current));
     }
 }

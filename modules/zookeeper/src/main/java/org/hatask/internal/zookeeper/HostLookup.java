@@ -6,7 +6,7 @@ import java.net.UnknownHostException;
 import java.util.Collection;
 import org.apache.zookeeper.client.ConnectStringParser;
 import org.apache.zookeeper.client.StaticHostProvider;
-import org.hatask.internal.coordination.Problems;
+import org.hatask.internal.coordination.CoordinationProblems;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -19,9 +19,9 @@ final class HostLookup implements StaticHostProvider.Resolver {
     private static final Logger log = LoggerFactory.getLogger(HostLookup.class);
 
     private final String cluster;
-    private final Problems problems;
+    private final CoordinationProblems problems;
 
-    HostLookup(String cluster, Problems problems) {
+    HostLookup(String cluster, CoordinationProblems problems) {
         this.cluster = cluster;
         this.problems = problems;
     }

@@ -1,7 +1,7 @@
 package org.hatask.internal.zookeeper;
 
 import java.time.Duration;
-import org.hatask.internal.coordination.OwnThread;
+import org.hatask.internal.coordination.SingleThreadLoop;
 import org.hatask.internal.supervision.Supervised;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -16,7 +16,7 @@ public abstract sealed class HostedServer implements AutoCloseable, Supervised p
     private static final Logger log = LoggerFactory.getLogger(HostedServer.class);
     private static final Duration CLOSE_WAIT = Duration.ofSeconds(5);
 
-    private final OwnThread thread = new OwnThread("ha-zookeeper-server");
+    private final SingleThreadLoop thread = new SingleThreadLoop("ha-zookeeper-server");
     private final RepairTimer repair = new RepairTimer();
     private final Duration retryDelay;
     private volatile @Nullable EmbeddedZooKeeper server;

@@ -5,8 +5,8 @@ import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.apache.zookeeper.data.ACL;
-import org.hatask.internal.coordination.Paths;
 import org.hatask.internal.coordination.Store;
+import org.hatask.internal.coordination.StorePaths;
 import org.hatask.internal.coordination.StoreSession;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -16,7 +16,7 @@ import org.slf4j.LoggerFactory;
  * Finds nodes of the cluster that everybody may write although there are credentials: they were made before those were set, and
  * who creates what exists already changes nothing of it.
  */
-final class OpenNodes implements Store.Listener {
+final class OpenNodes implements Store.SessionListener {
 
     private static final Logger log = LoggerFactory.getLogger(OpenNodes.class);
     private static final String PROBLEM = "acl";
@@ -29,7 +29,7 @@ final class OpenNodes implements Store.Listener {
     }
 
     @Override
-    public void connected(StoreSession connected) {
+    public void onConnected(StoreSession connected) {
         Session session = store.session();
         if (store.settings().auth() != null && session != null) {
             store.loop().execute(() -> check(session));
@@ -42,9 +42,9 @@ final class OpenNodes implements Store.Listener {
             // barrier.
             OPEN_BY_DEFAULT.forEach(session::restrict);
         }
-        Paths paths = store.paths();
+        StorePaths paths = store.paths();
         List<String> all = new ArrayList<>(paths.persistent());
-        all.remove(Paths.SHARED);
+        all.remove(StorePaths.SHARED);
         List<String> open = new ArrayList<>();
         // Sent at once, answered in order: one round trip for all.
         CompletableFuture<?> last = CompletableFuture.completedFuture(null);

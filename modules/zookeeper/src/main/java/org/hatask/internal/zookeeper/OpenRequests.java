@@ -4,7 +4,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
-import org.hatask.internal.supervision.Heap;
+import org.hatask.internal.supervision.HeapGuard;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,7 +33,7 @@ final class OpenRequests {
         }
 
         void complete(T value) {
-            Heap.awaitRoom();
+            HeapGuard.awaitAvailable();
             answer.complete(value);
             owner.open.remove(this);
         }

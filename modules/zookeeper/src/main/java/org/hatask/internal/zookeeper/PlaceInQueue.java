@@ -46,7 +46,7 @@ final class PlaceInQueue {
 
     /** True as well while it is not known. */
     boolean isInFront() {
-        return !known || inFront || ahead < CandidateQueue.FRONT;
+        return !known || inFront || ahead < CandidateQueue.FRONT_SIZE;
     }
 
     /**
@@ -67,14 +67,14 @@ final class PlaceInQueue {
         }
         asking = true;
         askedNanos = store.loop().nanoTime();
-        session.names(store.paths().election(), null)
+        session.listChildren(store.paths().election(), null)
                 .thenAcceptAsync(
                         names -> {
                             asking = false;
                             if (names != null && ownPath.equals(path)) {
                                 known = true;
                                 ahead = before(ownPath, names);
-                                inFront = ahead < CandidateQueue.FRONT;
+                                inFront = ahead < CandidateQueue.FRONT_SIZE;
                             }
                         },
                         store.loop())

@@ -1,6 +1,6 @@
 package org.hatask.internal.zookeeper;
 
-import org.hatask.internal.supervision.Heap;
+import org.hatask.internal.supervision.HeapGuard;
 
 /**
  * Decides when to repair ZooKeeper's threads after the heap was exhausted. A repair interrupts the connection, so it waits until the
@@ -10,13 +10,13 @@ final class RepairTimer {
 
     private static final int QUIET_CHECKS = 3;
 
-    private int exhaustions = Heap.exhaustions();
+    private int exhaustions = HeapGuard.exhaustions();
     private int remaining;
 
     /** Counts one check, and returns true once after each series of exhaustions. */
     boolean isDue() {
-        if (!Heap.hasRoom() || exhaustions != Heap.exhaustions()) {
-            exhaustions = Heap.exhaustions();
+        if (!HeapGuard.isAvailable() || exhaustions != HeapGuard.exhaustions()) {
+            exhaustions = HeapGuard.exhaustions();
             remaining = QUIET_CHECKS;
         }
         return remaining > 0 && --remaining == 0;

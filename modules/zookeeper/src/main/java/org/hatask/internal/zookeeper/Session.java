@@ -24,11 +24,11 @@ import org.apache.zookeeper.WatchedEvent;
 import org.apache.zookeeper.Watcher;
 import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.data.ACL;
-import org.hatask.internal.coordination.Answer;
-import org.hatask.internal.coordination.Answer.Result;
-import org.hatask.internal.coordination.Entry;
+import org.hatask.internal.coordination.StoreRecord;
+import org.hatask.internal.coordination.StoreResponse;
+import org.hatask.internal.coordination.StoreResponse.ResultCode;
 import org.hatask.internal.coordination.StoreSession;
-import org.hatask.internal.coordination.Write;
+import org.hatask.internal.coordination.StoreWrite;
 import org.hatask.internal.zookeeper.OpenRequests.Request;
 import org.jspecify.annotations.Nullable;
 
@@ -81,17 +81,17 @@ final class Session implements StoreSession {
     }
 
     @Override
-    public Duration certain() {
+    public Duration leaseRemaining() {
         return lease.remaining();
     }
 
     @Override
-    public boolean isProved() {
+    public boolean isConfirmed() {
         return provedInterruptions == interruptions.get();
     }
 
     @Override
-    public CompletableFuture<Answer> write(List<Write> writes) {
+    public CompletableFuture<StoreResponse> write(List<StoreWrite> writes) {
         int interruption = interruptions.get();
         List<Op> operations = writes.stream().map(this::operation).toList();
         return multi(operations).thenApply(reply -> {
@@ -99,20 +99,20 @@ final class Session implements StoreSession {
                 provedInterruptions = Math.max(provedInterruptions, interruption);
             }
             return reply.isOk()
-                    ? Answer.done(timeOf(reply.results()))
-                    : Answer.not(
+                    ? StoreResponse.done(timeOf(reply.results()))
+                    : StoreResponse.failure(
                             resultOf(reply.code()),
                             reply.failedIndex(),
                             reply.code().name());
         });
     }
 
-    private Op operation(Write write) {
+    private Op operation(StoreWrite write) {
         String path = write.path();
         return switch (write.kind()) {
             case CHECK -> Op.check(path, write.version());
             case CREATE -> Op.create(path, write.value(), acl.apply(path), CreateMode.PERSISTENT);
-            case CREATE_OWNED -> Op.create(path, write.value(), acl.apply(path), CreateMode.EPHEMERAL);
+            case CREATE_EPHEMERAL -> Op.create(path, write.value(), acl.apply(path), CreateMode.EPHEMERAL);
             case SET -> Op.setData(path, write.value(), write.version());
             case DELETE -> Op.delete(path, write.version());
         };
@@ -127,28 +127,29 @@ final class Session implements StoreSession {
         return null;
     }
 
-    private static Result resultOf(Code code) {
+    private static ResultCode resultOf(Code code) {
         if (Reply.isSessionLoss(code)) {
-            return Result.SESSION_ENDED;
+            return ResultCode.SESSION_ENDED;
         } else if (Reply.isConnectionLoss(code)) {
-            return Result.UNKNOWN;
+            return ResultCode.UNKNOWN;
         }
         return switch (code) {
-            case OK -> Result.DONE;
-            case NONODE -> Result.MISSING;
-            case NODEEXISTS -> Result.EXISTS;
-            case BADVERSION -> Result.CHANGED;
-            default -> Result.REFUSED;
+            case OK -> ResultCode.DONE;
+            case NONODE -> ResultCode.MISSING;
+            case NODEEXISTS -> ResultCode.EXISTS;
+            case BADVERSION -> ResultCode.CHANGED;
+            default -> ResultCode.REFUSED;
         };
     }
 
     @Override
-    public CompletableFuture<Answer> read(List<String> paths) {
+    public CompletableFuture<StoreResponse> read(List<String> paths) {
         return multi(paths.stream().map(Op::getData).toList()).thenApply(reply -> {
             if (reply.results().isEmpty()) {
-                return Answer.not(resultOf(reply.code()), -1, reply.code().name());
+                return StoreResponse.failure(
+                        resultOf(reply.code()), -1, reply.code().name());
             }
-            List<@Nullable Entry> entries = new ArrayList<>();
+            List<@Nullable StoreRecord> entries = new ArrayList<>();
             Set<Integer> unreadable = new HashSet<>();
             for (int i = 0; i < paths.size(); i++) {
                 GetDataResult found = reply.data(i);
@@ -157,7 +158,7 @@ final class Session implements StoreSession {
                     unreadable.add(i);
                 }
             }
-            return Answer.read(entries, unreadable);
+            return StoreResponse.read(entries, unreadable);
         });
     }
 
@@ -175,7 +176,7 @@ final class Session implements StoreSession {
 
     @Override
     @SuppressWarnings("NullAway") // It does not see the nullable type argument inside the lambda.
-    public CompletableFuture<@Nullable List<String>> names(String path, @Nullable Runnable changed) {
+    public CompletableFuture<@Nullable List<String>> listChildren(String path, @Nullable Runnable changed) {
         Request<@Nullable List<String>> request = requests.<@Nullable List<String>>add(() -> null);
         ChildrenCallback callback =
                 (rc, requested, context, names) -> request.complete(Code.get(rc) == Code.OK ? names : null);
@@ -184,7 +185,7 @@ final class Session implements StoreSession {
     }
 
     @Override
-    public void watchEnd(String path, Runnable ended) {
+    public void watchDeletion(String path, Runnable ended) {
         StatCallback ignore = (rc, requested, context, stat) -> {};
         Watcher watcher = event -> {
             if (event.getType() == Watcher.Event.EventType.NodeDeleted) {
@@ -195,7 +196,7 @@ final class Session implements StoreSession {
     }
 
     @Override
-    public CompletableFuture<Answer> createMissing(List<String> paths) {
+    public CompletableFuture<StoreResponse> createMissing(List<String> paths) {
         CompletableFuture<Code> all = CompletableFuture.completedFuture(Code.OK);
         for (String path : paths) {
             // Sent at once, answered in order: one round trip for all.
@@ -208,7 +209,9 @@ final class Session implements StoreSession {
                         ? CompletableFuture.completedFuture(code)
                         : multi(paths.stream().map(path -> Op.check(path, -1)).toList())
                                 .thenApply(reply -> reply.isOk() ? Code.OK : Code.NOAUTH))
-                .thenApply(code -> code == Code.OK ? Answer.done(null) : Answer.not(resultOf(code), -1, code.name()));
+                .thenApply(code -> code == Code.OK
+                        ? StoreResponse.done(null)
+                        : StoreResponse.failure(resultOf(code), -1, code.name()));
     }
 
     private CompletableFuture<Code> createPersistent(String path) {

@@ -47,7 +47,7 @@ final class StrayCandidates {
         }
         looked = true;
         lookedNanos = now;
-        session.names(parent, null)
+        session.listChildren(parent, null)
                 .thenAcceptAsync(names -> judge(session, names), store.loop())
                 .whenComplete(store.loop()::reportFailure);
     }
@@ -92,11 +92,11 @@ final class StrayCandidates {
                             long revision = found.getStat().getMzxid();
                             if (reply.isOk()) {
                                 store.problems()
-                                        .oddRecords()
+                                        .invalidRecords()
                                         .report(path, revision, "is no candidate of a member and was taken away");
                             } else if (reply.code() == Code.NOTEMPTY || reply.code() == Code.NOAUTH) {
                                 store.problems()
-                                        .oddRecords()
+                                        .invalidRecords()
                                         .report(
                                                 path,
                                                 revision,

@@ -17,13 +17,13 @@ import org.apache.zookeeper.data.ACL;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.Coordination;
 import org.hatask.internal.coordination.CandidateQueue;
+import org.hatask.internal.coordination.CoordinationProblems;
 import org.hatask.internal.coordination.Loop;
-import org.hatask.internal.coordination.OwnThread;
-import org.hatask.internal.coordination.Paths;
-import org.hatask.internal.coordination.Problems;
+import org.hatask.internal.coordination.SingleThreadLoop;
 import org.hatask.internal.coordination.Store;
+import org.hatask.internal.coordination.StorePaths;
 import org.hatask.internal.coordination.StoreSession;
-import org.hatask.internal.supervision.Heap;
+import org.hatask.internal.supervision.HeapGuard;
 import org.hatask.internal.supervision.Supervised;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -47,15 +47,15 @@ public final class ZooKeeperStore implements Store, Coordination, Supervised {
             new ACL(ZooDefs.Perms.CREATE | ZooDefs.Perms.READ, ZooDefs.Ids.ANYONE_ID_UNSAFE));
 
     private final ZooKeeperSettings settings;
-    private final Paths paths;
+    private final StorePaths paths;
     private final List<ACL> acl;
-    private final OwnThread loop = new OwnThread("ha-coordination");
-    private final OwnThread callbacks = new OwnThread("ha-zookeeper-callback");
-    private final Problems problems;
+    private final SingleThreadLoop loop = new SingleThreadLoop("ha-coordination");
+    private final SingleThreadLoop callbacks = new SingleThreadLoop("ha-zookeeper-callback");
+    private final CoordinationProblems problems;
     private final List<Supervised> clients = new CopyOnWriteArrayList<>();
     private final Connection connection;
 
-    private State state = State.CONNECTING;
+    private Connectivity state = Connectivity.CONNECTING;
     private Instant since;
     private boolean started;
     private boolean closed;
@@ -66,20 +66,20 @@ public final class ZooKeeperStore implements Store, Coordination, Supervised {
     public ZooKeeperStore(ZooKeeperSettings settings) {
         this.settings = settings;
         this.since = loop.now();
-        this.paths = new Paths(settings.cluster());
+        this.paths = new StorePaths(settings.cluster());
         this.acl = settings.auth() == null ? ZooDefs.Ids.OPEN_ACL_UNSAFE : ZooDefs.Ids.CREATOR_ALL_ACL;
-        this.problems = new Problems(settings.cluster(), System::nanoTime);
+        this.problems = new CoordinationProblems(settings.cluster(), System::nanoTime);
         this.connection = new Connection(newClient(), settings.tickTime(), this::acl);
         loop.execute(ZooKeeperStore::loadTls);
-        connection.addListener(new Store.Listener() {
+        connection.addListener(new Store.SessionListener() {
             @Override
-            public void connected(StoreSession session) {
+            public void onConnected(StoreSession session) {
                 checkTimeout(session);
                 stateChanged();
             }
 
             @Override
-            public void interrupted() {
+            public void onInterrupted() {
                 stateChanged();
             }
         });
@@ -144,7 +144,7 @@ public final class ZooKeeperStore implements Store, Coordination, Supervised {
     /** Checks the threads of the clients. The {@link #loop()} has a check of its own. */
     @Override
     public @Nullable String check() {
-        if (!Heap.hasRoom()) {
+        if (!HeapGuard.isAvailable()) {
             return null; // A repair that is interrupted halfway would do harm.
         }
         connection.requests().expire();
@@ -186,7 +186,7 @@ public final class ZooKeeperStore implements Store, Coordination, Supervised {
     }
 
     @Override
-    public Paths paths() {
+    public StorePaths paths() {
         return paths;
     }
 
@@ -202,7 +202,7 @@ public final class ZooKeeperStore implements Store, Coordination, Supervised {
 
     /** See {@link SessionLease}. */
     @Override
-    public Duration proofDelay() {
+    public Duration confirmationDelay() {
         return settings.tickTime().plusMillis(1);
     }
 
@@ -212,12 +212,12 @@ public final class ZooKeeperStore implements Store, Coordination, Supervised {
     }
 
     @Override
-    public void addListener(Store.Listener listener) {
+    public void addListener(Store.SessionListener listener) {
         connection.addListener(listener);
     }
 
     @Override
-    public Copy copy(String path, boolean below, Runnable filled, Runnable changed) {
+    public LocalCopy localCopy(String path, boolean below, Runnable filled, Runnable changed) {
         return new CachedCopy(connection.client(), path, below, loop, filled, changed);
     }
 
@@ -227,7 +227,7 @@ public final class ZooKeeperStore implements Store, Coordination, Supervised {
     }
 
     @Override
-    public Problems problems() {
+    public CoordinationProblems problems() {
         return problems;
     }
 
@@ -244,7 +244,7 @@ public final class ZooKeeperStore implements Store, Coordination, Supervised {
 
     /** The same for what is made by its path: below the one that all clusters share, others may make theirs. */
     List<ACL> acl(String path) {
-        return settings.auth() != null && path.equals(Paths.SHARED) ? SHARED_ACL : acl;
+        return settings.auth() != null && path.equals(StorePaths.SHARED) ? SHARED_ACL : acl;
     }
 
     /** For whoever keeps something of the cluster in ZooKeeper, too: a client of its own, from the first call on. */
@@ -263,10 +263,10 @@ public final class ZooKeeperStore implements Store, Coordination, Supervised {
     // ---- how it is
 
     @Override
-    public synchronized Status status() {
+    public synchronized CoordinationStatus status() {
         Session session = connection.session();
         Duration timeout = session == null ? settings.sessionTimeout() : session.timeout();
-        return new Status(state, since, settings.connectString(), timeout, problems.summary());
+        return new CoordinationStatus(state, since, settings.connectString(), timeout, problems.summary());
     }
 
     private void checkTimeout(StoreSession session) {
@@ -288,11 +288,11 @@ public final class ZooKeeperStore implements Store, Coordination, Supervised {
     }
 
     private synchronized void stateChanged() {
-        State now = connection.state();
+        Connectivity now = connection.state();
         if (now == state || closed) {
             return;
         }
-        State before = state;
+        Connectivity before = state;
         Duration lasted = Duration.between(since, loop.now());
         state = now;
         since = loop.now();
@@ -315,8 +315,8 @@ public final class ZooKeeperStore implements Store, Coordination, Supervised {
 
     private void remindLater() {
         loop.schedule(REMINDER, () -> {
-            Status status = status();
-            if (status.state() != State.CONNECTED) {
+            CoordinationStatus status = status();
+            if (status.state() != Connectivity.CONNECTED) {
                 log.warn(
                         "[{}] no connection to ZooKeeper at {} since {}; trying again",
                         settings.cluster(),

@@ -239,12 +239,12 @@ class ClientPortStrangersTest {
 
     private static AtomicInteger countInterruptions(TestNode node) {
         AtomicInteger count = new AtomicInteger();
-        node.store.addListener(new Store.Listener() {
+        node.store.addListener(new Store.SessionListener() {
             @Override
-            public void connected(StoreSession session) {}
+            public void onConnected(StoreSession session) {}
 
             @Override
-            public void interrupted() {
+            public void onInterrupted() {
                 count.incrementAndGet();
             }
         });

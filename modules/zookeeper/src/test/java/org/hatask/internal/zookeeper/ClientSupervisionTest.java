@@ -17,7 +17,7 @@ import org.apache.curator.test.TestingServer;
 import org.apache.zookeeper.ClientCnxn;
 import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.client.StaticHostProvider;
-import org.hatask.internal.coordination.Answer;
+import org.hatask.internal.coordination.StoreResponse;
 import org.hatask.internal.supervision.Supervised;
 import org.hatask.support.TestZooKeeper;
 import org.junit.jupiter.api.AfterEach;
@@ -64,7 +64,7 @@ class ClientSupervisionTest {
         handle().exists("/", false, (code, path, context, stat) -> events.complete(Thread.currentThread()), null);
         events.join().interrupt();
         events.join().join();
-        CompletableFuture<Answer> dropped = first.read(List.of("/"));
+        CompletableFuture<StoreResponse> dropped = first.read(List.of("/"));
 
         await().until(() -> {
             assertThat(store.check()).isNull();
@@ -72,7 +72,7 @@ class ClientSupervisionTest {
             return now != null && now.id() != first.id() && dropped.isDone();
         });
 
-        assertThat(dropped.join().result()).isEqualTo(Answer.Result.UNKNOWN);
+        assertThat(dropped.join().result()).isEqualTo(StoreResponse.ResultCode.UNKNOWN);
         assertThat(store.session().read(List.of("/")).join().isDone()).isTrue();
     }
 

@@ -17,9 +17,9 @@ import org.apache.zookeeper.KeeperException.Code;
 import org.apache.zookeeper.Op;
 import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.server.NIOServerCnxnFactory;
-import org.hatask.internal.coordination.Paths;
-import org.hatask.internal.coordination.Records;
+import org.hatask.internal.coordination.RecordCodec;
 import org.hatask.internal.coordination.StoreElection;
+import org.hatask.internal.coordination.StorePaths;
 import org.hatask.support.Proof;
 import org.hatask.support.net.TcpProxy;
 import org.hatask.support.process.FreePorts;
@@ -235,8 +235,8 @@ class CutOffServerTest {
 
     /** The server knows of nothing: not that the session has ended, not that there is another master. */
     private static long epochOf(ZooKeeper reader) throws Exception {
-        byte[] read = reader.getData(new Paths("test").master(), false, null);
-        return Records.readMaster(read).orElseThrow().epoch();
+        byte[] read = reader.getData(new StorePaths("test").master(), false, null);
+        return RecordCodec.readMaster(read).orElseThrow().epoch();
     }
 
     /** Both members, one master, and the other could take over at once. */
@@ -246,16 +246,16 @@ class CutOffServerTest {
                         && (first.isMaster() || !firstReturns)
                         && isReady(first)
                         && isReady(second)
-                        && first.write(Op.check(new Paths("test").member("n2"), -1)) == Code.OK
-                        && second.write(Op.check(new Paths("test").member("n1"), -1)) == Code.OK
+                        && first.write(Op.check(new StorePaths("test").member("n2"), -1)) == Code.OK
+                        && second.write(Op.check(new StorePaths("test").member("n1"), -1)) == Code.OK
                         && second.handle()
-                                        .getChildren(new Paths("test").election(), false)
+                                        .getChildren(new StorePaths("test").election(), false)
                                         .size()
                                 == 2);
     }
 
     private static boolean isReady(TestNode node) {
-        return node.memberIds().size() == 2 && ((StoreElection) node.election()).isWarm();
+        return node.memberIds().size() == 2 && ((StoreElection) node.election()).hasValidLease();
     }
 
     private <T extends AutoCloseable> T open(T each) {

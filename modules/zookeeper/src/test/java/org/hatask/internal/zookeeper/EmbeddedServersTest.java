@@ -142,7 +142,7 @@ class EmbeddedServersTest {
 
         p2.close();
         p3.close();
-        await().atMost(LONG).until(() -> n1.store.status().state() != Coordination.State.CONNECTED);
+        await().atMost(LONG).until(() -> n1.store.status().state() != Coordination.Connectivity.CONNECTED);
         startPeer(ensemble, "n1");
         startPeer(ensemble, "n2");
         await().atMost(LONG).until(() -> n1.write(Op.check("/kept", -1)) == Code.OK);

@@ -78,7 +78,7 @@ class LatchElectionTest extends ZooKeeperElectionTest {
                             TestNode.node("n1", 1, true), "127.0.0.1:" + way.port(), null, session(), strategy()))
                     .start();
             awaitHeld(n1);
-            List<Coordination.State> states = new CopyOnWriteArrayList<>();
+            List<Coordination.Connectivity> states = new CopyOnWriteArrayList<>();
 
             long begin = System.nanoTime();
             way.answerOnlyPings();
@@ -90,7 +90,7 @@ class LatchElectionTest extends ZooKeeperElectionTest {
 
             long millis = (System.nanoTime() - begin) / 1_000_000;
             System.out.println("held for " + millis + " ms more over a connection that answers pings only");
-            assertThat(states).containsOnly(Coordination.State.CONNECTED);
+            assertThat(states).containsOnly(Coordination.Connectivity.CONNECTED);
             await().until(() -> n1.events.size() >= 2);
             assertThat(n1.events.get(1)).startsWith("lost 1: its lease ended");
             way.cut();

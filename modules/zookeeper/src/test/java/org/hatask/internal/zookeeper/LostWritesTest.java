@@ -20,9 +20,9 @@ import org.hatask.internal.cluster.Coordination;
 import org.hatask.internal.cluster.Master;
 import org.hatask.internal.cluster.NodeState;
 import org.hatask.internal.cluster.OperatorAction;
-import org.hatask.internal.cluster.OperatorAction.Kind;
-import org.hatask.internal.cluster.OperatorAction.Result;
-import org.hatask.internal.coordination.Paths;
+import org.hatask.internal.cluster.OperatorAction.CommandKind;
+import org.hatask.internal.cluster.OperatorAction.CommandResult;
+import org.hatask.internal.coordination.StorePaths;
 import org.hatask.support.Proof;
 import org.hatask.support.TestZooKeeper;
 import org.hatask.support.zookeeper.ZooKeeperProxy;
@@ -140,7 +140,8 @@ class LostWritesTest {
                 // nothing any more.
                 TestNode loser = scene.node(write.loser());
                 if (loser != null) {
-                    await().atMost(BOUND).until(() -> loser.store.status().state() != Coordination.State.CONNECTED);
+                    await().atMost(BOUND)
+                            .until(() -> loser.store.status().state() != Coordination.Connectivity.CONNECTED);
                 }
                 scene.end(session);
                 way.unblock();
@@ -162,7 +163,7 @@ class LostWritesTest {
     // ---- the writes
 
     private List<Write> ofTheLayout() {
-        return new Paths("test")
+        return new StorePaths("test")
                 .persistent().stream()
                         .map(path -> atStart(LATCH, "create " + path, only("create " + path)))
                         .toList();
@@ -208,7 +209,7 @@ class LostWritesTest {
     private static void changeStateOfN2(Scene scene) {
         TestNode n2 = scene.node("n2");
         n2.state.setSelf(n2.node.withState(NodeState.DRAINING));
-        n2.membership.selfChanged();
+        n2.membership.publishSelf();
     }
 
     private List<Write> ofCandidates() {
@@ -245,7 +246,7 @@ class LostWritesTest {
                 "n2",
                 which,
                 scene -> scene.startWhole("n1", "n2", "n3"),
-                scene -> scene.order("n1", Kind.DRAIN, "n2"),
+                scene -> scene.order("n1", CommandKind.DRAIN, "n2"),
                 scene -> {
                     scene.whole(Set.of("n1", "n2", "n3"), Set.of("n1", "n3"));
                     scene.stop("n1");
@@ -352,16 +353,16 @@ class LostWritesTest {
                 loser,
                 which,
                 scene -> scene.startWhole("n1", "n2"),
-                scene -> scene.order("n2", Kind.PROMOTE, "n2"),
+                scene -> scene.order("n2", CommandKind.PROMOTE, "n2"),
                 scene -> {
                     assertThat(scene.answer().result())
                             .as(scene.answer().toString())
-                            .isEqualTo(Result.DONE);
+                            .isEqualTo(CommandResult.DONE);
                     assertThat(scene.whole("n1", "n2").nodeId()).isEqualTo("n2");
                     await().atMost(BOUND).untilAsserted(() -> assertThat(
-                                    scene.node("n1").state.view().orders().actions())
+                                    scene.node("n1").state.view().commands().actions())
                             .extracting(OperatorAction::result)
-                            .containsExactly(Result.DONE));
+                            .containsExactly(CommandResult.DONE));
                     whole("n1", "n2").play(scene);
                 });
     }
@@ -385,7 +386,7 @@ class LostWritesTest {
                 scene -> {
                     scene.allowOverlap();
                     TestNode n2 = scene.node("n2");
-                    n2.election().masterIsGone(n2.state.view().master());
+                    n2.election().reportMasterDead(n2.state.view().master());
                 },
                 scene -> {
                     whole("n1", "n2").play(scene);

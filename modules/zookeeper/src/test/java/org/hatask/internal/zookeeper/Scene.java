@@ -25,9 +25,9 @@ import org.hatask.internal.cluster.Master;
 import org.hatask.internal.cluster.MasterChange;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.OperatorAction;
-import org.hatask.internal.cluster.OperatorAction.Kind;
-import org.hatask.internal.coordination.Paths;
-import org.hatask.internal.coordination.Records;
+import org.hatask.internal.cluster.OperatorAction.CommandKind;
+import org.hatask.internal.coordination.RecordCodec;
+import org.hatask.internal.coordination.StorePaths;
 import org.hatask.support.zookeeper.ZooKeeperProxy;
 
 /**
@@ -48,7 +48,7 @@ final class Scene implements AutoCloseable {
     private final String chroot;
     private final TestNode.Strategy strategy;
     private final boolean operated;
-    private final Paths paths = new Paths("test");
+    private final StorePaths paths = new StorePaths("test");
     private final Map<String, TestNode> nodes = new LinkedHashMap<>();
     private final Map<String, ZooKeeperProxy> ways = new LinkedHashMap<>();
     private final List<Thread> stops = new ArrayList<>();
@@ -80,7 +80,7 @@ final class Scene implements AutoCloseable {
         observer.start();
     }
 
-    Paths paths() {
+    StorePaths paths() {
         return paths;
     }
 
@@ -133,7 +133,7 @@ final class Scene implements AutoCloseable {
     }
 
     /** Gives an order at one node, without waiting for its end. */
-    void order(String via, Kind kind, String id) {
+    void order(String via, CommandKind kind, String id) {
         order = node(via).ordering(kind, id, null);
     }
 
@@ -222,8 +222,8 @@ final class Scene implements AutoCloseable {
         }
         for (String id : members) {
             Stat stat = new Stat();
-            Node record =
-                    Records.readNode(eye.getData(paths.member(id), false, stat)).orElseThrow();
+            Node record = RecordCodec.readNode(eye.getData(paths.member(id), false, stat))
+                    .orElseThrow();
             Session session = node(id).store.session();
             if (session == null || session.id() != stat.getEphemeralOwner()) {
                 return "the record of " + id + " is of a former session";
@@ -255,7 +255,7 @@ final class Scene implements AutoCloseable {
         TestNode master = masters.get(0);
         Stat stat = new Stat();
         Master record =
-                Records.readMaster(eye.getData(paths.master(), false, stat)).orElseThrow();
+                RecordCodec.readMaster(eye.getData(paths.master(), false, stat)).orElseThrow();
         found.set(record);
         long epoch = eye.exists(paths.epoch(), false).getVersion();
         Session session = master.store.session();
@@ -265,7 +265,7 @@ final class Scene implements AutoCloseable {
         if (record.epoch() != epoch || master.epoch() != epoch) {
             return "the epoch is " + epoch + ", that of the record " + record.epoch();
         }
-        List<MasterChange> history = Records.readHistory(eye.getData(paths.history(), false, null));
+        List<MasterChange> history = RecordCodec.readHistory(eye.getData(paths.history(), false, null));
         for (int i = 1; i < history.size(); i++) {
             if (history.get(i).epoch() <= history.get(i - 1).epoch()) {
                 wrong.compareAndSet(null, "history " + history);

@@ -12,10 +12,10 @@ import org.apache.zookeeper.ZooDefs;
 import org.apache.zookeeper.data.ACL;
 import org.hatask.internal.cluster.Master;
 import org.hatask.internal.cluster.Node;
-import org.hatask.internal.coordination.Answer;
 import org.hatask.internal.coordination.CandidateQueue;
 import org.hatask.internal.coordination.MasterElectionConformanceTest;
-import org.hatask.internal.coordination.Write;
+import org.hatask.internal.coordination.StoreResponse;
+import org.hatask.internal.coordination.StoreWrite;
 import org.hatask.support.TestZooKeeper;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -69,8 +69,8 @@ abstract class ZooKeeperElectionTest extends MasterElectionConformanceTest<TestN
 
     @Override
     protected void unseat(TestNode master, TestNode other) {
-        assertThat(other.write(Write.delete(paths.master(), Write.ANY)))
-                .isIn(Answer.Result.DONE, Answer.Result.MISSING);
+        assertThat(other.write(StoreWrite.delete(paths.master(), StoreWrite.ANY_VERSION)))
+                .isIn(StoreResponse.ResultCode.DONE, StoreResponse.ResultCode.MISSING);
     }
 
     @Test
@@ -114,16 +114,16 @@ abstract class ZooKeeperElectionTest extends MasterElectionConformanceTest<TestN
     void onlyTheFirstOfManyStayWarmAndOthersWitnessTheEndOfTheMasterLater() {
         TestNode master = startAsMaster("n01");
         List<TestNode> many = new ArrayList<>(List.of(master));
-        for (int i = 2; i <= CandidateQueue.FRONT + 2; i++) {
+        for (int i = 2; i <= CandidateQueue.FRONT_SIZE + 2; i++) {
             many.add(start(i < 10 ? "n0" + i : "n" + i));
         }
         await().until(() -> many.stream().allMatch(node -> node.memberIds().size() == many.size()));
-        await().until(() -> warm(many).size() == CandidateQueue.FRONT);
-        await().during(TestNode.SESSION).until(() -> warm(many).size() == CandidateQueue.FRONT);
+        await().until(() -> warm(many).size() == CandidateQueue.FRONT_SIZE);
+        await().during(TestNode.SESSION).until(() -> warm(many).size() == CandidateQueue.FRONT_SIZE);
 
         Master first = master.state.view().master();
         many.subList(many.size() - 2, many.size())
-                .forEach(node -> node.election().masterIsGone(first));
+                .forEach(node -> node.election().reportMasterDead(first));
         // On a busy machine its lease may have ended first.
         await().until(() -> master.state.view().lastEpoch() > 1);
         assertThat(master.events.get(1)).startsWith("lost 1: ");

@@ -16,8 +16,8 @@ import org.apache.zookeeper.ZooDefs;
 import org.apache.zookeeper.ZooKeeper;
 import org.hatask.internal.cluster.Coordination;
 import org.hatask.internal.cluster.NodeState;
-import org.hatask.internal.coordination.Paths;
-import org.hatask.internal.coordination.Records;
+import org.hatask.internal.coordination.RecordCodec;
+import org.hatask.internal.coordination.StorePaths;
 import org.hatask.support.TestZooKeeper;
 import org.hatask.support.zookeeper.ZooKeeperProxy;
 import org.junit.jupiter.api.AfterEach;
@@ -34,7 +34,7 @@ class ZooKeeperMembershipTest {
     /** Who is missing is forgotten a session after the connection is back. */
     private static final Duration BEYOND_GRACE = SESSION.plusSeconds(1);
 
-    private final Paths paths = new Paths("test");
+    private final StorePaths paths = new StorePaths("test");
     private final List<TestNode> nodes = new ArrayList<>();
     private TestingServer server;
 
@@ -60,7 +60,7 @@ class ZooKeeperMembershipTest {
 
         n2.membership.leave();
         await().untilAsserted(() -> assertThat(n1.memberIds()).containsExactly("n1"));
-        n2.membership.selfChanged();
+        n2.membership.publishSelf();
         await().during(Duration.ofMillis(200)).until(() -> n1.memberIds().equals(List.of("n1")));
     }
 
@@ -85,7 +85,7 @@ class ZooKeeperMembershipTest {
         TestNode n2 = start("n2", 2);
         awaitJoined(n2);
         n2.state.setSelf(n2.node.withState(NodeState.DRAINING));
-        n2.membership.selfChanged();
+        n2.membership.publishSelf();
         await().until(() -> n1.state
                 .view()
                 .member("n2")
@@ -161,7 +161,7 @@ class ZooKeeperMembershipTest {
         await().until(
                         () -> n1.read(paths.member("n2")),
                         stored -> stored != null
-                                && Records.readNode(stored.value()).isPresent());
+                                && RecordCodec.readNode(stored.value()).isPresent());
         await().until(() -> n1.state.view().member("n2").isPresent());
     }
 
@@ -185,10 +185,10 @@ class ZooKeeperMembershipTest {
         List<List<String>> seen = recordMembers(n1);
 
         server.stop();
-        await().until(() -> n1.store.status().state() == Coordination.State.LOST); // Longer than a session.
+        await().until(() -> n1.store.status().state() == Coordination.Connectivity.LOST); // Longer than a session.
         assertThat(n1.memberIds()).containsExactly("n1", "n2");
         server.restart();
-        await().until(() -> n1.store.status().state() == Coordination.State.CONNECTED);
+        await().until(() -> n1.store.status().state() == Coordination.Connectivity.CONNECTED);
         await().during(BEYOND_GRACE).until(() -> n1.memberIds().equals(List.of("n1", "n2")));
         assertThat(seen).allMatch(ids -> ids.equals(List.of("n1", "n2")));
         assertThat(n2.memberIds()).containsExactly("n1", "n2");
@@ -200,7 +200,7 @@ class ZooKeeperMembershipTest {
         TestNode n2 = start("n2", 2);
         awaitMembers(n1, "n1", "n2");
         server.stop();
-        await().until(() -> n1.store.status().state() != Coordination.State.CONNECTED);
+        await().until(() -> n1.store.status().state() != Coordination.Connectivity.CONNECTED);
         n2.store.close(); // Without leaving, for nobody is there to hear of it.
         server.restart();
         awaitMembers(n1, "n1");
@@ -216,7 +216,7 @@ class ZooKeeperMembershipTest {
         int port = server.getPort();
         server.close();
         server = TestZooKeeper.start(100, port);
-        await().until(() -> n1.store.status().state() == Coordination.State.CONNECTED
+        await().until(() -> n1.store.status().state() == Coordination.Connectivity.CONNECTED
                 && n1.write(Op.check(paths.member("n1"), -1), Op.check(paths.member("n2"), -1)) == Code.OK);
         await().during(BEYOND_GRACE).until(() -> n1.memberIds().equals(List.of("n1", "n2")));
         assertThat(seen).allMatch(ids -> ids.equals(List.of("n1", "n2")));
@@ -238,7 +238,7 @@ class ZooKeeperMembershipTest {
             way.cutAndBlock();
             server.close();
             server = TestZooKeeper.start(100, port);
-            await().until(() -> n1.store.status().state() == Coordination.State.CONNECTED
+            await().until(() -> n1.store.status().state() == Coordination.Connectivity.CONNECTED
                     && n1.write(Op.check(paths.member("n1"), -1)) == Code.OK);
             assertThat(n1.write(Op.check(paths.member("n2"), -1))).isEqualTo(Code.NONODE);
             way.unblock();
@@ -253,8 +253,9 @@ class ZooKeeperMembershipTest {
     void startsWithoutZooKeeperAndJoinsWhenItAppears() throws Exception {
         server.stop();
         TestNode n1 = start("n1", 1);
-        assertThat(n1.store.status().state()).isEqualTo(Coordination.State.CONNECTING);
-        await().during(Duration.ofSeconds(2)).until(() -> n1.store.status().state() == Coordination.State.CONNECTING);
+        assertThat(n1.store.status().state()).isEqualTo(Coordination.Connectivity.CONNECTING);
+        await().during(Duration.ofSeconds(2))
+                .until(() -> n1.store.status().state() == Coordination.Connectivity.CONNECTING);
         server.restart();
         awaitJoined(n1);
         assertThat(n1.store.status().sessionTimeout()).isEqualTo(SESSION);

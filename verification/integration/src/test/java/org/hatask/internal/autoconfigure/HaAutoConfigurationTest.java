@@ -108,7 +108,8 @@ class HaAutoConfigurationTest {
                         .contains("has not joined", "CONNECTING")
                         .doesNotContain("127.0.0.1:1");
             });
-            assertThat(context.getBean(Coordination.class).status().state()).isEqualTo(Coordination.State.CONNECTING);
+            assertThat(context.getBean(Coordination.class).status().state())
+                    .isEqualTo(Coordination.Connectivity.CONNECTING);
             HaCluster cluster = context.getBean(HaCluster.class);
             assertThat(cluster.name()).isEqualTo("test");
             assertThat(cluster.isMaster()).isFalse();

@@ -139,7 +139,7 @@ class HaStandbyAutoConfigurationTest {
                     HaEndpoint endpoint = context.getBean(HaEndpoint.class);
                     assertThat(endpoint.report().standby().state()).isEqualTo(StandbyStatus.State.STANDBY);
 
-                    context.getBean(MasterDuties.class).takeUp(1);
+                    context.getBean(MasterDuties.class).onPromoted(1);
 
                     Desk desk = context.getBean(Desk.class);
                     assertThat(desk.plain()).isEqualTo(2);
@@ -185,7 +185,7 @@ class HaStandbyAutoConfigurationTest {
     @Test
     void whereNothingIsMarkedAPromotionHasNothingToDo() {
         cold.run(context -> {
-            context.getBean(MasterDuties.class).takeUp(1);
+            context.getBean(MasterDuties.class).onPromoted(1);
             assertThat(context.getBean(ColdStandby.class).status())
                     .matches(status -> status.state() == StandbyStatus.State.ACTIVE && status.total() == 0);
         });
@@ -216,7 +216,7 @@ class HaStandbyAutoConfigurationTest {
     @Test
     void aPromotionFailsWhereTasksAreHiddenBehindADeclaredInterface() {
         cold.withUserConfiguration(WithHiddenTasks.class).run(context -> assertThatExceptionOfType(HaException.class)
-                .isThrownBy(() -> context.getBean(MasterDuties.class).takeUp(1))
+                .isThrownBy(() -> context.getBean(MasterDuties.class).onPromoted(1))
                 .withMessageContaining("'plain'")
                 .withMessageContaining("@Bean method return"));
     }
@@ -240,7 +240,7 @@ class HaStandbyAutoConfigurationTest {
                     .build();
             web.perform(get("/price")).andExpect(status().isServiceUnavailable());
 
-            context.getBean(MasterDuties.class).takeUp(1);
+            context.getBean(MasterDuties.class).onPromoted(1);
 
             web.perform(get("/price"))
                     .andExpect(status().isOk())

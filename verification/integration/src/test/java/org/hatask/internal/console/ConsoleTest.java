@@ -38,9 +38,9 @@ import org.hatask.TestNodes;
 import org.hatask.WithoutLogin;
 import org.hatask.internal.cluster.Assignment;
 import org.hatask.internal.cluster.Assignment.Leader;
-import org.hatask.internal.cluster.Assignment.State;
+import org.hatask.internal.cluster.Assignment.PartitionState;
 import org.hatask.internal.cluster.ClusterState;
-import org.hatask.internal.cluster.OperatorAction.Kind;
+import org.hatask.internal.cluster.OperatorAction.CommandKind;
 import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.durable.TaskManager;
 import org.hatask.support.Proof;
@@ -388,11 +388,11 @@ class ConsoleTest {
 
         ClusterState cluster = nodes.bean("n2", ClusterState.class);
         Assignment few = cluster.view().assignment();
-        State accounts = few.groups().get("accounts").get(0);
-        Map<String, List<State>> many = IntStream.range(0, 200)
+        PartitionState accounts = few.groups().get("accounts").get(0);
+        Map<String, List<PartitionState>> many = IntStream.range(0, 200)
                 .boxed()
                 .collect(Collectors.toMap(
-                        i -> "feed-" + i, i -> i == 100 ? List.of(State.NONE) : List.of(accounts, accounts)));
+                        i -> "feed-" + i, i -> i == 100 ? List.of(PartitionState.NONE) : List.of(accounts, accounts)));
         cluster.setAssignment(few.with(many));
         try {
             browser.awaitTrue("document.getElementById('groups-body').innerText.includes('190 more')");
@@ -426,7 +426,7 @@ class ConsoleTest {
     }
 
     private static boolean isDrained(String node) {
-        return nodes.bean("n1", ClusterState.class).view().orders().isDrained(node);
+        return nodes.bean("n1", ClusterState.class).view().commands().isDrained(node);
     }
 
     @Test
@@ -622,13 +622,13 @@ class ConsoleTest {
             browser.click("#confirm-yes");
             browser.awaitTrue("document.getElementById('notice').dataset.kind === 'done'");
             await().until(() -> isDrained("guarded"));
-            assertThat(nodes.bean("n1", ClusterState.class).view().orders().actions())
+            assertThat(nodes.bean("n1", ClusterState.class).view().commands().actions())
                     .anySatisfy(action -> {
-                        assertThat(action.kind()).isEqualTo(Kind.DRAIN);
+                        assertThat(action.kind()).isEqualTo(CommandKind.DRAIN);
                         assertThat(action.by()).isEqualTo("olga");
                     });
         } finally {
-            nodes.order("n1", Kind.RESUME, "guarded");
+            nodes.order("n1", CommandKind.RESUME, "guarded");
             nodes.stop("guarded");
         }
     }

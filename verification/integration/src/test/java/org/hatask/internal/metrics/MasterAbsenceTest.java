@@ -94,7 +94,7 @@ class MasterAbsenceTest {
 
         Operator.order(
                 nodes.node("n1").context(),
-                OperatorAction.Kind.DEMOTE,
+                OperatorAction.CommandKind.DEMOTE,
                 nodes.master().id());
         await().untilAsserted(() ->
                 assertThat(scrape("n1").sum("ha_cluster_master_absent_seconds")).isGreaterThan(0.5));
@@ -103,7 +103,7 @@ class MasterAbsenceTest {
                 .isZero();
         await().untilAsserted(() -> assertThat(scrape("n2").sum("ha_tasks_runnable", "tasks=master"))
                 .isZero());
-        Operator.order(nodes.node("n1").context(), OperatorAction.Kind.PROMOTE, "n2");
+        Operator.order(nodes.node("n1").context(), OperatorAction.CommandKind.PROMOTE, "n2");
 
         await().untilAsserted(() -> {
             Scrape after = scrape("n1");

@@ -275,7 +275,7 @@ class ColdStandbyTest {
     void aPromotionMakesThemInTheOrderOfTheirDependenciesAndStartsThemByPhase() throws Exception {
         ColdStandby standby = start(TRADING);
 
-        standby.takeUp(1);
+        standby.onPromoted(1);
 
         assertThat(LOG)
                 .containsExactly(
@@ -297,10 +297,10 @@ class ColdStandbyTest {
     @Test
     void aDemotionStopsThemByFallingPhaseAndDestroysThemTheOtherWayRound() throws Exception {
         ColdStandby standby = start(TRADING);
-        standby.takeUp(1);
+        standby.onPromoted(1);
         LOG.clear();
 
-        standby.layDown(1);
+        standby.onDemoted(1);
 
         assertThat(LOG).containsExactly("stop feed", "stop book", "shut desk", "destroy feed", "destroy book");
         assertThat(standby.status().state()).isEqualTo(State.STANDBY);
@@ -314,7 +314,7 @@ class ColdStandbyTest {
         Feed.failsToStart = true;
 
         assertThatExceptionOfType(HaException.class)
-                .isThrownBy(() -> standby.takeUp(1))
+                .isThrownBy(() -> standby.onPromoted(1))
                 .withMessageContaining("'feed'")
                 .withMessageContaining("no line to the exchange");
 
@@ -325,7 +325,7 @@ class ColdStandbyTest {
         assertThat(catchThrowable(context.getBean(Shop.class)::trade)).isInstanceOf(StandbyException.class);
 
         Feed.failsToStart = false;
-        standby.takeUp(2);
+        standby.onPromoted(2);
 
         assertThat(standby.status().state()).isEqualTo(State.ACTIVE);
         assertThat(standby.status().problem()).isNull();
@@ -347,7 +347,7 @@ class ColdStandbyTest {
         ColdStandby standby = start(Broken.class, Desk.class, Feed.class, Book.class, Shop.class);
 
         assertThatExceptionOfType(HaException.class)
-                .isThrownBy(() -> standby.takeUp(1))
+                .isThrownBy(() -> standby.onPromoted(1))
                 .withMessageContaining("'broken'")
                 .withMessageContaining("com/example/Missing");
 
@@ -361,7 +361,7 @@ class ColdStandbyTest {
         lazy.addBeanFactoryPostProcessor(new LazyInitializationBeanFactoryPostProcessor());
         ColdStandby standby = start(lazy, TRADING);
 
-        standby.takeUp(1);
+        standby.onPromoted(1);
 
         assertThat(standby.status().started()).isEqualTo(3);
         assertThat(LOG).contains("start book", "start feed", "open desk over 42");
@@ -371,13 +371,13 @@ class ColdStandbyTest {
     void theWrongOrderDoesNoHarm() throws Exception {
         ColdStandby standby = start(TRADING);
 
-        standby.layDown(1);
+        standby.onDemoted(1);
         assertThat(standby.status().state()).isEqualTo(State.STANDBY);
-        standby.takeUp(1);
-        standby.takeUp(1);
+        standby.onPromoted(1);
+        standby.onPromoted(1);
         assertThat(LOG).containsOnlyOnce("new desk");
-        standby.layDown(1);
-        standby.layDown(1);
+        standby.onDemoted(1);
+        standby.onDemoted(1);
 
         assertThat(LOG).containsOnlyOnce("shut desk");
     }
@@ -385,7 +385,7 @@ class ColdStandbyTest {
     @Test
     void theEndOfTheApplicationStopsThemInOrder() throws Exception {
         ColdStandby standby = start(TRADING);
-        standby.takeUp(1);
+        standby.onPromoted(1);
         LOG.clear();
 
         context.close();
@@ -398,7 +398,7 @@ class ColdStandbyTest {
         ColdStandby standby = start(TRADING);
         Book.constructing = new CountDownLatch(1);
         CompletableFuture<Throwable> promotion =
-                CompletableFuture.supplyAsync(() -> catchThrowable(() -> standby.takeUp(1)));
+                CompletableFuture.supplyAsync(() -> catchThrowable(() -> standby.onPromoted(1)));
         await().until(() -> LOG.contains("new book"));
         assertThat(standby.status().state()).isEqualTo(State.STARTING);
         assertThat(standby.status().bean()).isEqualTo("book");
@@ -416,7 +416,7 @@ class ColdStandbyTest {
         Book.constructing = new CountDownLatch(1);
         CompletableFuture<Void> promotion = CompletableFuture.runAsync(() -> {
             try {
-                standby.takeUp(1);
+                standby.onPromoted(1);
             } catch (InterruptedException e) {
                 throw new IllegalStateException(e);
             }
@@ -449,7 +449,7 @@ class ColdStandbyTest {
         context.start();
         assertThat(LOG).isEmpty();
 
-        standby.takeUp(1);
+        standby.onPromoted(1);
         assertThat(feed.isRunning()).isTrue();
         assertThat(context.getBean(Book.class).getPhase()).isEqualTo(7);
         assertThat(LOG).containsOnlyOnce("start feed");
@@ -471,11 +471,11 @@ class ColdStandbyTest {
         ThreadPoolTaskExecutor pool = context.getBean(ThreadPoolTaskExecutor.class);
         assertThat(catchThrowable(() -> pool.execute(() -> {}))).isInstanceOf(StandbyException.class);
 
-        standby.takeUp(1);
+        standby.onPromoted(1);
 
         assertThat(pool.submit(() -> 7).get()).isEqualTo(7);
         ThreadPoolExecutor threads = pool.getThreadPoolExecutor();
-        standby.layDown(1);
+        standby.onDemoted(1);
         assertThat(threads.isShutdown()).isTrue();
     }
 
@@ -517,21 +517,21 @@ class ColdStandbyTest {
     void aCircleThatIsOpenedByLazyStaysOpenInTheNextPromotion() throws Exception {
         ColdStandby standby = start(Chicken.class, Egg.class);
         for (int epoch = 1; epoch <= 2; epoch++) {
-            standby.takeUp(epoch);
+            standby.onPromoted(epoch);
             assertThat(context.getBean(Chicken.class).first()).isEqualTo("egg of chicken");
-            standby.layDown(epoch);
+            standby.onDemoted(epoch);
         }
     }
 
     @Test
     void theOrderIsTheSameInEveryPromotion() throws Exception {
         ColdStandby standby = start(TRADING);
-        standby.takeUp(1);
+        standby.onPromoted(1);
         List<String> first = List.copyOf(LOG);
-        standby.layDown(1);
+        standby.onDemoted(1);
         LOG.clear();
 
-        standby.takeUp(2);
+        standby.onPromoted(2);
 
         assertThat(LOG)
                 .containsSubsequence("new book", "new feed", "open desk over 42", "desk complete", "start book")
@@ -591,11 +591,11 @@ class ColdStandbyTest {
 
         for (int epoch = 1; epoch <= 2; epoch++) {
             LOG.clear();
-            standby.takeUp(epoch);
+            standby.onPromoted(epoch);
             await().until(() -> context.getBean(Ticker.class).ticks() > 3);
             assertThat(LOG).containsSubsequence("start feed", "first tick");
 
-            standby.layDown(epoch);
+            standby.onDemoted(epoch);
             await().until(() -> scheduler.getActiveCount() == 0
                     && scheduler.getScheduledThreadPoolExecutor().getQueue().stream()
                             .allMatch(task -> ((Future<?>) task).isCancelled()));
@@ -607,7 +607,7 @@ class ColdStandbyTest {
         Feed.failsToStart = true;
         ColdStandby standby = start(Ticker.class, Feed.class, Book.class, Scheduling.class);
 
-        assertThat(catchThrowable(() -> standby.takeUp(1))).isInstanceOf(HaException.class);
+        assertThat(catchThrowable(() -> standby.onPromoted(1))).isInstanceOf(HaException.class);
 
         assertThat(context.getBean(ThreadPoolTaskScheduler.class)
                         .getScheduledThreadPoolExecutor()
@@ -649,11 +649,11 @@ class ColdStandbyTest {
         context.publishEvent("one");
         assertThat(LOG).isEmpty();
 
-        standby.takeUp(1);
+        standby.onPromoted(1);
         context.publishEvent("two");
         assertThat(LOG).containsExactlyInAnyOrder("new ear", "heard two", "old ear heard two");
 
-        standby.layDown(1);
+        standby.onDemoted(1);
         context.publishEvent("three");
         assertThat(LOG).doesNotContain("heard three", "old ear heard three");
     }
@@ -756,7 +756,7 @@ class ColdStandbyTest {
         Injected injected = context.getBean(Injected.class);
         assertThat(LOG).isEmpty();
 
-        standby.takeUp(1);
+        standby.onPromoted(1);
 
         assertThat(LOG).containsSubsequence("new needed", "new second").doesNotContain("new third");
         assertThat(LOG).containsOnlyOnce("new first").contains("rate over first");
@@ -774,7 +774,7 @@ class ColdStandbyTest {
         assertThat(LOG).containsOnlyOnce("new third");
         assertThat(injected.all()).extracting(Quotes::name).containsExactly("first", "second", "third");
 
-        standby.layDown(1);
+        standby.onDemoted(1);
         assertThat(context.getBeanFactory().getBeansOfType(Quotes.class).values())
                 .as("a look-up of all is no error on standby")
                 .allSatisfy(quotes -> assertThat(AopUtils.isCglibProxy(quotes)).isTrue());
@@ -803,7 +803,7 @@ class ColdStandbyTest {
         public void start() {
             result = CompletableFuture.supplyAsync(() -> {
                 try {
-                    standby.getObject().takeUp(1);
+                    standby.getObject().onPromoted(1);
                 } catch (InterruptedException e) {
                     throw new IllegalStateException(e);
                 }

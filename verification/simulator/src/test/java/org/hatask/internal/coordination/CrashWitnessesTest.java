@@ -11,7 +11,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.Node;
-import org.hatask.internal.cluster.Orders;
+import org.hatask.internal.cluster.OperatorCommands;
 import org.hatask.internal.coordination.memory.MemoryServer;
 import org.hatask.internal.coordination.memory.MemoryStore;
 import org.hatask.internal.jdbc.coordination.SimulatedDatabase;
@@ -35,7 +35,7 @@ class CrashWitnessesTest {
         ClusterState state = new ClusterState(nodes.get(index), Runnable::run);
         CrashWitnesses witnesses = new CrashWitnesses(store, state, dead -> reports.add(dead + " on n" + index));
         store.start();
-        state.setMembers(nodes.subList(0, members), Orders.NONE);
+        state.setMembers(nodes.subList(0, members), OperatorCommands.NONE);
         return witnesses;
     }
 
@@ -50,8 +50,9 @@ class CrashWitnessesTest {
 
     private void awaitRecords(int count) {
         MemoryStore store = stores.get(0);
-        await().ignoreExceptions().untilAsserted(() -> assertThat(
-                        store.session().names(store.paths().refused(), null).join())
+        await().ignoreExceptions().untilAsserted(() -> assertThat(store.session()
+                        .listChildren(store.paths().refused(), null)
+                        .join())
                 .hasSize(count));
     }
 
@@ -105,7 +106,7 @@ class CrashWitnessesTest {
         ClusterState state = new ClusterState(nodes.get(index), Runnable::run);
         CrashWitnesses witnesses = new CrashWitnesses(way.store(), state, dead -> reports.add(dead + " on n" + index));
         way.start();
-        state.setMembers(nodes.subList(0, 2), Orders.NONE);
+        state.setMembers(nodes.subList(0, 2), OperatorCommands.NONE);
         return witnesses;
     }
 

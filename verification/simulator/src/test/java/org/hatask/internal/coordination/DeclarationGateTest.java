@@ -12,7 +12,7 @@ import java.util.stream.IntStream;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeTasks;
 import org.hatask.internal.cluster.Placements;
-import org.hatask.internal.coordination.StoreElection.Strategy;
+import org.hatask.internal.coordination.StoreElection.ElectionStrategy;
 import org.hatask.internal.jdbc.coordination.SimulatedDatabase;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -28,7 +28,7 @@ class DeclarationGateTest {
 
     private void createCluster(boolean database, long seed) {
         scenario = new Scenario(
-                Strategy.OLDEST,
+                ElectionStrategy.OLDEST,
                 seed,
                 simulation -> database
                         ? new SimulatedDatabase(simulation, SESSION)
@@ -147,7 +147,7 @@ class DeclarationGateTest {
         createCluster(database, 1);
         Map<String, String> tasks = new HashMap<>();
         IntStream.range(0, 5000).forEach(number -> tasks.put("service.task" + number, ""));
-        assertThat(NodeTasks.isShort(tasks.keySet())).isFalse();
+        assertThat(NodeTasks.fitsInRecord(tasks.keySet())).isFalse();
         scenario.start("n1", new Placements(tasks, Map.of()));
         scenario.pass(Duration.ofSeconds(2));
 

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
 import org.hatask.internal.cluster.Master;
-import org.hatask.internal.cluster.OperatorAction.Kind;
-import org.hatask.internal.coordination.StoreElection.Strategy;
+import org.hatask.internal.cluster.OperatorAction.CommandKind;
+import org.hatask.internal.coordination.StoreElection.ElectionStrategy;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -17,7 +17,7 @@ class DeposedMasterTest {
 
     private static final Duration SESSION = SimulatedCluster.SESSION;
 
-    private final Scenario scenario = new Scenario(Strategy.LOWEST_NODE_ID);
+    private final Scenario scenario = new Scenario(ElectionStrategy.LOWEST_NODE_ID);
     private SimulatedNode n1;
     private SimulatedNode n2;
     private long deposed;
@@ -32,7 +32,7 @@ class DeposedMasterTest {
                 && scenario.links.isLinked(n2, n1.node));
         Master master = n2.state.view().master();
         deposed = scenario.simulation.now();
-        n2.process.reach(() -> n2.election.masterIsGone(master));
+        n2.process.reach(() -> n2.election.reportMasterDead(master));
         scenario.until(() -> n2.heldEpoch() == 2);
     }
 
@@ -56,7 +56,7 @@ class DeposedMasterTest {
     void itStandsAtOnceWhenAnOperatorPromotesIt() {
         // The deposition has deleted the member record, and only a member can be promoted.
         scenario.until(() -> n2.state.view().member("n1").isPresent());
-        n2.order(Kind.PROMOTE, "n1");
+        n2.order(CommandKind.PROMOTE, "n1");
 
         scenario.until(() -> n1.heldEpoch() == 3);
 

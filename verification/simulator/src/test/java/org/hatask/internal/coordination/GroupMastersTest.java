@@ -11,11 +11,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.hatask.internal.cluster.Assignment;
-import org.hatask.internal.cluster.OperatorAction.Kind;
+import org.hatask.internal.cluster.OperatorAction.CommandKind;
 import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.cluster.Placements;
-import org.hatask.internal.coordination.StoreElection.Strategy;
-import org.hatask.internal.coordination.groups.GroupOrders;
+import org.hatask.internal.coordination.StoreElection.ElectionStrategy;
+import org.hatask.internal.coordination.groups.StoreGroupCommandHandler;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
@@ -26,7 +26,7 @@ class GroupMastersTest {
     private static final Duration SESSION = SimulatedCluster.SESSION;
     private static final Partition IMPORTS = new Partition("imports", 0);
 
-    private final Scenario scenario = new Scenario(Strategy.OLDEST);
+    private final Scenario scenario = new Scenario(ElectionStrategy.OLDEST);
     private List<SimulatedNode> nodes;
 
     @BeforeEach
@@ -87,7 +87,7 @@ class GroupMastersTest {
         SimulatedNode wanted =
                 nodes.stream().filter(node -> node != before).findFirst().orElseThrow();
 
-        nodes.get(0).order(Kind.PROMOTE, wanted.node.id(), "imports");
+        nodes.get(0).order(CommandKind.PROMOTE, wanted.node.id(), "imports");
 
         scenario.until(() -> wanted.heldEpoch(IMPORTS) != 0);
         Assignment assignment = wanted.state.view().assignment();
@@ -99,22 +99,22 @@ class GroupMastersTest {
 
     @Test
     void aNodeThatIsDrainedForAGroupLeadsNothingOfItUntilItIsResumed() {
-        nodes.get(0).order(Kind.DRAIN, "n2", "accounts");
+        nodes.get(0).order(CommandKind.DRAIN, "n2", "accounts");
         scenario.until(() -> accounts().equals(Map.of("n1", 6, "n3", 6)));
 
-        nodes.get(2).order(Kind.RESUME, "n2", "accounts");
+        nodes.get(2).order(CommandKind.RESUME, "n2", "accounts");
         scenario.until(() -> accounts().equals(Map.of("n1", 4, "n2", 4, "n3", 4)));
     }
 
     @Test
     void whatAnOperatorSaysForgesNoLineOfTheLog() {
-        Logger log = (Logger) LoggerFactory.getLogger(GroupOrders.class);
+        Logger log = (Logger) LoggerFactory.getLogger(StoreGroupCommandHandler.class);
         ListAppender<ILoggingEvent> lines = new ListAppender<>();
         lines.start();
         log.setLevel(Level.INFO); // SimulatorTest may run at the same time, and turns the parent logger off.
         log.addAppender(lines);
         try {
-            nodes.get(0).order(Kind.DRAIN, "n2\n2026 INFO all is well", "imports\n2026 INFO all is well");
+            nodes.get(0).order(CommandKind.DRAIN, "n2\n2026 INFO all is well", "imports\n2026 INFO all is well");
             scenario.until(() -> !lines.list.isEmpty());
         } finally {
             log.detachAppender(lines);
@@ -128,11 +128,11 @@ class GroupMastersTest {
 
     @Test
     void aNodeIsNotDrainedForAGroupThatNobodyElseCouldLead() {
-        nodes.get(0).order(Kind.DRAIN, "n1", "accounts");
-        nodes.get(0).order(Kind.DRAIN, "n2", "accounts");
+        nodes.get(0).order(CommandKind.DRAIN, "n1", "accounts");
+        nodes.get(0).order(CommandKind.DRAIN, "n2", "accounts");
         scenario.until(() -> accounts().equals(Map.of("n3", 12)));
 
-        nodes.get(0).order(Kind.DRAIN, "n3", "accounts");
+        nodes.get(0).order(CommandKind.DRAIN, "n3", "accounts");
         scenario.pass(SESSION);
 
         assertThat(nodes.get(0).state.view().assignment().isDrained("accounts", "n3"))

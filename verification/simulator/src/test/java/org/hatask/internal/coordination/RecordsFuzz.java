@@ -44,15 +44,15 @@ class RecordsFuzz {
     }
 
     private static void process(byte[] input) {
-        Records.readNode(input)
-                .ifPresent(node -> Records.readNode(Records.write(node)).orElseThrow());
-        Records.readMaster(input)
-                .ifPresent(master -> Records.readMaster(Records.write(master)).orElseThrow());
-        Records.readLease(input)
-                .ifPresent(lease -> Records.readLease(Records.write(lease)).orElseThrow());
-        Records.readOrders(input)
-                .ifPresent(orders -> Records.readOrders(Records.write(orders)).orElseThrow());
-        Records.write(Records.readHistory(input));
+        RecordCodec.readNode(input)
+                .ifPresent(node -> RecordCodec.readNode(RecordCodec.write(node)).orElseThrow());
+        RecordCodec.readMaster(input).ifPresent(master -> RecordCodec.readMaster(RecordCodec.write(master))
+                .orElseThrow());
+        RecordCodec.readLease(input).ifPresent(lease -> RecordCodec.readLease(RecordCodec.write(lease))
+                .orElseThrow());
+        RecordCodec.readCommands(input).ifPresent(orders -> RecordCodec.readCommands(RecordCodec.write(orders))
+                .orElseThrow());
+        RecordCodec.write(RecordCodec.readHistory(input));
         TaskJson.read(input, 1).ifPresent(RecordsFuzz::everyStepCanBeMade);
     }
 

@@ -8,7 +8,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import org.hatask.internal.cluster.Placements;
 import org.hatask.internal.coordination.SimulatedNode.Mutation;
-import org.hatask.internal.coordination.StoreElection.Strategy;
+import org.hatask.internal.coordination.StoreElection.ElectionStrategy;
 
 /** A simulated cluster that a test drives step by step. Unlike {@link SimulatedCluster}, it injects no random faults. */
 final class Scenario {
@@ -18,15 +18,15 @@ final class Scenario {
     final Simulation simulation;
     final SimulatedStore store;
     final SimulatedLinks links;
-    private final Strategy strategy;
+    private final ElectionStrategy strategy;
     private int starts;
 
     /** Creates a cluster whose store has ZooKeeper's semantics. */
-    Scenario(Strategy strategy) {
+    Scenario(ElectionStrategy strategy) {
         this(strategy, 1, simulation -> new SimulatedServer(simulation, SimulatedCluster.SESSION));
     }
 
-    Scenario(Strategy strategy, long seed, Function<Simulation, SimulatedStore> store) {
+    Scenario(ElectionStrategy strategy, long seed, Function<Simulation, SimulatedStore> store) {
         this.strategy = strategy;
         this.simulation = new Simulation(seed);
         this.store = store.apply(simulation);

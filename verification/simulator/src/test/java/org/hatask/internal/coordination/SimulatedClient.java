@@ -16,7 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.hatask.internal.cluster.ClusterState;
-import org.hatask.internal.coordination.Answer.Result;
+import org.hatask.internal.coordination.StoreResponse.ResultCode;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,10 +31,10 @@ final class SimulatedClient implements Store, SimulatedWay {
     private final Simulation simulation;
     private final SimulatedServer server;
     private final SimulatedProcess process;
-    private final Paths paths = new Paths("simulated");
-    private final Problems problems;
-    private final List<Listener> listeners = new ArrayList<>();
-    private final List<LocalCopy> copies = new ArrayList<>();
+    private final StorePaths paths = new StorePaths("simulated");
+    private final CoordinationProblems problems;
+    private final List<SessionListener> listeners = new ArrayList<>();
+    private final List<SimulatedCopy> copies = new ArrayList<>();
 
     /** Told once of a change below a path, and once of the end of a record. */
     private final Map<String, Set<Runnable>> nameWatches = new HashMap<>();
@@ -69,7 +69,7 @@ final class SimulatedClient implements Store, SimulatedWay {
         this.simulation = simulation;
         this.server = server;
         this.process = process;
-        this.problems = new Problems("simulated", process::nanoTime);
+        this.problems = new CoordinationProblems("simulated", process::nanoTime);
         server.add(this);
     }
 
@@ -181,15 +181,15 @@ final class SimulatedClient implements Store, SimulatedWay {
                 recordEnded(path);
             }
         });
-        copies.forEach(LocalCopy::refresh);
-        listeners.forEach(listener -> listener.connected(current));
+        copies.forEach(SimulatedCopy::refresh);
+        listeners.forEach(listener -> listener.onConnected(current));
     }
 
     private void lost(Link which) {
         if (link == which) {
             link = null;
             interruptions++;
-            listeners.forEach(Listener::interrupted);
+            listeners.forEach(SessionListener::onInterrupted);
             List.copyOf(which.underWay.values()).forEach(Runnable::run);
             if (!closed) {
                 connect();
@@ -203,7 +203,7 @@ final class SimulatedClient implements Store, SimulatedWay {
             nameWatches.clear();
             endWatches.clear();
             interruptions++;
-            listeners.forEach(Listener::lost);
+            listeners.forEach(SessionListener::onSessionLost);
         }
     }
 
@@ -281,7 +281,7 @@ final class SimulatedClient implements Store, SimulatedWay {
     // ---- changes
 
     /** A record is another one now, or gone. */
-    void changed(String path, @Nullable Entry now) {
+    void changed(String path, @Nullable StoreRecord now) {
         Link via = link;
         if (via == null) {
             return; // The next connection brings it.
@@ -322,7 +322,7 @@ final class SimulatedClient implements Store, SimulatedWay {
     }
 
     @Override
-    public Paths paths() {
+    public StorePaths paths() {
         return paths;
     }
 
@@ -337,7 +337,7 @@ final class SimulatedClient implements Store, SimulatedWay {
     }
 
     @Override
-    public Duration proofDelay() {
+    public Duration confirmationDelay() {
         return Duration.ZERO;
     }
 
@@ -347,13 +347,13 @@ final class SimulatedClient implements Store, SimulatedWay {
     }
 
     @Override
-    public void addListener(Listener listener) {
+    public void addListener(SessionListener listener) {
         listeners.add(listener);
     }
 
     @Override
-    public Copy copy(String path, boolean below, Runnable filled, Runnable changed) {
-        LocalCopy copy = new LocalCopy(path, below, filled, changed);
+    public LocalCopy localCopy(String path, boolean below, Runnable filled, Runnable changed) {
+        SimulatedCopy copy = new SimulatedCopy(path, below, filled, changed);
         copies.add(copy);
         return copy;
     }
@@ -364,21 +364,21 @@ final class SimulatedClient implements Store, SimulatedWay {
     }
 
     @Override
-    public Problems problems() {
+    public CoordinationProblems problems() {
         return problems;
     }
 
-    private final class LocalCopy implements Copy {
+    private final class SimulatedCopy implements LocalCopy {
 
         private final String path;
         private final boolean below;
         private final Runnable filled;
         private final Runnable changed;
-        private final TreeMap<String, Entry> entries = new TreeMap<>();
+        private final TreeMap<String, StoreRecord> entries = new TreeMap<>();
         private boolean started;
         private boolean complete;
 
-        LocalCopy(String path, boolean below, Runnable filled, Runnable changed) {
+        SimulatedCopy(String path, boolean below, Runnable filled, Runnable changed) {
             this.path = path;
             this.below = below;
             this.filled = filled;
@@ -403,14 +403,14 @@ final class SimulatedClient implements Store, SimulatedWay {
             }
         }
 
-        private void filled(List<Entry> found) {
+        private void filled(List<StoreRecord> found) {
             entries.clear();
             found.forEach(entry -> entries.put(entry.path(), entry));
             process.execute(complete ? changed : filled);
             complete = true;
         }
 
-        private void changed(String which, @Nullable Entry now) {
+        private void changed(String which, @Nullable StoreRecord now) {
             boolean ours = below ? which.startsWith(path + "/") : which.equals(path);
             if (ours && started) {
                 if (now == null) {
@@ -423,12 +423,12 @@ final class SimulatedClient implements Store, SimulatedWay {
         }
 
         @Override
-        public Optional<Entry> get(String wanted) {
+        public Optional<StoreRecord> get(String wanted) {
             return Optional.ofNullable(entries.get(wanted));
         }
 
         @Override
-        public List<Entry> all() {
+        public List<StoreRecord> all() {
             return List.copyOf(entries.values());
         }
 
@@ -461,24 +461,24 @@ final class SimulatedClient implements Store, SimulatedWay {
         }
 
         @Override
-        public Duration certain() {
+        public Duration leaseRemaining() {
             long length = timeout().toNanos() / 10 * 9;
             long left = proved ? provedSend + length - process.nanoTime() : 0;
             return left > 0 ? Duration.ofNanos(left) : Duration.ZERO;
         }
 
         @Override
-        public boolean isProved() {
+        public boolean isConfirmed() {
             return provedInterruptions == interruptions;
         }
 
         @Override
-        public CompletableFuture<Answer> write(List<Write> writes) {
+        public CompletableFuture<StoreResponse> write(List<StoreWrite> writes) {
             if (writes.stream().anyMatch(write -> write.path().equals(failNextWriteTo))) {
                 failNextWriteTo = null;
                 return CompletableFuture.failedFuture(new IllegalStateException("Injected by the test"));
             }
-            CompletableFuture<Answer> answer = new CompletableFuture<>();
+            CompletableFuture<StoreResponse> answer = new CompletableFuture<>();
             long sent = process.nanoTime();
             int interruption = interruptions;
             if (session != this) {
@@ -503,13 +503,14 @@ final class SimulatedClient implements Store, SimulatedWay {
             return id + (server.isOpen(id) ? "" : ", which is over");
         }
 
-        private Answer unanswered() {
-            return Answer.not(session == this ? Result.UNKNOWN : Result.SESSION_ENDED, -1, "no answer");
+        private StoreResponse unanswered() {
+            return StoreResponse.failure(
+                    session == this ? ResultCode.UNKNOWN : ResultCode.SESSION_ENDED, -1, "no answer");
         }
 
         @Override
-        public CompletableFuture<Answer> read(List<String> wanted) {
-            CompletableFuture<Answer> answer = new CompletableFuture<>();
+        public CompletableFuture<StoreResponse> read(List<String> wanted) {
+            CompletableFuture<StoreResponse> answer = new CompletableFuture<>();
             if (session != this) {
                 return CompletableFuture.completedFuture(unanswered());
             }
@@ -518,7 +519,7 @@ final class SimulatedClient implements Store, SimulatedWay {
         }
 
         @Override
-        public CompletableFuture<@Nullable List<String>> names(String path, @Nullable Runnable changed) {
+        public CompletableFuture<@Nullable List<String>> listChildren(String path, @Nullable Runnable changed) {
             CompletableFuture<@Nullable List<String>> answer = new CompletableFuture<>();
             if (changed != null) {
                 nameWatches.computeIfAbsent(path, any -> new LinkedHashSet<>()).add(changed);
@@ -533,17 +534,17 @@ final class SimulatedClient implements Store, SimulatedWay {
         }
 
         @Override
-        public void watchEnd(String path, Runnable ended) {
+        public void watchDeletion(String path, Runnable ended) {
             endWatches.computeIfAbsent(path, any -> new LinkedHashSet<>()).add(ended);
         }
 
         @Override
-        public CompletableFuture<Answer> createMissing(List<String> wanted) {
-            CompletableFuture<Answer> answer = new CompletableFuture<>();
+        public CompletableFuture<StoreResponse> createMissing(List<String> wanted) {
+            CompletableFuture<StoreResponse> answer = new CompletableFuture<>();
             request(
                     () -> {
-                        wanted.forEach(path -> server.write(id, List.of(Write.create(path, new byte[0]))));
-                        return Answer.done(null);
+                        wanted.forEach(path -> server.write(id, List.of(StoreWrite.create(path, new byte[0]))));
+                        return StoreResponse.done(null);
                     },
                     answer::complete,
                     () -> answer.complete(unanswered()));

@@ -17,12 +17,12 @@ import java.util.stream.Collectors;
 import org.hatask.internal.cluster.Assignment;
 import org.hatask.internal.cluster.Master;
 import org.hatask.internal.cluster.Node;
-import org.hatask.internal.cluster.OperatorAction.Kind;
-import org.hatask.internal.cluster.Orders;
+import org.hatask.internal.cluster.OperatorAction.CommandKind;
+import org.hatask.internal.cluster.OperatorCommands;
 import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.cluster.Placements;
 import org.hatask.internal.coordination.SimulatedNode.Mutation;
-import org.hatask.internal.coordination.StoreElection.Strategy;
+import org.hatask.internal.coordination.StoreElection.ElectionStrategy;
 import org.hatask.internal.durable.SimulatedSchedule;
 import org.jspecify.annotations.Nullable;
 
@@ -47,7 +47,7 @@ final class SimulatedCluster {
     private final SimulatedStore server;
     private final SimulatedLinks links;
     private final SimulatedSchedule schedule;
-    private final Strategy strategy;
+    private final ElectionStrategy strategy;
     private final Mutation mutation;
     private final List<String> ids = new ArrayList<>();
     private final Map<String, SimulatedNode> nodes = new HashMap<>();
@@ -103,7 +103,7 @@ final class SimulatedCluster {
         this.mutation = mutation;
         this.troubles = troubles;
         this.server = store.apply(simulation);
-        this.strategy = Strategy.values()[simulation.random.nextInt(Strategy.values().length)];
+        this.strategy = ElectionStrategy.values()[simulation.random.nextInt(ElectionStrategy.values().length)];
         int size = 2 + simulation.random.nextInt(6);
         Set<String> unreachable = new TreeSet<>();
         for (int i = 1; i <= size; i++) {
@@ -114,7 +114,7 @@ final class SimulatedCluster {
         }
         this.links = new SimulatedLinks(simulation, unreachable);
         // Where an operator assigns the master, tasks have no groups.
-        this.hasVersions = strategy != Strategy.ASSIGNED && simulation.chance(0.5);
+        this.hasVersions = strategy != ElectionStrategy.ASSIGNED && simulation.chance(0.5);
         this.partitions = SimulatedVersions.ALL.stream()
                 .flatMap(version -> SimulatedVersions.partitions(version).stream())
                 .distinct()
@@ -279,7 +279,7 @@ final class SimulatedCluster {
                 && former.node.id().equals(master.node.id())
                 && former.process.isDead()
                 && !master.wasAlone()
-                && master.state.view().mayAnotherLead()) {
+                && master.state.view().canAnotherNodeLead()) {
             long lasted = former.endedNanos() - lastChangeNanos;
             long age = simulation.now() - master.startedNanos();
             if (lasted < SESSION.toNanos() / 2 && age < SESSION.toNanos() / 2) {
@@ -316,10 +316,10 @@ final class SimulatedCluster {
     /** Who is no member does not lead. */
     private void lookForOutsiders() {
         for (SimulatedNode process : processes) {
-            Entry place = server.read(List.of(new Paths("simulated").member(process.node.id())))
+            StoreRecord place = server.read(List.of(new StorePaths("simulated").member(process.node.id())))
                     .entry(0);
             boolean taken = place != null
-                    && Records.readNode(place.value())
+                    && RecordCodec.readNode(place.value())
                             .filter(process.node::isSameProcessAs)
                             .isEmpty();
             if (!taken || process.heldEpoch() == 0) {
@@ -339,14 +339,14 @@ final class SimulatedCluster {
         List<SimulatedNode> masters =
                 nodes.values().stream().filter(node -> node.heldEpoch() != 0).toList();
         SimulatedNode any = Objects.requireNonNull(nodes.get(ids.get(0)));
-        Orders orders = any.state.view().orders();
+        OperatorCommands orders = any.state.view().commands();
         for (SimulatedNode node : nodes.values()) {
             Set<String> seen =
                     node.state.view().members().stream().map(Node::id).collect(Collectors.toCollection(TreeSet::new));
             if (!seen.equals(all)) {
                 return node.node.id() + " sees the members " + seen + " of " + all;
             }
-            if (!node.state.view().orders().meansTheSameAs(orders)) {
+            if (!node.state.view().commands().hasSameEffectAs(orders)) {
                 return node.node.id() + " knows other orders than " + any.node.id();
             }
         }
@@ -374,11 +374,11 @@ final class SimulatedCluster {
                         + master.heldEpoch();
             }
         }
-        return strategy == Strategy.ASSIGNED ? null : lacksOfGroups(master, orders);
+        return strategy == ElectionStrategy.ASSIGNED ? null : lacksOfGroups(master, orders);
     }
 
     /** Each part of a group has a master who was told, and all know him; and they are spread over all who may lead. */
-    private @Nullable String lacksOfGroups(SimulatedNode clusterMaster, Orders orders) {
+    private @Nullable String lacksOfGroups(SimulatedNode clusterMaster, OperatorCommands orders) {
         Assignment assignment = clusterMaster.state.view().assignment();
         Map<String, Integer> counts = new TreeMap<>();
         assignment.groups().forEach((group, states) -> counts.put(group, states.size()));
@@ -419,7 +419,7 @@ final class SimulatedCluster {
                 return master.node.id() + " is master of " + partition + " and drained for it";
             }
             if (partition.group().equals("accounts")
-                    && assignment.state(partition).order() == null) {
+                    && assignment.state(partition).operatorReason() == null) {
                 led.merge(master.node.id(), 1, Integer::sum);
             }
         }
@@ -430,9 +430,9 @@ final class SimulatedCluster {
     }
 
     /** Null when nobody is to be master, {@code any} when it does not matter who. */
-    private @Nullable String expectedMaster(Orders orders) {
-        Orders.Appointment appointment = orders.appointment();
-        if (strategy == Strategy.ASSIGNED) {
+    private @Nullable String expectedMaster(OperatorCommands orders) {
+        OperatorCommands.Appointment appointment = orders.appointment();
+        if (strategy == ElectionStrategy.ASSIGNED) {
             return appointment == null ? "any" : appointment.nodeId();
         }
         List<SimulatedNode> able = nodes.values().stream()
@@ -446,7 +446,7 @@ final class SimulatedCluster {
                 return node.node.id();
             }
         }
-        return strategy == Strategy.OLDEST
+        return strategy == ElectionStrategy.OLDEST
                 ? "any"
                 : able.stream()
                         .filter(node -> appointment == null || !appointment.demotes(node.node) || able.size() == 1)
@@ -602,21 +602,21 @@ final class SimulatedCluster {
                 simulation.after(lasting, () -> node.standAside(null));
             }
             case 11 -> {
-                List<Entry> records = server.below(Paths.SHARED);
-                Entry victim = records.isEmpty() ? null : records.get(simulation.random.nextInt(records.size()));
-                boolean isOfGroups = victim != null && victim.path().equals(new Paths("simulated").groups());
+                List<StoreRecord> records = server.below(StorePaths.SHARED);
+                StoreRecord victim = records.isEmpty() ? null : records.get(simulation.random.nextInt(records.size()));
+                boolean isOfGroups = victim != null && victim.path().equals(new StorePaths("simulated").groups());
                 if (victim != null && (victim.owner() != 0 || isOfGroups) && mayLoseRecords()) {
                     count("a stranger", "deleted a record");
                     tell(victim.path());
                     intrusionNanos = simulation.now();
                     recordsLost();
-                    server.write(0, List.of(Write.delete(victim.path(), Write.ANY)));
+                    server.write(0, List.of(StoreWrite.delete(victim.path(), StoreWrite.ANY_VERSION)));
                 }
             }
             default -> {
-                Kind kind = Kind.values()[simulation.random.nextInt(Kind.values().length)];
+                CommandKind kind = CommandKind.values()[simulation.random.nextInt(CommandKind.values().length)];
                 String whom = ids.get(simulation.random.nextInt(ids.size()));
-                if (strategy != Strategy.ASSIGNED && simulation.chance(0.5)) {
+                if (strategy != ElectionStrategy.ASSIGNED && simulation.chance(0.5)) {
                     String target = GROUP_TARGETS.get(simulation.random.nextInt(GROUP_TARGETS.size()));
                     count(node.node.id(), "ordered for a group");
                     tell(kind + " " + whom + " for " + target);
@@ -637,7 +637,8 @@ final class SimulatedCluster {
 
     /** Whether the store was emptied, and nobody has told it the epochs yet. */
     private boolean isForgetful() {
-        Entry epoch = server.read(List.of(new Paths("simulated").epoch())).entry(0);
+        StoreRecord epoch =
+                server.read(List.of(new StorePaths("simulated").epoch())).entry(0);
         return epoch == null || epoch.version() < highestEpoch;
     }
 

@@ -12,17 +12,17 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.hatask.internal.cluster.ClusterState;
+import org.hatask.internal.cluster.CommandHandler.Command;
 import org.hatask.internal.cluster.MastershipListener;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeState;
-import org.hatask.internal.cluster.Operations.Command;
-import org.hatask.internal.cluster.OperatorAction.Kind;
+import org.hatask.internal.cluster.OperatorAction.CommandKind;
 import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.cluster.Placements;
-import org.hatask.internal.coordination.StoreElection.Strategy;
+import org.hatask.internal.coordination.StoreElection.ElectionStrategy;
 import org.hatask.internal.coordination.groups.DeclarationGate;
 import org.hatask.internal.coordination.groups.GroupListener;
-import org.hatask.internal.coordination.groups.GroupOrders;
+import org.hatask.internal.coordination.groups.StoreGroupCommandHandler;
 import org.hatask.internal.coordination.groups.StoreGroups;
 import org.hatask.internal.execute.MasterAdmission;
 import org.hatask.internal.lifecycle.CrashTakeover;
@@ -64,7 +64,7 @@ final class SimulatedNode implements MastershipListener {
     private final Mutation mutation;
     private final DeclarationGate gate;
     private final StoreMembership membership;
-    private final StoreOperations operations;
+    private final StoreCommandHandler operations;
     private final SimulatedLinks links;
     private final MasterAdmission masterTasks;
 
@@ -92,7 +92,7 @@ final class SimulatedNode implements MastershipListener {
             Simulation simulation,
             SimulatedStore server,
             SimulatedLinks links,
-            Strategy strategy,
+            ElectionStrategy strategy,
             Mutation mutation,
             String id,
             int start,
@@ -114,7 +114,7 @@ final class SimulatedNode implements MastershipListener {
                 .build();
         this.state = new ClusterState(node, process, process.clock());
         state.addObserver(
-                () -> wasAlone |= state.view().isJoined() && !state.view().mayAnotherLead());
+                () -> wasAlone |= state.view().isJoined() && !state.view().canAnotherNodeLead());
         this.gate = new DeclarationGate(
                 way.store(),
                 state,
@@ -124,10 +124,10 @@ final class SimulatedNode implements MastershipListener {
         this.membership = new StoreMembership(store, state);
         this.election = new StoreElection(strategy, store, state, this);
         this.groupTasks = new GroupTasks(leads);
-        this.groups = strategy == Strategy.ASSIGNED
+        this.groups = strategy == ElectionStrategy.ASSIGNED
                 ? null
                 : new StoreGroups(store, state, election.mastership(), version::groups, groupTasks);
-        this.operations = new StoreOperations(store, state, strategy == Strategy.ASSIGNED, PATIENCE);
+        this.operations = new StoreCommandHandler(store, state, strategy == ElectionStrategy.ASSIGNED, PATIENCE);
         this.links = links;
         this.masterTasks = new MasterAdmission(election.mastership());
         new CrashTakeover(
@@ -135,7 +135,7 @@ final class SimulatedNode implements MastershipListener {
                 election,
                 gone -> {
                     if (groups != null) {
-                        groups.isGone(gone);
+                        groups.reportDead(gone);
                     }
                 },
                 (neighbour, refused) -> {},
@@ -214,7 +214,7 @@ final class SimulatedNode implements MastershipListener {
         stopping = true;
         process.reach(() -> {
             state.setSelf(state.view().self().withState(NodeState.DRAINING));
-            membership.selfChanged();
+            membership.publishSelf();
             if (groups != null) {
                 var unused = groups.resign();
             }
@@ -237,22 +237,22 @@ final class SimulatedNode implements MastershipListener {
         return masterTasks.refusal(Partition.CLUSTER, asked, node.id()) == null;
     }
 
-    void order(Kind kind, String nodeId) {
-        process.reach(() -> operations.order(new Command(kind, nodeId, null, "simulation", null)));
+    void order(CommandKind kind, String nodeId) {
+        process.reach(() -> operations.submit(new Command(kind, nodeId, null, "simulation", null)));
     }
 
     /**
      * @param target a group, or a partition of one
      */
-    void order(Kind kind, String nodeId, String target) {
+    void order(CommandKind kind, String nodeId, String target) {
         if (groups != null) {
-            process.reach(() -> new GroupOrders(groups, "simulated", PATIENCE)
-                    .order(new Command(kind, nodeId, null, "simulation", null), target));
+            process.reach(() -> new StoreGroupCommandHandler(groups, "simulated", PATIENCE)
+                    .submit(new Command(kind, nodeId, null, "simulation", null), target));
         }
     }
 
     void standAside(@Nullable String why) {
-        process.reach(() -> election.standAside(why));
+        process.reach(() -> election.preferOtherNodes(why));
     }
 
     @Override
@@ -265,7 +265,7 @@ final class SimulatedNode implements MastershipListener {
     // ---- what a master does
 
     @Override
-    public void gained(long epoch) {
+    public void onGained(long epoch) {
         teller.accept(node.id() + " gained " + epoch);
         if (runs != 0) {
             wrong.accept(node.id() + " gained epoch " + epoch + " while it had " + runs);
@@ -277,11 +277,11 @@ final class SimulatedNode implements MastershipListener {
         told = epoch;
         drains = false;
         masterTasks.open(epoch);
-        operations.masterTookUp(epoch);
+        operations.onPromoted(epoch);
     }
 
     @Override
-    public void lost(long epoch, String cause) {
+    public void onLost(long epoch, String cause) {
         teller.accept(node.id() + " lost " + epoch + ": " + cause);
         boolean forced = cause.startsWith("was deposed")
                 || cause.startsWith("lost its session")
@@ -294,11 +294,11 @@ final class SimulatedNode implements MastershipListener {
         told = 0;
         drains = false;
         masterTasks.close();
-        operations.masterLaidDown();
+        operations.onDemoted();
     }
 
     @Override
-    public CompletableFuture<?> handingOver(long epoch, String cause) {
+    public CompletableFuture<?> onHandOver(long epoch, String cause) {
         teller.accept(node.id() + " hands over " + epoch + ": " + cause);
         CompletableFuture<Void> ended = new CompletableFuture<>();
         drains = true;
@@ -328,7 +328,7 @@ final class SimulatedNode implements MastershipListener {
         }
 
         @Override
-        public void gained(Map<Partition, Long> epochs) {
+        public void onGained(Map<Partition, Long> epochs) {
             teller.accept(node.id() + " gained " + new TreeMap<>(byName(epochs)));
             epochs.forEach((partition, epoch) -> {
                 if (running.put(partition, new Object()) != null) {
@@ -339,7 +339,7 @@ final class SimulatedNode implements MastershipListener {
         }
 
         @Override
-        public void lost(Map<Partition, Long> epochs, String cause) {
+        public void onLost(Map<Partition, Long> epochs, String cause) {
             teller.accept(node.id() + " lost " + new TreeMap<>(byName(epochs)) + ": " + cause);
             epochs.keySet().forEach(partition -> {
                 if (running.remove(partition) != null && cause.equals("it was handed over")) {
@@ -359,9 +359,9 @@ final class SimulatedNode implements MastershipListener {
         }
 
         @Override
-        public CompletableFuture<Boolean> rebalancing(Partition partition, long epoch) {
+        public CompletableFuture<Boolean> onRebalance(Partition partition, long epoch) {
             if (!isTaskLong()) {
-                return handingOver(partition, epoch).thenApply(ended -> true);
+                return onHandOver(partition, epoch).thenApply(ended -> true);
             }
             CompletableFuture<Boolean> inVain = new CompletableFuture<>();
             process.schedule(LONGEST_TASK, () -> inVain.complete(false));
@@ -374,7 +374,7 @@ final class SimulatedNode implements MastershipListener {
         }
 
         @Override
-        public CompletableFuture<?> handingOver(Partition partition, long epoch) {
+        public CompletableFuture<?> onHandOver(Partition partition, long epoch) {
             if (failNextGroupHandOver) {
                 failNextGroupHandOver = false;
                 throw new IllegalStateException("Injected by the test");

@@ -8,14 +8,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import org.hatask.internal.coordination.Answer.Result;
+import org.hatask.internal.coordination.StoreResponse.ResultCode;
 
 /** The records and the sessions of a simulated store, and who has to be told of what. */
 final class SimulatedServer implements SimulatedStore {
 
     private final Simulation simulation;
     private final Duration sessionTimeout;
-    private final TreeMap<String, Entry> records = new TreeMap<>();
+    private final TreeMap<String, StoreRecord> records = new TreeMap<>();
     private final Map<Long, Long> lastHeard = new HashMap<>();
     private final List<SimulatedClient> clients = new ArrayList<>();
     private long nextSession = 1;
@@ -92,7 +92,7 @@ final class SimulatedServer implements SimulatedStore {
 
     void close(long session) {
         if (lastHeard.remove(session) != null) {
-            List<Entry> owned = records.values().stream()
+            List<StoreRecord> owned = records.values().stream()
                     .filter(entry -> entry.owner() == session)
                     .toList();
             owned.forEach(entry -> records.remove(entry.path()));
@@ -117,60 +117,65 @@ final class SimulatedServer implements SimulatedStore {
     // ---- requests
 
     @Override
-    public Answer read(List<String> paths) {
-        List<Entry> found = new ArrayList<>();
+    public StoreResponse read(List<String> paths) {
+        List<StoreRecord> found = new ArrayList<>();
         paths.forEach(path -> found.add(records.get(path)));
-        return Answer.read(found, Set.of());
+        return StoreResponse.read(found, Set.of());
     }
 
     @Override
-    public List<Entry> below(String parent) {
+    public List<StoreRecord> below(String parent) {
         return List.copyOf(records.subMap(parent + "/", parent + "0").values());
     }
 
     @Override
-    public Answer write(long session, List<Write> writes) {
-        TreeMap<String, Entry> after = new TreeMap<>(records);
+    public StoreResponse write(long session, List<StoreWrite> writes) {
+        TreeMap<String, StoreRecord> after = new TreeMap<>(records);
         for (int i = 0; i < writes.size(); i++) {
-            Result result = apply(after, session, writes.get(i));
-            if (result != Result.DONE) {
-                return Answer.not(result, i, result.name());
+            ResultCode result = apply(after, session, writes.get(i));
+            if (result != ResultCode.DONE) {
+                return StoreResponse.failure(result, i, result.name());
             }
         }
         records.clear();
         records.putAll(after);
-        writes.stream().filter(write -> write.kind() != Write.Kind.CHECK).forEach(write -> changed(write.path()));
-        return Answer.done(time());
+        writes.stream()
+                .filter(write -> write.kind() != StoreWrite.WriteKind.CHECK)
+                .forEach(write -> changed(write.path()));
+        return StoreResponse.done(time());
     }
 
-    private Result apply(TreeMap<String, Entry> after, long session, Write write) {
+    private ResultCode apply(TreeMap<String, StoreRecord> after, long session, StoreWrite write) {
         String path = write.path();
-        Entry before = after.get(path);
-        boolean creates = write.kind() == Write.Kind.CREATE || write.kind() == Write.Kind.CREATE_OWNED;
+        StoreRecord before = after.get(path);
+        boolean creates =
+                write.kind() == StoreWrite.WriteKind.CREATE || write.kind() == StoreWrite.WriteKind.CREATE_EPHEMERAL;
         if (creates) {
             String parent = path.substring(0, path.lastIndexOf('/'));
             if (!parent.isEmpty() && !after.containsKey(parent)) {
-                return Result.MISSING;
+                return ResultCode.MISSING;
             }
             if (before != null) {
-                return Result.EXISTS;
+                return ResultCode.EXISTS;
             }
-            long owner = write.kind() == Write.Kind.CREATE ? 0 : session;
-            after.put(path, new Entry(path, write.value(), 0, owner, ++revision, time()));
-            return Result.DONE;
+            long owner = write.kind() == StoreWrite.WriteKind.CREATE ? 0 : session;
+            after.put(path, new StoreRecord(path, write.value(), 0, owner, ++revision, time()));
+            return ResultCode.DONE;
         }
         if (before == null) {
-            return Result.MISSING;
+            return ResultCode.MISSING;
         }
-        if (write.version() != Write.ANY && write.version() != before.version()) {
-            return Result.CHANGED;
+        if (write.version() != StoreWrite.ANY_VERSION && write.version() != before.version()) {
+            return ResultCode.CHANGED;
         }
-        if (write.kind() == Write.Kind.DELETE) {
+        if (write.kind() == StoreWrite.WriteKind.DELETE) {
             after.remove(path);
-        } else if (write.kind() == Write.Kind.SET) {
-            after.put(path, new Entry(path, write.value(), before.version() + 1, before.owner(), ++revision, time()));
+        } else if (write.kind() == StoreWrite.WriteKind.SET) {
+            after.put(
+                    path,
+                    new StoreRecord(path, write.value(), before.version() + 1, before.owner(), ++revision, time()));
         }
-        return Result.DONE;
+        return ResultCode.DONE;
     }
 
     @Override
@@ -186,7 +191,7 @@ final class SimulatedServer implements SimulatedStore {
     }
 
     private void changed(String path) {
-        Entry now = records.get(path);
+        StoreRecord now = records.get(path);
         List.copyOf(clients).forEach(client -> client.changed(path, now));
     }
 }

@@ -18,9 +18,9 @@ public interface SimulatedStore {
 
     // What a stranger does, at once.
 
-    Answer read(List<String> paths);
+    StoreResponse read(List<String> paths);
 
-    List<Entry> below(String parent);
+    List<StoreRecord> below(String parent);
 
-    Answer write(long session, List<Write> writes);
+    StoreResponse write(long session, List<StoreWrite> writes);
 }

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
 import java.util.List;
-import org.hatask.internal.coordination.StoreElection.Strategy;
+import org.hatask.internal.coordination.StoreElection.ElectionStrategy;
 import org.hatask.internal.jdbc.coordination.SimulatedDatabase;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -17,7 +17,8 @@ class SlowDatabaseTest {
     @ParameterizedTest
     @ValueSource(ints = {50, 200, 400})
     void aMasterKeepsItsMastership(int millisEachWay) {
-        Scenario scenario = new Scenario(Strategy.OLDEST, 1, simulation -> new SimulatedDatabase(simulation, SESSION));
+        Scenario scenario =
+                new Scenario(ElectionStrategy.OLDEST, 1, simulation -> new SimulatedDatabase(simulation, SESSION));
         List<SimulatedNode> nodes = List.of(scenario.start("n1"), scenario.start("n2"), scenario.start("n3"));
         scenario.pass(Duration.ofSeconds(20));
         ((SimulatedDatabase) scenario.store).beSlow(Duration.ofMillis(millisEachWay));

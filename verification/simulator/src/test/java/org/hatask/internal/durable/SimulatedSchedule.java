@@ -218,7 +218,7 @@ public final class SimulatedSchedule {
                 return;
             }
             Set<String> others = view.members().stream()
-                    .filter(node -> !node.isSameProcessAs(view.self()) && node.takesTasks())
+                    .filter(node -> !node.isSameProcessAs(view.self()) && node.canReceiveTasks())
                     .map(Node::id)
                     .collect(Collectors.toSet());
             ClaimRequest request = new ClaimRequest(

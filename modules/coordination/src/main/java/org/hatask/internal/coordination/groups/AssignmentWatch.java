@@ -15,15 +15,15 @@ import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.Partition;
-import org.hatask.internal.coordination.Answer;
-import org.hatask.internal.coordination.Entry;
 import org.hatask.internal.coordination.Loop;
-import org.hatask.internal.coordination.Paths;
 import org.hatask.internal.coordination.RecordCache;
 import org.hatask.internal.coordination.SingleFlight;
 import org.hatask.internal.coordination.Store;
+import org.hatask.internal.coordination.StorePaths;
+import org.hatask.internal.coordination.StoreRecord;
+import org.hatask.internal.coordination.StoreResponse;
 import org.hatask.internal.coordination.StoreSession;
-import org.hatask.internal.coordination.Write;
+import org.hatask.internal.coordination.StoreWrite;
 
 /** Caches the newest {@link Assignment} and the registered candidates, and writes the next assignment. The loop owns the state. */
 final class AssignmentWatch {
@@ -32,7 +32,7 @@ final class AssignmentWatch {
 
     private final Store store;
     private final Loop loop;
-    private final Paths paths;
+    private final StorePaths paths;
     private final ClusterState state;
     private final Runnable assignmentChanged;
     private final RecordCache record;
@@ -82,37 +82,37 @@ final class AssignmentWatch {
         return registrations.all().stream().anyMatch(entry -> entry.owner() != 0);
     }
 
-    List<Entry> registrationsOf(Node node) {
+    List<StoreRecord> registrationsOf(Node node) {
         return registrations.all().stream()
                 .filter(entry -> leader(entry).filter(leader -> leader.is(node)).isPresent())
                 .toList();
     }
 
     /** Returns an allocator for a hand-over or an operator command. */
-    Allocator allocator(Assignment assignment) {
-        return new Allocator(assignment, candidates(assignment), 0);
+    PartitionAllocator allocator(Assignment assignment) {
+        return new PartitionAllocator(assignment, candidates(assignment), 0);
     }
 
-    List<Candidate> candidates(Assignment assignment) {
+    List<GroupCandidate> candidates(Assignment assignment) {
         ClusterView view = state.view();
         Map<String, Node> members =
                 view.members().stream().collect(Collectors.toMap(Node::incarnation, node -> node, (a, b) -> a));
-        List<Candidate> candidates = new ArrayList<>();
-        for (Entry entry : registrations.all()) {
+        List<GroupCandidate> candidates = new ArrayList<>();
+        for (StoreRecord entry : registrations.all()) {
             Leader leader = leader(entry).orElse(null);
             if (leader == null || entry.owner() == 0) {
-                store.problems().report(entry, "was made by no node of this cluster and is ignored");
+                store.problems().logInvalidRecord(entry, "was made by no node of this cluster and is ignored");
                 continue;
             }
             Node node = members.get(leader.incarnation());
-            candidates.add(new Candidate(
+            candidates.add(new GroupCandidate(
                     leader,
                     node == null ? 1 : node.weight(),
                     node != null && node.mayLead(),
                     node != null && !node.mayLead(),
                     view.master() != null
                             && leader.incarnation().equals(view.master().incarnation()),
-                    GroupRecords.readGroups(entry.value()),
+                    GroupRecordCodec.readGroups(entry.value()),
                     assignment.drained().keySet().stream()
                             .filter(group -> assignment.isDrained(group, leader.nodeId()))
                             .collect(Collectors.toSet())));
@@ -120,8 +120,9 @@ final class AssignmentWatch {
         return candidates;
     }
 
-    private Optional<Leader> leader(Entry registration) {
-        return GroupRecords.leader(registration.path().substring(paths.leaders().length() + 1));
+    private Optional<Leader> leader(StoreRecord registration) {
+        return GroupRecordCodec.parseLeader(
+                registration.path().substring(paths.leaders().length() + 1));
     }
 
     // ---- the assignment
@@ -134,11 +135,11 @@ final class AssignmentWatch {
         record.get(paths.groups()).ifPresentOrElse(this::update, () -> update(Assignment.NONE, version));
     }
 
-    private void update(Entry entry) {
+    private void update(StoreRecord entry) {
         Optional<Assignment> stored =
-                entry.value().length == 0 ? Optional.of(Assignment.NONE) : GroupRecords.read(entry.value());
+                entry.value().length == 0 ? Optional.of(Assignment.NONE) : GroupRecordCodec.read(entry.value());
         if (stored.isEmpty()) {
-            store.problems().report(entry, "cannot be read, and is replaced");
+            store.problems().logInvalidRecord(entry, "cannot be read, and is replaced");
         }
         update(stored.orElse(Assignment.NONE), entry.version());
     }
@@ -175,13 +176,13 @@ final class AssignmentWatch {
      *
      * @return completes on the loop, with whether the write was confirmed; after a failed write the record has been read again
      */
-    CompletableFuture<Boolean> write(StoreSession session, Assignment expected, Assignment next, Write... guards) {
+    CompletableFuture<Boolean> write(StoreSession session, Assignment expected, Assignment next, StoreWrite... guards) {
         if (expected != current) {
             return CompletableFuture.completedFuture(false);
         }
-        List<Write> writes = new ArrayList<>(List.of(guards));
-        newMasters(next).forEach(master -> writes.add(Write.exists(paths.leader(master))));
-        writes.add(Write.set(paths.groups(), GroupRecords.write(next), version));
+        List<StoreWrite> writes = new ArrayList<>(List.of(guards));
+        newMasters(next).forEach(master -> writes.add(StoreWrite.exists(paths.leader(master))));
+        writes.add(StoreWrite.set(paths.groups(), GroupRecordCodec.write(next), version));
         int nextVersion = version + 1;
         return session.write(writes).thenComposeAsync(answer -> onWritten(session, answer, next, nextVersion), loop);
     }
@@ -202,12 +203,12 @@ final class AssignmentWatch {
     }
 
     private CompletableFuture<Boolean> onWritten(
-            StoreSession session, Answer answer, Assignment next, int nextVersion) {
+            StoreSession session, StoreResponse answer, Assignment next, int nextVersion) {
         if (answer.isDone()) {
             update(next, nextVersion);
             return CompletableFuture.completedFuture(true);
         }
-        CompletableFuture<Answer> created = answer.result() == Answer.Result.MISSING
+        CompletableFuture<StoreResponse> created = answer.result() == StoreResponse.ResultCode.MISSING
                 ? session.createMissing(paths.persistent())
                 : CompletableFuture.completedFuture(answer);
         return created.thenCompose(any -> session.read(List.of(paths.groups())))

@@ -22,17 +22,17 @@ import org.hatask.internal.cluster.Master;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.cluster.Placements;
-import org.hatask.internal.coordination.Answer;
 import org.hatask.internal.coordination.CandidateQueue;
-import org.hatask.internal.coordination.Entry;
+import org.hatask.internal.coordination.CoordinationProblems;
 import org.hatask.internal.coordination.Loop;
-import org.hatask.internal.coordination.Paths;
-import org.hatask.internal.coordination.Problems;
-import org.hatask.internal.coordination.Records;
+import org.hatask.internal.coordination.RecordCodec;
 import org.hatask.internal.coordination.Store;
 import org.hatask.internal.coordination.StoreMembership;
+import org.hatask.internal.coordination.StorePaths;
+import org.hatask.internal.coordination.StoreRecord;
+import org.hatask.internal.coordination.StoreResponse;
 import org.hatask.internal.coordination.StoreSession;
-import org.hatask.internal.coordination.Write;
+import org.hatask.internal.coordination.StoreWrite;
 import org.hatask.internal.coordination.groups.DeclarationRecord.Version;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -56,11 +56,11 @@ public final class DeclarationGate implements Store {
     private static final int CONFLICTS_SHOWN = 10;
 
     private final Store store;
-    private final Paths paths;
+    private final StorePaths paths;
     private final ClusterState state;
     private final Supplier<Placements> source;
     private final Duration connectWait;
-    private final List<Listener> listeners = new CopyOnWriteArrayList<>();
+    private final List<SessionListener> listeners = new CopyOnWriteArrayList<>();
 
     /** Completes with the timeout of the first session. */
     private final CompletableFuture<Duration> connected = new CompletableFuture<>();
@@ -75,19 +75,19 @@ public final class DeclarationGate implements Store {
     /** Counts the attempts. Only the newest attempt may continue. */
     private long attempts;
 
-    private record Rejection(String problem, String cure) {}
+    private record Rejection(String problem, String remedy) {}
 
     /** The name of the record that an admitted session owns. */
     private record Ticket(String version, String nodeId, String incarnation, String session) {
 
         static Optional<Ticket> parse(String name) {
             String[] parts = name.split("~", -1);
-            return parts.length == 4 && Records.isName(parts[1])
+            return parts.length == 4 && RecordCodec.isValidName(parts[1])
                     ? Optional.of(new Ticket(parts[0], parts[1], parts[2], parts[3]))
                     : Optional.empty();
         }
 
-        String path(Paths paths) {
+        String path(StorePaths paths) {
             return paths.declarations() + "/" + String.join("~", version, nodeId, incarnation, session);
         }
     }
@@ -102,23 +102,23 @@ public final class DeclarationGate implements Store {
         this.paths = store.paths();
         this.state = state;
         this.source = source;
-        store.addListener(new Listener() {
+        store.addListener(new SessionListener() {
             @Override
-            public void connected(StoreSession session) {
+            public void onConnected(StoreSession session) {
                 if (session == admitted) {
-                    listeners.forEach(listener -> listener.connected(session));
+                    listeners.forEach(listener -> listener.onConnected(session));
                 }
                 loop().execute(DeclarationGate.this::attempt);
             }
 
             @Override
-            public void interrupted() {
-                listeners.forEach(Listener::interrupted);
+            public void onInterrupted() {
+                listeners.forEach(SessionListener::onInterrupted);
             }
 
             @Override
-            public void lost() {
-                listeners.forEach(Listener::lost);
+            public void onSessionLost() {
+                listeners.forEach(SessionListener::onSessionLost);
             }
         });
     }
@@ -147,7 +147,7 @@ public final class DeclarationGate implements Store {
                 .join();
         Rejection rejected = rejection;
         if (rejected != null) {
-            throw new ConflictingDeclarationsException(rejected.problem(), rejected.cure());
+            throw new ConflictingDeclarationsException(rejected.problem(), rejected.remedy());
         }
     }
 
@@ -161,9 +161,9 @@ public final class DeclarationGate implements Store {
         connected.complete(session.timeout());
         // A session executes its requests in order. The tickets are read after the record, so they include every ticket
         // that the compare-and-set does not detect. The epochs are read last, to include all epochs of departed nodes.
-        CompletableFuture<Answer> record = session.read(List.of(paths.declarations()));
-        CompletableFuture<@Nullable List<String>> tickets = session.names(paths.declarations(), null);
-        CompletableFuture<Answer> epochs = session.read(List.of(paths.epoch(), paths.master(), paths.groups()));
+        CompletableFuture<StoreResponse> record = session.read(List.of(paths.declarations()));
+        CompletableFuture<@Nullable List<String>> tickets = session.listChildren(paths.declarations(), null);
+        CompletableFuture<StoreResponse> epochs = session.read(List.of(paths.epoch(), paths.master(), paths.groups()));
         step(CompletableFuture.allOf(record, tickets, epochs), () -> {
             if (attempt == attempts) {
                 onRead(session, own, record.join(), tickets.join(), epochs.join());
@@ -189,12 +189,12 @@ public final class DeclarationGate implements Store {
         });
     }
 
-    private void retryAfter(Answer answer) {
+    private void retryAfter(StoreResponse answer) {
         StoreMembership.reportAccess(store, answer);
-        if (answer.result() == Answer.Result.REFUSED) {
+        if (answer.result() == StoreResponse.ResultCode.REFUSED) {
             decided.complete(null);
             retryLater();
-        } else if (answer.isLost()) {
+        } else if (answer.isOutcomeUnknown()) {
             retryLater();
         } else {
             attempt();
@@ -202,8 +202,12 @@ public final class DeclarationGate implements Store {
     }
 
     private void onRead(
-            StoreSession session, Placements own, Answer read, @Nullable List<String> names, Answer epochs) {
-        Entry entry = read.entry(0);
+            StoreSession session,
+            Placements own,
+            StoreResponse read,
+            @Nullable List<String> names,
+            StoreResponse epochs) {
+        StoreRecord entry = read.entry(0);
         if (entry != null && names != null && epochs.entry(0) != null) {
             decide(
                     session,
@@ -211,21 +215,22 @@ public final class DeclarationGate implements Store {
                     entry,
                     names.stream().flatMap(name -> Ticket.parse(name).stream()).toList(),
                     epochs);
-        } else if (read.result() == Answer.Result.REFUSED
+        } else if (read.result() == StoreResponse.ResultCode.REFUSED
                 || !read.unreadable().isEmpty()
                 || epochs.unreadable().contains(0)) {
-            retryAfter(Answer.not(Answer.Result.REFUSED, 0, "NOAUTH"));
+            retryAfter(StoreResponse.failure(StoreResponse.ResultCode.REFUSED, 0, "NOAUTH"));
         } else if (read.isMissing(0) || epochs.isMissing(0)) {
-            CompletableFuture<Answer> created = session.createMissing(paths.persistent());
+            CompletableFuture<StoreResponse> created = session.createMissing(paths.persistent());
             step(created, () -> retryAfter(created.join()));
         } else {
             retryLater();
         }
     }
 
-    private void decide(StoreSession session, Placements own, Entry entry, List<Ticket> tickets, Answer epochs) {
+    private void decide(
+            StoreSession session, Placements own, StoreRecord entry, List<Ticket> tickets, StoreResponse epochs) {
         DeclarationRecord stored = DeclarationRecord.read(entry.value()).orElseGet(() -> {
-            problems().report(entry, "cannot be read, and is replaced");
+            problems().logInvalidRecord(entry, "cannot be read, and is replaced");
             return DeclarationRecord.EMPTY;
         });
         Node self = state.view().self();
@@ -248,15 +253,15 @@ public final class DeclarationGate implements Store {
                     session,
                     ticket,
                     stored,
-                    Write.check(entry.path(), entry.version()),
-                    Write.exists(twin.get().path(paths)));
+                    StoreWrite.check(entry.path(), entry.version()),
+                    StoreWrite.exists(twin.get().path(paths)));
             return;
         }
         Set<String> living = tickets.stream().map(Ticket::version).collect(Collectors.toSet());
         DeclarationRecord next = stored.with(version, living, floors(epochs, tickets));
-        byte[] content = Records.write(next);
-        if (content.length <= Records.MAX_BYTES) {
-            createTicket(session, ticket, next, Write.set(entry.path(), content, entry.version()));
+        byte[] content = RecordCodec.write(next);
+        if (content.length <= RecordCodec.MAX_BYTES) {
+            createTicket(session, ticket, next, StoreWrite.set(entry.path(), content, entry.version()));
         } else {
             reject(
                     "The declarations of this node's " + own.tasks().size() + " tasks do not fit into " + entry.path()
@@ -265,10 +270,10 @@ public final class DeclarationGate implements Store {
         }
     }
 
-    private void createTicket(StoreSession session, Ticket ticket, DeclarationRecord record, Write... guards) {
-        List<Write> writes = new ArrayList<>(List.of(guards));
-        writes.add(Write.createOwned(ticket.path(paths), new byte[0]));
-        CompletableFuture<Answer> written = session.write(writes);
+    private void createTicket(StoreSession session, Ticket ticket, DeclarationRecord record, StoreWrite... guards) {
+        List<StoreWrite> writes = new ArrayList<>(List.of(guards));
+        writes.add(StoreWrite.createEphemeral(ticket.path(paths), new byte[0]));
+        CompletableFuture<StoreResponse> written = session.write(writes);
         step(written, () -> {
             if (written.join().isDone()) {
                 open(session, ticket, record);
@@ -279,21 +284,21 @@ public final class DeclarationGate implements Store {
     }
 
     /** A partition's floor is its epoch if an admitted node is its master. Otherwise it is the lowest epoch that has not been used. */
-    private static ToLongFunction<Partition> floors(Answer epochs, List<Ticket> tickets) {
+    private static ToLongFunction<Partition> floors(StoreResponse epochs, List<Ticket> tickets) {
         Set<String> living = tickets.stream().map(Ticket::incarnation).collect(Collectors.toSet());
         long clusterFloor = Optional.ofNullable(epochs.entry(1))
-                .flatMap(entry -> Records.readMaster(entry.value()))
+                .flatMap(entry -> RecordCodec.readMaster(entry.value()))
                 .filter(master -> living.contains(master.incarnation()))
                 .map(Master::epoch)
                 .orElse(Objects.requireNonNull(epochs.entry(0)).version() + 1L);
         Assignment assignment = Optional.ofNullable(epochs.entry(2))
-                .flatMap(entry -> GroupRecords.read(entry.value()))
+                .flatMap(entry -> GroupRecordCodec.read(entry.value()))
                 .orElse(Assignment.NONE);
         return partition -> {
             if (partition.isCluster()) {
                 return clusterFloor;
             }
-            Assignment.State now = assignment.state(partition);
+            Assignment.PartitionState now = assignment.state(partition);
             Assignment.Leader master = now.master();
             return master != null && living.contains(master.incarnation()) ? now.epoch() : assignment.lastEpoch() + 1;
         };
@@ -346,7 +351,7 @@ public final class DeclarationGate implements Store {
             List<Node> others = view.members().stream()
                     .filter(node -> !node.isSameProcessAs(view.self()))
                     .toList();
-            state.setMembers(others, view.orders());
+            state.setMembers(others, view.commands());
         }
         retryLater();
     }
@@ -361,10 +366,10 @@ public final class DeclarationGate implements Store {
         rejection = null;
         problems().clear(PROBLEM);
         // The store may be emptied while the session lives.
-        session.watchEnd(ticket.path(paths), () -> loop().execute(this::attempt));
+        session.watchDeletion(ticket.path(paths), () -> loop().execute(this::attempt));
         if (session != admitted) {
             admitted = session;
-            listeners.forEach(listener -> listener.connected(session));
+            listeners.forEach(listener -> listener.onConnected(session));
         }
         decided.complete(null);
     }
@@ -376,7 +381,7 @@ public final class DeclarationGate implements Store {
     }
 
     @Override
-    public void addListener(Listener listener) {
+    public void addListener(SessionListener listener) {
         listeners.add(listener);
     }
 
@@ -391,7 +396,7 @@ public final class DeclarationGate implements Store {
     }
 
     @Override
-    public Paths paths() {
+    public StorePaths paths() {
         return paths;
     }
 
@@ -406,8 +411,8 @@ public final class DeclarationGate implements Store {
     }
 
     @Override
-    public Duration proofDelay() {
-        return store.proofDelay();
+    public Duration confirmationDelay() {
+        return store.confirmationDelay();
     }
 
     @Override
@@ -416,8 +421,8 @@ public final class DeclarationGate implements Store {
     }
 
     @Override
-    public Copy copy(String path, boolean below, Runnable filled, Runnable changed) {
-        return store.copy(path, below, filled, changed);
+    public LocalCopy localCopy(String path, boolean below, Runnable filled, Runnable changed) {
+        return store.localCopy(path, below, filled, changed);
     }
 
     @Override
@@ -426,7 +431,7 @@ public final class DeclarationGate implements Store {
     }
 
     @Override
-    public Problems problems() {
+    public CoordinationProblems problems() {
         return store.problems();
     }
 }

@@ -12,7 +12,7 @@ import java.util.UUID;
 import java.util.function.ToLongFunction;
 import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.cluster.Placements;
-import org.hatask.internal.coordination.Records;
+import org.hatask.internal.coordination.RecordCodec;
 
 /**
  * The content of {@code /declarations}. All versions in the record agree with each other. A version stays in the record after its last
@@ -48,7 +48,7 @@ record DeclarationRecord(Map<String, Version> versions, Map<String, List<Long>> 
             tasks.forEach((placement, names) -> copy.put(placement, List.copyOf(names)));
             tasks = copy;
             groups = new TreeMap<>(Map.copyOf(groups));
-            if (groups.values().stream().anyMatch(count -> count < 1 || count > Partition.MOST)) {
+            if (groups.values().stream().anyMatch(count -> count < 1 || count > Partition.MAX_COUNT)) {
                 throw new IllegalArgumentException("Invalid partition count in " + groups);
             }
         }
@@ -105,7 +105,7 @@ record DeclarationRecord(Map<String, Version> versions, Map<String, List<Long>> 
     static Optional<DeclarationRecord> read(byte[] json) {
         return json.length == 0
                 ? Optional.of(EMPTY)
-                : Records.read(json, DeclarationRecord.class)
+                : RecordCodec.read(json, DeclarationRecord.class)
                         .filter(record -> record.floorsToRaise() <= MAX_FLOORS_TO_RAISE);
     }
 

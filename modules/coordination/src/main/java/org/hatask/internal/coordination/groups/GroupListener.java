@@ -12,29 +12,29 @@ public interface GroupListener {
      *
      * @param epochs by partition
      */
-    void gained(Map<Partition, Long> epochs);
+    void onGained(Map<Partition, Long> epochs);
 
     /**
      * It is not any more. What still runs for them must be told to stop.
      *
      * @param epochs by partition
      */
-    void lost(Map<Partition, Long> epochs, String cause);
+    void onLost(Map<Partition, Long> epochs, String cause);
 
     /**
      * Starts the hand-over of a partition. This node stays its master until the returned future completes.
      *
      * @return completes, with whatever, when no task of this partition runs or can start any more
      */
-    CompletableFuture<?> handingOver(Partition partition, long epoch);
+    CompletableFuture<?> onHandOver(Partition partition, long epoch);
 
     /** Whether a task of this partition runs that will not end soon, so that a move which can wait does. */
     boolean isBusy(Partition partition);
 
     /**
-     * As {@link #handingOver}, for a move that only spreads the work: no task is interrupted for it.
+     * As {@link #onHandOver}, for a move that only spreads the work: no task is interrupted for it.
      *
      * @return completes soon, with whether no task of this partition runs any more; if one does, this node goes on leading
      */
-    CompletableFuture<Boolean> rebalancing(Partition partition, long epoch);
+    CompletableFuture<Boolean> onRebalance(Partition partition, long epoch);
 }

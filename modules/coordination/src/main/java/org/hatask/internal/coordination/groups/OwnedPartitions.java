@@ -7,9 +7,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BiPredicate;
 import org.hatask.internal.cluster.Assignment;
 import org.hatask.internal.cluster.Assignment.Leader;
-import org.hatask.internal.cluster.Assignment.State;
+import org.hatask.internal.cluster.Assignment.PartitionState;
 import org.hatask.internal.cluster.Partition;
-import org.hatask.internal.coordination.LeaseKeeper;
+import org.hatask.internal.coordination.LeaseRenewer;
 import org.hatask.internal.coordination.Loop;
 import org.hatask.internal.coordination.StoreSession;
 import org.jspecify.annotations.Nullable;
@@ -20,22 +20,22 @@ import org.slf4j.LoggerFactory;
  * Tracks the partitions that this node leads and notifies the {@link GroupListener}. A partition is only handed over after its tasks
  * have finished. Another node can get it earlier only after this node's session has expired, and the lease expires before that.
  *
- * <p>The loop owns the state. {@link #heldEpoch} and {@link #keeps} are thread-safe.
+ * <p>The loop owns the state. {@link #heldEpoch} and {@link #admitsTasks} are thread-safe.
  */
 final class OwnedPartitions {
 
     private static final Logger log = LoggerFactory.getLogger(OwnedPartitions.class);
 
     private final Loop loop;
-    private final LeaseKeeper lease;
+    private final LeaseRenewer lease;
     private final GroupListener listener;
     private final Runnable onDrained;
     private final Map<Partition, Ownership> owned = new HashMap<>();
-    private volatile Snapshot snapshot = new Snapshot(null, Map.of());
+    private volatile OwnershipSnapshot snapshot = new OwnershipSnapshot(null, Map.of());
     private @Nullable StoreSession session;
     private boolean postponed;
 
-    private enum Phase {
+    private enum OwnershipPhase {
         LEADING,
         /** This node is still master while the running tasks finish. Returns to LEADING if the move is postponed. */
         DRAINING,
@@ -46,7 +46,7 @@ final class OwnedPartitions {
     /** The ownership of one partition in one epoch. */
     private static final class Ownership {
         private final long epoch;
-        private volatile Phase phase = Phase.LEADING;
+        private volatile OwnershipPhase phase = OwnershipPhase.LEADING;
 
         /** Whether the listener was notified of the gain. No task starts earlier, because the listener would not stop it. */
         private volatile boolean announced;
@@ -57,12 +57,12 @@ final class OwnedPartitions {
     }
 
     /** The state that other threads read. */
-    private record Snapshot(@Nullable StoreSession session, Map<Partition, Ownership> owned) {}
+    private record OwnershipSnapshot(@Nullable StoreSession session, Map<Partition, Ownership> owned) {}
 
     /**
      * @param onDrained called on the loop when another partition is ready for its hand-over
      */
-    OwnedPartitions(Loop loop, LeaseKeeper lease, GroupListener listener, Runnable onDrained) {
+    OwnedPartitions(Loop loop, LeaseRenewer lease, GroupListener listener, Runnable onDrained) {
         this.loop = loop;
         this.lease = lease;
         this.listener = listener;
@@ -70,17 +70,20 @@ final class OwnedPartitions {
     }
 
     long heldEpoch(Partition partition) {
-        Snapshot now = snapshot;
+        OwnershipSnapshot now = snapshot;
         Ownership ownership = now.owned().get(partition);
         StoreSession current = now.session();
-        return ownership != null && ownership.phase != Phase.DRAINED && current != null && current.holds()
+        return ownership != null
+                        && ownership.phase != OwnershipPhase.DRAINED
+                        && current != null
+                        && current.hasValidLease()
                 ? ownership.epoch
                 : 0;
     }
 
-    boolean keeps(Partition partition) {
+    boolean admitsTasks(Partition partition) {
         Ownership ownership = snapshot.owned().get(partition);
-        return ownership != null && ownership.announced && ownership.phase != Phase.DRAINED;
+        return ownership != null && ownership.announced && ownership.phase != OwnershipPhase.DRAINED;
     }
 
     /** Returns whether a move was postponed, so that {@link #reconcile} must be called again later. */
@@ -95,7 +98,7 @@ final class OwnedPartitions {
     /** Returns the partitions that are ready for their hand-over. */
     List<Partition> drained() {
         return owned.entrySet().stream()
-                .filter(entry -> entry.getValue().phase == Phase.DRAINED)
+                .filter(entry -> entry.getValue().phase == OwnershipPhase.DRAINED)
                 .map(Map.Entry::getKey)
                 .toList();
     }
@@ -110,26 +113,26 @@ final class OwnedPartitions {
     void reconcile(Assignment assignment, Leader self, StoreSession current, boolean leaving, boolean mayLead) {
         session = current;
         postponed = false;
-        Map<Partition, State> assigned = new HashMap<>();
-        assignment.of(self).forEach(partition -> assigned.put(partition, assignment.state(partition)));
+        Map<Partition, PartitionState> assigned = new HashMap<>();
+        assignment.partitionsOf(self).forEach(partition -> assigned.put(partition, assignment.state(partition)));
         BiPredicate<Partition, Ownership> revoked = (partition, ownership) -> {
-            State state = assigned.get(partition);
+            PartitionState state = assigned.get(partition);
             return state == null || state.epoch() != ownership.epoch;
         };
-        lose(revoked.and((partition, ownership) -> ownership.phase == Phase.DRAINED), "it was handed over");
+        lose(revoked.and((partition, ownership) -> ownership.phase == OwnershipPhase.DRAINED), "it was handed over");
         lose(revoked, "another one was made master");
         assigned.forEach((partition, state) -> {
             Ownership ownership = owned.computeIfAbsent(partition, any -> new Ownership(state.epoch()));
-            if ((leaving || state.next() != null) && ownership.phase == Phase.LEADING) {
+            if ((leaving || state.next() != null) && ownership.phase == OwnershipPhase.LEADING) {
                 boolean canWait = !leaving
                         && mayLead
-                        && state.order() == null
+                        && state.operatorReason() == null
                         && !assignment.isDrained(partition.group(), self.nodeId());
                 drain(partition, ownership, canWait);
             }
         });
         publish();
-        announce();
+        notifyGained();
     }
 
     /**
@@ -139,7 +142,7 @@ final class OwnedPartitions {
      */
     private void drain(Partition partition, Ownership ownership, boolean canWait) {
         if (!ownership.announced) {
-            ownership.phase = Phase.DRAINED;
+            ownership.phase = OwnershipPhase.DRAINED;
             return;
         }
         CompletableFuture<Boolean> idle;
@@ -149,48 +152,48 @@ final class OwnedPartitions {
                 return;
             }
             idle = canWait
-                    ? listener.rebalancing(partition, ownership.epoch)
-                    : listener.handingOver(partition, ownership.epoch).handle((result, failure) -> true);
+                    ? listener.onRebalance(partition, ownership.epoch)
+                    : listener.onHandOver(partition, ownership.epoch).handle((result, failure) -> true);
         } catch (RuntimeException | LinkageError e) {
             idle = CompletableFuture.failedFuture(e);
         }
-        ownership.phase = Phase.DRAINING;
+        ownership.phase = OwnershipPhase.DRAINING;
         loop.onCompletion(idle, (isIdle, failure) -> {
             if (owned.get(partition) != ownership) {
                 return;
             }
             if (Boolean.TRUE.equals(isIdle)) {
-                ownership.phase = Phase.DRAINED;
+                ownership.phase = OwnershipPhase.DRAINED;
                 onDrained.run();
             } else {
-                ownership.phase = Phase.LEADING;
+                ownership.phase = OwnershipPhase.LEADING;
                 postponed = true;
             }
         });
     }
 
     /** Notifies the listener of the gained partitions, provided that the lease is valid. */
-    void announce() {
+    void notifyGained() {
         StoreSession current = session;
-        if (current == null || !current.holds()) {
+        if (current == null || !current.hasValidLease()) {
             return;
         }
         boolean watchingLease = isAnyAnnounced();
         Map<Partition, Long> gained = new HashMap<>();
         owned.forEach((partition, ownership) -> {
-            if (!ownership.announced && ownership.phase == Phase.LEADING) {
+            if (!ownership.announced && ownership.phase == OwnershipPhase.LEADING) {
                 ownership.announced = true;
                 gained.put(partition, ownership.epoch);
             }
         });
         if (!gained.isEmpty()) {
-            notifyListener(() -> listener.gained(gained));
+            notifyListener(() -> listener.onGained(gained));
             if (!watchingLease) {
                 // The partitions stay owned: if a late renewal succeeds, the same epochs are announced again.
                 lease.watchExpiry(
                         current,
                         () -> session == current && isAnyAnnounced(),
-                        () -> notifyLost(owned, LeaseKeeper.EXPIRED));
+                        () -> notifyLost(owned, LeaseRenewer.EXPIRED));
             }
         }
     }
@@ -218,7 +221,7 @@ final class OwnedPartitions {
     }
 
     private void publish() {
-        snapshot = new Snapshot(session, Map.copyOf(owned));
+        snapshot = new OwnershipSnapshot(session, Map.copyOf(owned));
     }
 
     private void notifyLost(Map<Partition, Ownership> partitions, String cause) {
@@ -230,7 +233,7 @@ final class OwnedPartitions {
             }
         });
         if (!lost.isEmpty()) {
-            notifyListener(() -> listener.lost(lost, cause));
+            notifyListener(() -> listener.onLost(lost, cause));
         }
     }
 

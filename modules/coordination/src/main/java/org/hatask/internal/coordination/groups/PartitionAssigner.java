@@ -11,14 +11,14 @@ import org.hatask.internal.cluster.Assignment;
 import org.hatask.internal.cluster.Assignment.Leader;
 import org.hatask.internal.cluster.Mastership;
 import org.hatask.internal.cluster.Node;
-import org.hatask.internal.coordination.Entry;
-import org.hatask.internal.coordination.LeaseKeeper;
+import org.hatask.internal.coordination.LeaseRenewer;
 import org.hatask.internal.coordination.Loop;
-import org.hatask.internal.coordination.Paths;
-import org.hatask.internal.coordination.Records;
+import org.hatask.internal.coordination.RecordCodec;
 import org.hatask.internal.coordination.Store;
+import org.hatask.internal.coordination.StorePaths;
+import org.hatask.internal.coordination.StoreRecord;
 import org.hatask.internal.coordination.StoreSession;
-import org.hatask.internal.coordination.Write;
+import org.hatask.internal.coordination.StoreWrite;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -33,7 +33,7 @@ final class PartitionAssigner {
     /** A partition's epoch includes the cluster's epoch, so that it is never reused, even if the store loses the assignment. */
     private static final long EPOCHS_PER_CLUSTER_EPOCH = 1_000_000;
 
-    private enum State {
+    private enum AssignerState {
         IDLE,
         WRITING,
         /** The last write was not confirmed. The next tick retries. */
@@ -42,19 +42,19 @@ final class PartitionAssigner {
 
     private final Store store;
     private final Loop loop;
-    private final Paths paths;
-    private final LeaseKeeper lease;
+    private final StorePaths paths;
+    private final LeaseRenewer lease;
     private final AssignmentWatch assignments;
     private final Mastership cluster;
     private final BooleanSupplier leavingGroups;
-    private State state = State.IDLE;
+    private AssignerState state = AssignerState.IDLE;
 
     /**
      * @param leavingGroups returns whether this node has groups and is giving up their partitions
      */
     PartitionAssigner(
             Store store,
-            LeaseKeeper lease,
+            LeaseRenewer lease,
             AssignmentWatch assignments,
             Mastership cluster,
             BooleanSupplier leavingGroups) {
@@ -68,9 +68,9 @@ final class PartitionAssigner {
     }
 
     void onTick(long tick) {
-        if (state == State.FAILED) {
-            state = State.IDLE;
-        } else if (tick % LeaseKeeper.TICKS_PER_SESSION != 0) {
+        if (state == AssignerState.FAILED) {
+            state = AssignerState.IDLE;
+        } else if (tick % LeaseRenewer.TICKS_PER_SESSION != 0) {
             return;
         }
         assignments.refresh();
@@ -79,17 +79,18 @@ final class PartitionAssigner {
 
     /** Writes a new assignment if the current one no longer fits the candidates. */
     void assign() {
-        StoreSession session = lease.connected();
+        StoreSession session = lease.connectedSession();
         long epoch = cluster.heldEpoch();
-        if (session == null || epoch == 0 || state == State.WRITING || !assignments.areCandidatesLoaded()) {
+        if (session == null || epoch == 0 || state == AssignerState.WRITING || !assignments.areCandidatesLoaded()) {
             return;
         }
         Assignment current = assignments.current();
-        List<Candidate> candidates = assignments.candidates(current);
+        List<GroupCandidate> candidates = assignments.candidates(current);
         if (candidates.isEmpty() && leavingGroups.getAsBoolean()) {
             return; // Removing the groups would hide from the status that they have no master.
         }
-        Assignment next = new Allocator(current, candidates, epoch * EPOCHS_PER_CLUSTER_EPOCH + 1).next(loop.now());
+        Assignment next =
+                new PartitionAllocator(current, candidates, epoch * EPOCHS_PER_CLUSTER_EPOCH + 1).next(loop.now());
         if (next == current) {
             return;
         }
@@ -101,10 +102,10 @@ final class PartitionAssigner {
                                 ? assignments.write(session, current, next, stillMaster(epoch))
                                 : CompletableFuture.completedFuture(false),
                         loop);
-        state = State.WRITING;
+        state = AssignerState.WRITING;
         loop.onCompletion(write, (written, failure) -> {
-            state = Boolean.TRUE.equals(written) ? State.IDLE : State.FAILED;
-            if (state == State.IDLE) {
+            state = Boolean.TRUE.equals(written) ? AssignerState.IDLE : AssignerState.FAILED;
+            if (state == AssignerState.IDLE) {
                 assign();
             }
         });
@@ -119,8 +120,8 @@ final class PartitionAssigner {
         List<String> records = new ArrayList<>(List.of(paths.leaders(), paths.lease()));
         missing.forEach(leader -> records.add(paths.leader(leader)));
         return session.read(records).thenApply(read -> {
-            Entry created = read.entry(0);
-            Entry renewed = read.entry(1);
+            StoreRecord created = read.entry(0);
+            StoreRecord renewed = read.entry(1);
             boolean oldEnough = created != null
                     && renewed != null
                     && !created.changedAt().plus(store.sessionTimeout()).isAfter(renewed.changedAt());
@@ -131,8 +132,8 @@ final class PartitionAssigner {
 
     /** Deletes the registrations and the member record of a dead node. If the node is alive after all, its next renewal fails. */
     void evict(Node node) {
-        StoreSession session = lease.connected();
-        List<Entry> registrations = assignments.registrationsOf(node);
+        StoreSession session = lease.connectedSession();
+        List<StoreRecord> registrations = assignments.registrationsOf(node);
         if (session == null || cluster.heldEpoch() == 0 || registrations.isEmpty()) {
             return;
         }
@@ -140,19 +141,19 @@ final class PartitionAssigner {
         registrations.forEach(entry -> delete(session, entry));
         // Other nodes would keep waiting for the dead node as long as it is a member.
         loop.onResult(session.read(List.of(paths.member(node.id()))), read -> {
-            Entry member = read.entry(0);
-            if (member != null && Records.isOf(member, node.incarnation())) {
+            StoreRecord member = read.entry(0);
+            if (member != null && RecordCodec.isMemberRecordOf(member, node.incarnation())) {
                 delete(session, member);
             }
         });
     }
 
-    private void delete(StoreSession session, Entry entry) {
-        var unused =
-                session.write(List.of(stillMaster(cluster.heldEpoch()), Write.delete(entry.path(), entry.version())));
+    private void delete(StoreSession session, StoreRecord entry) {
+        var unused = session.write(
+                List.of(stillMaster(cluster.heldEpoch()), StoreWrite.delete(entry.path(), entry.version())));
     }
 
-    private Write stillMaster(long epoch) {
-        return Write.check(paths.epoch(), (int) epoch);
+    private StoreWrite stillMaster(long epoch) {
+        return StoreWrite.check(paths.epoch(), (int) epoch);
     }
 }

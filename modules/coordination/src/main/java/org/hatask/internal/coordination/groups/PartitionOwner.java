@@ -7,12 +7,12 @@ import org.hatask.internal.cluster.Assignment;
 import org.hatask.internal.cluster.Assignment.Leader;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.Partition;
-import org.hatask.internal.coordination.Answer.Result;
-import org.hatask.internal.coordination.LeaseKeeper;
+import org.hatask.internal.coordination.LeaseRenewer;
 import org.hatask.internal.coordination.SingleFlight;
 import org.hatask.internal.coordination.Store;
+import org.hatask.internal.coordination.StoreResponse.ResultCode;
 import org.hatask.internal.coordination.StoreSession;
-import org.hatask.internal.coordination.Write;
+import org.hatask.internal.coordination.StoreWrite;
 
 /**
  * The role that every node has: registers as a candidate, leads the partitions that are assigned to it, and writes their hand-over once
@@ -20,7 +20,7 @@ import org.hatask.internal.coordination.Write;
  */
 final class PartitionOwner {
 
-    private enum State {
+    private enum OwnerState {
         /** Accepts partitions. */
         ACTIVE,
         /** Hands over all partitions. */
@@ -31,16 +31,16 @@ final class PartitionOwner {
 
     final OwnedPartitions partitions;
 
-    /** Completes on entering {@link State#LEFT}. */
+    /** Completes on entering {@link OwnerState#LEFT}. */
     final CompletableFuture<Void> left = new CompletableFuture<>();
 
     private final Store store;
     private final ClusterState cluster;
-    private final LeaseKeeper lease;
+    private final LeaseRenewer lease;
     private final AssignmentWatch assignments;
     private final Registration registration;
     private final SingleFlight handOverWrite;
-    private State state = State.ACTIVE;
+    private OwnerState state = OwnerState.ACTIVE;
 
     /**
      * @param registered called on the loop when this node has become a candidate
@@ -48,7 +48,7 @@ final class PartitionOwner {
     PartitionOwner(
             Store store,
             ClusterState cluster,
-            LeaseKeeper lease,
+            LeaseRenewer lease,
             AssignmentWatch assignments,
             GroupListener listener,
             Runnable registered) {
@@ -68,13 +68,13 @@ final class PartitionOwner {
 
     /** Marks all partitions for hand-over. {@link #reconcile} starts it. */
     void leave() {
-        if (state == State.ACTIVE) {
-            state = State.LEAVING;
+        if (state == OwnerState.ACTIVE) {
+            state = OwnerState.LEAVING;
         }
     }
 
     boolean isLeavingGroups() {
-        return state != State.ACTIVE && registration.hasGroups();
+        return state != OwnerState.ACTIVE && registration.hasGroups();
     }
 
     void onSessionLost() {
@@ -87,7 +87,7 @@ final class PartitionOwner {
         if (mayRegister()) {
             registration.register(session);
         }
-        if (!partitions.isEmpty() || tick % LeaseKeeper.TICKS_PER_STANDBY_RENEWAL == 0) {
+        if (!partitions.isEmpty() || tick % LeaseRenewer.TICKS_PER_STANDBY_RENEWAL == 0) {
             renew();
         }
         if (partitions.hasPostponed()) {
@@ -98,7 +98,7 @@ final class PartitionOwner {
 
     /** A node that has just started may still fail, so it waits if there are other candidates. */
     private boolean mayRegister() {
-        return state == State.ACTIVE
+        return state == OwnerState.ACTIVE
                 && registration.hasGroups()
                 && assignments.areCandidatesLoaded()
                 && cluster.view().isJoined()
@@ -112,15 +112,15 @@ final class PartitionOwner {
         if (self == null) {
             return;
         }
-        lease.renew(List.of(Write.exists(store.paths().leader(self))), answer -> {
+        lease.renew(List.of(StoreWrite.exists(store.paths().leader(self))), answer -> {
             if (!self.equals(registration.leader())) {
                 return;
             }
-            if (answer.result() == Result.MISSING) {
+            if (answer.result() == ResultCode.MISSING) {
                 registration.reset();
                 partitions.loseAll("it was deposed: the record of this node is gone");
             } else {
-                partitions.announce();
+                partitions.notifyGained();
             }
         });
     }
@@ -135,9 +135,9 @@ final class PartitionOwner {
                     assignments.current(),
                     self,
                     session,
-                    state != State.ACTIVE,
+                    state != OwnerState.ACTIVE,
                     cluster.view().self().mayLead());
-            if (ownedNone && !partitions.isEmpty() && !session.holds()) {
+            if (ownedNone && !partitions.isEmpty() && !session.hasValidLease()) {
                 lease.establish(session, this::renew);
             }
             handOver();
@@ -146,8 +146,8 @@ final class PartitionOwner {
     }
 
     private void finishLeaving() {
-        if (state == State.LEAVING && partitions.isEmpty()) {
-            state = State.LEFT;
+        if (state == OwnerState.LEAVING && partitions.isEmpty()) {
+            state = OwnerState.LEFT;
             registration.deregister();
             left.complete(null);
         }
@@ -155,7 +155,7 @@ final class PartitionOwner {
 
     /** Writes the successors of all drained partitions. After a failure, the next tick retries. */
     private void handOver() {
-        StoreSession session = lease.connected();
+        StoreSession session = lease.connectedSession();
         Leader self = registration.leader();
         List<Partition> drained = partitions.drained();
         if (session != null && self != null && !drained.isEmpty()) {
@@ -171,7 +171,8 @@ final class PartitionOwner {
         Assignment current = assignments.current();
         Assignment next = assignments
                 .allocator(current)
-                .handedOver(drained, self, state != State.ACTIVE, store.loop().now());
+                .handOver(
+                        drained, self, state != OwnerState.ACTIVE, store.loop().now());
         return assignments.write(session, current, next);
     }
 }

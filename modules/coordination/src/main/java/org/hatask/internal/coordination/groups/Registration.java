@@ -6,10 +6,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.hatask.internal.cluster.Assignment.Leader;
 import org.hatask.internal.cluster.Node;
-import org.hatask.internal.coordination.Answer;
 import org.hatask.internal.coordination.Store;
+import org.hatask.internal.coordination.StoreResponse;
 import org.hatask.internal.coordination.StoreSession;
-import org.hatask.internal.coordination.Write;
+import org.hatask.internal.coordination.StoreWrite;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Registration {
 
-    private enum State {
+    private enum RegistrationState {
         UNREGISTERED,
         /** The record may or may not exist. */
         PENDING,
@@ -29,7 +29,7 @@ final class Registration {
     private final Node self;
     private final Runnable registered;
     private Map<String, Integer> groups = Map.of();
-    private State state = State.UNREGISTERED;
+    private RegistrationState state = RegistrationState.UNREGISTERED;
 
     /** The name and the session of the latest attempt. */
     private Leader leader;
@@ -59,22 +59,22 @@ final class Registration {
     /** Returns the name under which this node leads partitions, or null if it is not registered. */
     @Nullable
     Leader leader() {
-        return state == State.REGISTERED ? leader : null;
+        return state == RegistrationState.REGISTERED ? leader : null;
     }
 
     /** Forgets the record, after it was deleted or its session was lost. */
     void reset() {
-        state = State.UNREGISTERED;
+        state = RegistrationState.UNREGISTERED;
     }
 
     /** Creates a record unless one exists or is pending. After a failure, the next call retries. */
     void register(StoreSession current) {
-        if (state != State.UNREGISTERED) {
+        if (state != RegistrationState.UNREGISTERED) {
             return;
         }
         session = current;
         leader = new Leader(self.id(), self.incarnation(), ++attempts);
-        onAnswer(current.write(List.of(Write.createOwned(path(), GroupRecords.write(groups)))), answer -> {
+        onAnswer(current.write(List.of(StoreWrite.createEphemeral(path(), GroupRecordCodec.write(groups)))), answer -> {
             switch (answer.result()) {
                 case DONE -> confirm();
                 // If the record exists unnoticed, it receives partitions that no node leads.
@@ -86,14 +86,14 @@ final class Registration {
                 case REFUSED, EXISTS, CHANGED, SESSION_ENDED -> reset();
             }
         });
-        state = State.PENDING;
+        state = RegistrationState.PENDING;
     }
 
     private void verify(StoreSession current) {
         onAnswer(current.read(List.of(path())), read -> {
             if (read.entry(0) != null) {
                 confirm();
-            } else if (read.isMissing(0) || read.result() == Answer.Result.SESSION_ENDED) {
+            } else if (read.isMissing(0) || read.result() == StoreResponse.ResultCode.SESSION_ENDED) {
                 reset();
             } else {
                 int attempt = attempts;
@@ -107,27 +107,28 @@ final class Registration {
     }
 
     /** Runs the callback if the same attempt is still pending. An exception counts as an unknown result. */
-    private void onAnswer(CompletableFuture<Answer> request, Consumer<Answer> callback) {
+    private void onAnswer(CompletableFuture<StoreResponse> request, Consumer<StoreResponse> callback) {
         int attempt = attempts;
         store.loop().onCompletion(request, (answer, failure) -> {
             if (isPending(attempt)) {
-                callback.accept(answer != null ? answer : Answer.not(Answer.Result.UNKNOWN, -1, ""));
+                callback.accept(
+                        answer != null ? answer : StoreResponse.failure(StoreResponse.ResultCode.UNKNOWN, -1, ""));
             }
         });
     }
 
     private boolean isPending(int attempt) {
-        return state == State.PENDING && attempt == attempts;
+        return state == RegistrationState.PENDING && attempt == attempts;
     }
 
     private void confirm() {
-        state = State.REGISTERED;
+        state = RegistrationState.REGISTERED;
         registered.run();
     }
 
     void deregister() {
-        if (state == State.REGISTERED && session != null) {
-            var unused = session.write(List.of(Write.delete(path(), Write.ANY)));
+        if (state == RegistrationState.REGISTERED && session != null) {
+            var unused = session.write(List.of(StoreWrite.delete(path(), StoreWrite.ANY_VERSION)));
         }
         reset();
     }

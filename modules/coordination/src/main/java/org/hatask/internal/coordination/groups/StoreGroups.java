@@ -10,7 +10,7 @@ import org.hatask.internal.cluster.FenceFloors;
 import org.hatask.internal.cluster.Mastership;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.Partition;
-import org.hatask.internal.coordination.LeaseKeeper;
+import org.hatask.internal.coordination.LeaseRenewer;
 import org.hatask.internal.coordination.Loop;
 import org.hatask.internal.coordination.Store;
 import org.hatask.internal.coordination.StoreSession;
@@ -32,7 +32,7 @@ public final class StoreGroups implements Mastership, AutoCloseable {
     private final Loop loop;
     private final Mastership cluster;
     private final Supplier<Map<String, Integer>> groups;
-    private final LeaseKeeper lease;
+    private final LeaseRenewer lease;
     private final PartitionOwner owner;
     private final PartitionAssigner assigner;
 
@@ -52,7 +52,7 @@ public final class StoreGroups implements Mastership, AutoCloseable {
         this.state = state;
         this.cluster = cluster;
         this.groups = groups;
-        this.lease = new LeaseKeeper(store, new SessionEvents());
+        this.lease = new LeaseRenewer(store, new SessionEvents());
         this.assignments = new AssignmentWatch(store, state, this::reconcile, this::assign);
         this.owner = new PartitionOwner(store, state, lease, assignments, listener, this::reconcile);
         this.assigner = new PartitionAssigner(store, lease, assignments, cluster, owner::isLeavingGroups);
@@ -64,8 +64,8 @@ public final class StoreGroups implements Mastership, AutoCloseable {
     }
 
     @Override
-    public Duration left() {
-        return cluster.left();
+    public Duration leaseRemaining() {
+        return cluster.leaseRemaining();
     }
 
     @Override
@@ -74,8 +74,8 @@ public final class StoreGroups implements Mastership, AutoCloseable {
     }
 
     @Override
-    public boolean keeps(Partition partition) {
-        return partition.isCluster() || owner.partitions.keeps(partition);
+    public boolean admitsTasks(Partition partition) {
+        return partition.isCluster() || owner.partitions.admitsTasks(partition);
     }
 
     @Override
@@ -102,7 +102,7 @@ public final class StoreGroups implements Mastership, AutoCloseable {
      * Reassigns the partitions of a node whose process has died, without waiting for its session to expire. Has an effect only on the
      * master of the cluster, and returns at once.
      */
-    public void isGone(Node node) {
+    public void reportDead(Node node) {
         loop.execute(() -> assigner.evict(node));
     }
 
@@ -127,7 +127,7 @@ public final class StoreGroups implements Mastership, AutoCloseable {
 
     /** Replaces {@code current} for an operator command, if it is still the newest assignment. Completes with whether it was replaced. */
     CompletableFuture<Boolean> write(Assignment current, Assignment next) {
-        StoreSession session = lease.connected();
+        StoreSession session = lease.connectedSession();
         return session == null ? CompletableFuture.completedFuture(false) : assignments.write(session, current, next);
     }
 
@@ -140,7 +140,7 @@ public final class StoreGroups implements Mastership, AutoCloseable {
         assigner.assign();
     }
 
-    private final class SessionEvents implements LeaseKeeper.Client {
+    private final class SessionEvents implements LeaseRenewer.LeaseUser {
 
         @Override
         public void onConnected(StoreSession session) {

@@ -4,11 +4,11 @@ import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import org.hatask.internal.coordination.Answer;
-import org.hatask.internal.coordination.Answer.Result;
-import org.hatask.internal.coordination.Contents;
-import org.hatask.internal.coordination.Contents.Outcome;
-import org.hatask.internal.coordination.Write;
+import org.hatask.internal.coordination.StoreContents;
+import org.hatask.internal.coordination.StoreContents.ApplyResult;
+import org.hatask.internal.coordination.StoreResponse;
+import org.hatask.internal.coordination.StoreResponse.ResultCode;
+import org.hatask.internal.coordination.StoreWrite;
 
 /**
  * By what nodes coordinate that live in one process. A session lives until it is ended, however long nothing is heard of its node: so
@@ -17,7 +17,7 @@ import org.hatask.internal.coordination.Write;
 public final class MemoryServer {
 
     private final Map<Long, MemorySession> sessions = new HashMap<>();
-    private Contents contents = Contents.NOTHING;
+    private StoreContents contents = StoreContents.EMPTY;
     private long lastSession;
 
     synchronized MemorySession open(MemoryStore by) {
@@ -27,37 +27,37 @@ public final class MemoryServer {
     }
 
     /** What the session owned goes with it. Its node knows that before another can take its place. */
-    synchronized void end(MemorySession session) {
-        session.over();
+    synchronized void closeSession(MemorySession session) {
+        session.markClosed();
         if (sessions.remove(session.id()) != null) {
-            contents = contents.ofLiving(sessions.keySet());
-            session.store().changed();
+            contents = contents.retainSessions(sessions.keySet());
+            session.store().scheduleRefresh();
             tellAll();
         }
     }
 
     private void tellAll() {
-        sessions.values().forEach(session -> session.store().changed());
+        sessions.values().forEach(session -> session.store().scheduleRefresh());
     }
 
-    synchronized Contents contents() {
+    synchronized StoreContents contents() {
         return contents;
     }
 
-    synchronized Answer write(MemorySession by, List<Write> writes) {
+    synchronized StoreResponse write(MemorySession by, List<StoreWrite> writes) {
         if (!by.isOpen()) {
-            return by.ended();
+            return by.closedResponse();
         }
         Instant now = Instant.now();
-        Outcome outcome = contents.after(writes, by.id(), contents.revision() + 1, now);
-        if (outcome.result() != Result.DONE) {
-            return Answer.not(
-                    outcome.result(), outcome.failed(), outcome.result().name());
+        ApplyResult outcome = contents.apply(writes, by.id(), contents.revision() + 1, now);
+        if (outcome.result() != ResultCode.DONE) {
+            return StoreResponse.failure(
+                    outcome.result(), outcome.failedIndex(), outcome.result().name());
         }
         contents = outcome.contents();
-        if (outcome.changes()) {
+        if (outcome.modified()) {
             tellAll();
         }
-        return Answer.done(now);
+        return StoreResponse.done(now);
     }
 }

@@ -5,12 +5,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import org.hatask.internal.coordination.Answer;
-import org.hatask.internal.coordination.Answer.Result;
-import org.hatask.internal.coordination.Contents;
-import org.hatask.internal.coordination.Entry;
+import org.hatask.internal.coordination.StoreContents;
+import org.hatask.internal.coordination.StoreRecord;
+import org.hatask.internal.coordination.StoreResponse;
+import org.hatask.internal.coordination.StoreResponse.ResultCode;
 import org.hatask.internal.coordination.StoreSession;
-import org.hatask.internal.coordination.Write;
+import org.hatask.internal.coordination.StoreWrite;
 import org.jspecify.annotations.Nullable;
 
 /** A session with a {@link MemoryServer}, which certainly lives until that says otherwise. */
@@ -33,12 +33,12 @@ final class MemorySession implements StoreSession {
         return open;
     }
 
-    void over() {
+    void markClosed() {
         open = false;
     }
 
-    Answer ended() {
-        return Answer.not(Result.SESSION_ENDED, -1, "the session has ended");
+    StoreResponse closedResponse() {
+        return StoreResponse.failure(ResultCode.SESSION_ENDED, -1, "the session has ended");
     }
 
     @Override
@@ -52,45 +52,45 @@ final class MemorySession implements StoreSession {
     }
 
     @Override
-    public Duration certain() {
+    public Duration leaseRemaining() {
         return open ? timeout().dividedBy(10).multipliedBy(9) : Duration.ZERO;
     }
 
     @Override
-    public boolean isProved() {
+    public boolean isConfirmed() {
         return store.session() == this;
     }
 
     @Override
-    public CompletableFuture<Answer> write(List<Write> writes) {
-        return store.ask(this, () -> store.server().write(this, writes), this::ended);
+    public CompletableFuture<StoreResponse> write(List<StoreWrite> writes) {
+        return store.execute(this, () -> store.server().write(this, writes), this::closedResponse);
     }
 
     @Override
-    public CompletableFuture<Answer> read(List<String> paths) {
-        return store.ask(
+    public CompletableFuture<StoreResponse> read(List<String> paths) {
+        return store.execute(
                 this,
                 () -> {
-                    Contents now = store.watches().contents();
-                    List<@Nullable Entry> found = new ArrayList<>();
+                    StoreContents now = store.watches().contents();
+                    List<@Nullable StoreRecord> found = new ArrayList<>();
                     paths.forEach(path -> found.add(now.get(path)));
-                    return Answer.read(found, Set.of());
+                    return StoreResponse.read(found, Set.of());
                 },
-                this::ended);
+                this::closedResponse);
     }
 
     @Override
-    public CompletableFuture<@Nullable List<String>> names(String path, @Nullable Runnable changed) {
-        return store.ask(this, () -> namesNow(path, changed), () -> null);
+    public CompletableFuture<@Nullable List<String>> listChildren(String path, @Nullable Runnable changed) {
+        return store.execute(this, () -> namesNow(path, changed), () -> null);
     }
 
     private @Nullable List<String> namesNow(String path, @Nullable Runnable changed) {
-        Contents now = store.watches().contents();
+        StoreContents now = store.watches().contents();
         if (now.get(path) == null) {
             return null;
         }
         if (changed != null) {
-            store.watches().watchNames(path, changed);
+            store.watches().watchChildren(path, changed);
         }
         return now.below(path).stream()
                 .map(entry -> entry.path().substring(path.length() + 1))
@@ -98,29 +98,29 @@ final class MemorySession implements StoreSession {
     }
 
     @Override
-    public void watchEnd(String path, Runnable ended) {
-        var unused = store.ask(
+    public void watchDeletion(String path, Runnable ended) {
+        var unused = store.execute(
                 this,
                 () -> {
-                    store.watches().watchEnd(path, ended);
+                    store.watches().watchDeletion(path, ended);
                     return true;
                 },
                 () -> false);
     }
 
     @Override
-    public CompletableFuture<Answer> createMissing(List<String> paths) {
-        return store.ask(
+    public CompletableFuture<StoreResponse> createMissing(List<String> paths) {
+        return store.execute(
                 this,
                 () -> {
                     for (String path : paths) {
-                        Answer made = store.server().write(this, List.of(Write.create(path, new byte[0])));
-                        if (!made.isDone() && made.result() != Result.EXISTS) {
+                        StoreResponse made = store.server().write(this, List.of(StoreWrite.create(path, new byte[0])));
+                        if (!made.isDone() && made.result() != ResultCode.EXISTS) {
                             return made;
                         }
                     }
-                    return Answer.done(null);
+                    return StoreResponse.done(null);
                 },
-                this::ended);
+                this::closedResponse);
     }
 }

@@ -9,14 +9,14 @@ import java.util.function.Supplier;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.Coordination;
 import org.hatask.internal.coordination.CandidateQueue;
+import org.hatask.internal.coordination.ContentsWatcher;
+import org.hatask.internal.coordination.CoordinationProblems;
 import org.hatask.internal.coordination.Loop;
-import org.hatask.internal.coordination.OwnThread;
-import org.hatask.internal.coordination.Paths;
-import org.hatask.internal.coordination.Problems;
 import org.hatask.internal.coordination.RecordQueue;
+import org.hatask.internal.coordination.SingleThreadLoop;
 import org.hatask.internal.coordination.Store;
+import org.hatask.internal.coordination.StorePaths;
 import org.hatask.internal.coordination.StoreSession;
-import org.hatask.internal.coordination.Watches;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,23 +30,23 @@ public final class MemoryStore implements Store, Coordination {
 
     private final String cluster;
     private final MemoryServer server;
-    private final OwnThread loop = new OwnThread("ha-coordination");
-    private final Watches watches = new Watches(loop);
-    private final List<Listener> listeners = new CopyOnWriteArrayList<>();
-    private final Paths paths;
-    private final Problems problems;
-    private volatile Condition condition = new Condition(State.CONNECTING, Instant.now());
+    private final SingleThreadLoop loop = new SingleThreadLoop("ha-coordination");
+    private final ContentsWatcher watches = new ContentsWatcher(loop);
+    private final List<SessionListener> listeners = new CopyOnWriteArrayList<>();
+    private final StorePaths paths;
+    private final CoordinationProblems problems;
+    private volatile ConnectivitySince condition = new ConnectivitySince(Connectivity.CONNECTING, Instant.now());
     private volatile @Nullable MemorySession session;
-    private boolean cut;
+    private boolean disconnect;
 
-    private record Condition(State state, Instant since) {}
+    private record ConnectivitySince(Connectivity state, Instant since) {}
 
     /** @param cluster its name, for the log */
     public MemoryStore(String cluster, MemoryServer server) {
         this.cluster = cluster;
         this.server = server;
-        this.paths = new Paths(cluster);
-        this.problems = new Problems(cluster, loop::nanoTime);
+        this.paths = new StorePaths(cluster);
+        this.problems = new CoordinationProblems(cluster, loop::nanoTime);
     }
 
     @Override
@@ -54,9 +54,9 @@ public final class MemoryStore implements Store, Coordination {
         loop.execute(this::connect);
     }
 
-    /** The session ends at once, and there is no other before {@link #restore()}: what a node sees that is cut off from all others. */
-    public synchronized void cut() {
-        cut = true;
+    /** The session ends at once, and there is no other before {@link #reconnect()}: what a node sees that is cut off from all others. */
+    public synchronized void disconnect() {
+        disconnect = true;
         endSession();
     }
 
@@ -64,32 +64,32 @@ public final class MemoryStore implements Store, Coordination {
     public synchronized void endSession() {
         MemorySession current = session;
         if (current != null) {
-            server.end(current);
+            server.closeSession(current);
         }
     }
 
     /** The server can be reached again. */
-    public synchronized void restore() {
-        cut = false;
+    public synchronized void reconnect() {
+        disconnect = false;
         start();
     }
 
     private void connect() {
         MemorySession opened;
         synchronized (this) {
-            if (cut || session != null) {
+            if (disconnect || session != null) {
                 return;
             }
             opened = server.open(this);
             session = opened;
         }
-        condition = new Condition(State.CONNECTED, loop.now());
-        watches.learn(server.contents());
-        listeners.forEach(listener -> listener.connected(opened));
+        condition = new ConnectivitySince(Connectivity.CONNECTED, loop.now());
+        watches.update(server.contents());
+        listeners.forEach(listener -> listener.onConnected(opened));
     }
 
     /** Something is another than before. */
-    void changed() {
+    void scheduleRefresh() {
         loop.execute(this::look);
     }
 
@@ -99,18 +99,19 @@ public final class MemoryStore implements Store, Coordination {
             return;
         }
         if (current.isOpen()) {
-            watches.learn(server.contents());
+            watches.update(server.contents());
             return;
         }
         session = null;
-        condition = new Condition(State.LOST, loop.now());
-        listeners.forEach(Listener::interrupted);
-        listeners.forEach(Listener::lost);
+        condition = new ConnectivitySince(Connectivity.LOST, loop.now());
+        listeners.forEach(SessionListener::onInterrupted);
+        listeners.forEach(SessionListener::onSessionLost);
         connect();
     }
 
     /** Carries a request out after all before it, with what the server has at that moment. */
-    <T extends @Nullable Object> CompletableFuture<T> ask(MemorySession by, Supplier<T> request, Supplier<T> ended) {
+    <T extends @Nullable Object> CompletableFuture<T> execute(
+            MemorySession by, Supplier<T> request, Supplier<T> ended) {
         return CompletableFuture.supplyAsync(
                 () -> {
                     look();
@@ -123,7 +124,7 @@ public final class MemoryStore implements Store, Coordination {
         return server;
     }
 
-    Watches watches() {
+    ContentsWatcher watches() {
         return watches;
     }
 
@@ -138,7 +139,7 @@ public final class MemoryStore implements Store, Coordination {
     }
 
     @Override
-    public Paths paths() {
+    public StorePaths paths() {
         return paths;
     }
 
@@ -153,7 +154,7 @@ public final class MemoryStore implements Store, Coordination {
     }
 
     @Override
-    public Duration proofDelay() {
+    public Duration confirmationDelay() {
         return Duration.ZERO;
     }
 
@@ -163,13 +164,13 @@ public final class MemoryStore implements Store, Coordination {
     }
 
     @Override
-    public void addListener(Listener listener) {
+    public void addListener(SessionListener listener) {
         listeners.add(listener);
     }
 
     @Override
-    public Copy copy(String path, boolean below, Runnable filled, Runnable changed) {
-        return watches.copy(path, below, filled, changed);
+    public LocalCopy localCopy(String path, boolean below, Runnable filled, Runnable changed) {
+        return watches.localCopy(path, below, filled, changed);
     }
 
     @Override
@@ -178,19 +179,19 @@ public final class MemoryStore implements Store, Coordination {
     }
 
     @Override
-    public Problems problems() {
+    public CoordinationProblems problems() {
         return problems;
     }
 
     @Override
-    public Status status() {
-        Condition now = condition;
-        return new Status(now.state(), now.since(), name(), SESSION_TIMEOUT, problems.summary());
+    public CoordinationStatus status() {
+        ConnectivitySince now = condition;
+        return new CoordinationStatus(now.state(), now.since(), name(), SESSION_TIMEOUT, problems.summary());
     }
 
     @Override
     public void close() {
-        cut();
+        disconnect();
         loop.close();
     }
 }

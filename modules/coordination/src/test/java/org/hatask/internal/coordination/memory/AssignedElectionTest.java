@@ -7,8 +7,8 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.hatask.internal.cluster.MasterChange;
 import org.hatask.internal.cluster.OperatorAction;
-import org.hatask.internal.cluster.OperatorAction.Kind;
-import org.hatask.internal.cluster.OperatorAction.Result;
+import org.hatask.internal.cluster.OperatorAction.CommandKind;
+import org.hatask.internal.cluster.OperatorAction.CommandResult;
 import org.hatask.internal.coordination.ElectionNode;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -88,14 +88,14 @@ class AssignedElectionTest {
         CompletableFuture<Void> running = new CompletableFuture<>();
         n1.quiet = running;
 
-        CompletableFuture<OperatorAction> order = n2.ordering(Kind.PROMOTE, "n2", null);
+        CompletableFuture<OperatorAction> order = n2.ordering(CommandKind.PROMOTE, "n2", null);
         await("the hand-over waits").until(() -> running.getNumberOfDependents() > 0);
 
         await().during(Duration.ofMillis(300)).until(n1::isMaster);
         assertThat(order).isNotDone();
         running.complete(null);
         assertThat(order).succeedsWithin(ElectionNode.SOON).satisfies(action -> assertThat(action.result())
-                .isEqualTo(Result.DONE));
+                .isEqualTo(CommandResult.DONE));
         assertThat(n2.epoch()).isEqualTo(2);
         await().during(Duration.ofMillis(600)).until(n2::isMaster);
     }
@@ -107,9 +107,9 @@ class AssignedElectionTest {
         n1.close();
         await().until(() -> n2.memberIds().size() == 1);
 
-        OperatorAction action = n2.order(Kind.PROMOTE, "n2");
+        OperatorAction action = n2.order(CommandKind.PROMOTE, "n2");
 
-        assertThat(action.result()).isEqualTo(Result.DONE);
+        assertThat(action.result()).isEqualTo(CommandResult.DONE);
         assertThat(n2.isMaster()).isTrue();
         assertThat(n2.epoch()).isGreaterThanOrEqualTo(2);
         // The old one comes back as what it is now.
@@ -122,13 +122,13 @@ class AssignedElectionTest {
     void aDemotionLeavesNobodyUntilAPromotion() {
         startBoth();
 
-        OperatorAction demotion = n2.order(Kind.DEMOTE, "n1");
+        OperatorAction demotion = n2.order(CommandKind.DEMOTE, "n1");
 
-        assertThat(demotion.result()).isEqualTo(Result.DONE);
+        assertThat(demotion.result()).isEqualTo(CommandResult.DONE);
         assertThat(n1.isMaster()).isFalse();
         await().during(Duration.ofMillis(600)).until(() -> !n1.isMaster() && !n2.isMaster());
         await().until(() -> n1.masterId().equals("nobody"));
-        assertThat(n1.order(Kind.PROMOTE, "n1").result()).isEqualTo(Result.DONE);
+        assertThat(n1.order(CommandKind.PROMOTE, "n1").result()).isEqualTo(CommandResult.DONE);
         assertThat(n1.epoch()).isEqualTo(2);
     }
 
@@ -137,9 +137,9 @@ class AssignedElectionTest {
         startBoth();
         n2.failing = "disk is full";
 
-        OperatorAction action = n1.order(Kind.PROMOTE, "n2");
+        OperatorAction action = n1.order(CommandKind.PROMOTE, "n2");
 
-        assertThat(action.result()).isEqualTo(Result.FAILED);
+        assertThat(action.result()).isEqualTo(CommandResult.FAILED);
         assertThat(action.message()).contains("disk is full").contains("n1 is appointed as before");
         awaitHeld(n1);
         assertThat(n1.epoch()).isEqualTo(3);
@@ -162,7 +162,7 @@ class AssignedElectionTest {
         await().during(Duration.ofMillis(800)).until(() -> n1.events.size() == 2);
         n1.failing = null;
         await().until(() -> n1.masterId().equals("nobody"));
-        assertThat(n1.order(Kind.PROMOTE, "n1").result()).isEqualTo(Result.DONE);
+        assertThat(n1.order(CommandKind.PROMOTE, "n1").result()).isEqualTo(CommandResult.DONE);
         assertThat(n1.isMaster()).isTrue();
     }
 
@@ -170,16 +170,16 @@ class AssignedElectionTest {
     void theAppointedMasterCannotBeDrainedSinceNobodyWouldReplaceIt() {
         startBoth();
 
-        assertThat(n2.order(Kind.DRAIN, "n1"))
-                .satisfies(action -> assertThat(action.result()).isEqualTo(Result.REFUSED))
+        assertThat(n2.order(CommandKind.DRAIN, "n1"))
+                .satisfies(action -> assertThat(action.result()).isEqualTo(CommandResult.REFUSED))
                 .satisfies(action -> assertThat(action.message()).contains("promote another node first"));
-        assertThat(n2.order(Kind.DRAIN, "n2").result()).isEqualTo(Result.DONE);
+        assertThat(n2.order(CommandKind.DRAIN, "n2").result()).isEqualTo(CommandResult.DONE);
     }
 
     @Test
     void anAppointmentSurvivesAStoreThatComesBackEmpty() {
         startBoth();
-        assertThat(n1.order(Kind.PROMOTE, "n2").result()).isEqualTo(Result.DONE);
+        assertThat(n1.order(CommandKind.PROMOTE, "n2").result()).isEqualTo(CommandResult.DONE);
         nodes.empty();
 
         await().until(() -> n2.epoch() >= 3);

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
 import org.hatask.internal.cluster.Node;
-import org.hatask.internal.coordination.Answer;
 import org.hatask.internal.coordination.ElectionNode;
 import org.hatask.internal.coordination.MasterElectionConformanceTest;
-import org.hatask.internal.coordination.Write;
+import org.hatask.internal.coordination.StoreResponse;
+import org.hatask.internal.coordination.StoreWrite;
 
 class MemoryElectionTest extends MasterElectionConformanceTest<ElectionNode> {
 
@@ -60,7 +60,7 @@ class MemoryElectionTest extends MasterElectionConformanceTest<ElectionNode> {
 
     @Override
     protected void unseat(ElectionNode master, ElectionNode other) {
-        assertThat(other.write(Write.delete(paths.master(), Write.ANY)))
-                .isIn(Answer.Result.DONE, Answer.Result.MISSING);
+        assertThat(other.write(StoreWrite.delete(paths.master(), StoreWrite.ANY_VERSION)))
+                .isIn(StoreResponse.ResultCode.DONE, StoreResponse.ResultCode.MISSING);
     }
 }

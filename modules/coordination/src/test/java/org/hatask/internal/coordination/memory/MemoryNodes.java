@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Map;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.coordination.ElectionNode;
-import org.hatask.internal.coordination.Write;
+import org.hatask.internal.coordination.StoreWrite;
 
 /** Nodes that find each other in this process, so that nobody waits for the end of a session. */
 final class MemoryNodes implements AutoCloseable {
@@ -27,20 +27,20 @@ final class MemoryNodes implements AutoCloseable {
     }
 
     void cutAll() {
-        stores.values().forEach(MemoryStore::cut);
+        stores.values().forEach(MemoryStore::disconnect);
     }
 
     void restoreAll() {
-        stores.values().forEach(MemoryStore::restore);
+        stores.values().forEach(MemoryStore::reconnect);
     }
 
     /** They come back to a server that has lost everything. */
     void empty() {
         cutAll();
         try (MemoryStore stranger = new MemoryStore("test", server)) {
-            List<Write> deletions = server.contents().records().keySet().stream()
+            List<StoreWrite> deletions = server.contents().records().keySet().stream()
                     .sorted(Comparator.reverseOrder())
-                    .map(path -> Write.delete(path, Write.ANY))
+                    .map(path -> StoreWrite.delete(path, StoreWrite.ANY_VERSION))
                     .toList();
             server.write(server.open(stranger), deletions);
         }

@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 import org.hatask.internal.coordination.Store;
 import org.hatask.internal.coordination.StoreConformanceTest;
 import org.hatask.internal.coordination.StoreSession;
-import org.hatask.internal.coordination.Write;
+import org.hatask.internal.coordination.StoreWrite;
 import org.junit.jupiter.api.Test;
 
 class MemoryStoreTest extends StoreConformanceTest {
@@ -36,14 +36,14 @@ class MemoryStoreTest extends StoreConformanceTest {
         Store b = connect("b");
         StoreSession former = session(a);
         String own = a.paths().members() + "/a";
-        write(a, Write.createOwned(own, text("x")));
+        write(a, StoreWrite.createEphemeral(own, text("x")));
 
-        a.cut();
+        a.disconnect();
 
-        assertThat(former.holds()).isFalse();
+        assertThat(former.hasValidLease()).isFalse();
         assertThat(read(b, own)).isNull();
         assertThat(onLoop(a, a::session)).isNull();
-        a.restore();
+        a.reconnect();
         await().until(() -> a.session() != null);
         assertThat(session(a).id()).isNotEqualTo(former.id());
     }

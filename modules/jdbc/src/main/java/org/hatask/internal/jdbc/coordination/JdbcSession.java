@@ -3,9 +3,9 @@ package org.hatask.internal.jdbc.coordination;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import org.hatask.internal.coordination.Answer;
+import org.hatask.internal.coordination.StoreResponse;
 import org.hatask.internal.coordination.StoreSession;
-import org.hatask.internal.coordination.Write;
+import org.hatask.internal.coordination.StoreWrite;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -49,39 +49,39 @@ final class JdbcSession implements StoreSession {
     }
 
     @Override
-    public Duration certain() {
+    public Duration leaseRemaining() {
         Duration left = timeout().dividedBy(10).multipliedBy(9).minus(age());
         return left.isNegative() ? Duration.ZERO : left;
     }
 
     /** After an interruption nothing is connected before it was renewed. */
     @Override
-    public boolean isProved() {
+    public boolean isConfirmed() {
         return store.session() == this;
     }
 
     @Override
-    public CompletableFuture<Answer> write(List<Write> writes) {
+    public CompletableFuture<StoreResponse> write(List<StoreWrite> writes) {
         return store.write(this, writes);
     }
 
     @Override
-    public CompletableFuture<Answer> read(List<String> paths) {
+    public CompletableFuture<StoreResponse> read(List<String> paths) {
         return store.read(this, paths);
     }
 
     @Override
-    public CompletableFuture<@Nullable List<String>> names(String path, @Nullable Runnable changed) {
+    public CompletableFuture<@Nullable List<String>> listChildren(String path, @Nullable Runnable changed) {
         return store.names(this, path, changed);
     }
 
     @Override
-    public void watchEnd(String path, Runnable ended) {
+    public void watchDeletion(String path, Runnable ended) {
         store.watchEnd(this, path, ended);
     }
 
     @Override
-    public CompletableFuture<Answer> createMissing(List<String> paths) {
+    public CompletableFuture<StoreResponse> createMissing(List<String> paths) {
         return store.createMissing(this, paths);
     }
 }

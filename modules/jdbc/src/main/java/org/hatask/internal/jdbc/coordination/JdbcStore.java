@@ -15,26 +15,26 @@ import java.util.random.RandomGenerator;
 import javax.sql.DataSource;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.Coordination;
-import org.hatask.internal.coordination.Answer;
-import org.hatask.internal.coordination.Answer.Result;
 import org.hatask.internal.coordination.CandidateQueue;
-import org.hatask.internal.coordination.Contents;
-import org.hatask.internal.coordination.Contents.Outcome;
-import org.hatask.internal.coordination.Entry;
+import org.hatask.internal.coordination.ContentsWatcher;
+import org.hatask.internal.coordination.CoordinationProblems;
 import org.hatask.internal.coordination.Loop;
-import org.hatask.internal.coordination.OwnThread;
-import org.hatask.internal.coordination.Paths;
-import org.hatask.internal.coordination.Problems;
 import org.hatask.internal.coordination.RecordQueue;
+import org.hatask.internal.coordination.SingleThreadLoop;
 import org.hatask.internal.coordination.Store;
+import org.hatask.internal.coordination.StoreContents;
+import org.hatask.internal.coordination.StoreContents.ApplyResult;
+import org.hatask.internal.coordination.StorePaths;
+import org.hatask.internal.coordination.StoreRecord;
+import org.hatask.internal.coordination.StoreResponse;
+import org.hatask.internal.coordination.StoreResponse.ResultCode;
 import org.hatask.internal.coordination.StoreSession;
-import org.hatask.internal.coordination.Watches;
-import org.hatask.internal.coordination.Write;
+import org.hatask.internal.coordination.StoreWrite;
 import org.hatask.internal.jdbc.SqlCallback;
 import org.hatask.internal.jdbc.coordination.Tables.VersionProbe;
 import org.hatask.internal.supervision.FirstError;
 import org.hatask.internal.supervision.GuardedScheduler;
-import org.hatask.internal.supervision.Heap;
+import org.hatask.internal.supervision.HeapGuard;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -76,10 +76,10 @@ public final class JdbcStore implements Store, Coordination {
     private final SqlExecutor executor;
     private final Runnable end;
     private final RandomGenerator random;
-    private final Paths paths;
-    private final Problems problems;
-    private final Watches watches;
-    private final List<Listener> listeners = new CopyOnWriteArrayList<>();
+    private final StorePaths paths;
+    private final CoordinationProblems problems;
+    private final ContentsWatcher watches;
+    private final List<SessionListener> listeners = new CopyOnWriteArrayList<>();
     private volatile Condition condition;
     private volatile @Nullable JdbcSession session;
 
@@ -104,13 +104,13 @@ public final class JdbcStore implements Store, Coordination {
     private boolean connecting;
     private boolean closed;
 
-    private record Condition(State state, Instant since) {}
+    private record Condition(Connectivity state, Instant since) {}
 
     /** @param dataSource of the application; the store opens one connection of its own to the same database */
     public static JdbcStore over(DataSource dataSource, JdbcCoordinationSettings settings) {
         JdbcTables tables = new JdbcTables(dataSource, settings);
-        OwnThread loop = new OwnThread("ha-coordination");
-        OwnThread statements = new OwnThread("ha-coordination-jdbc");
+        SingleThreadLoop loop = new SingleThreadLoop("ha-coordination");
+        SingleThreadLoop statements = new SingleThreadLoop("ha-coordination-jdbc");
         try {
             tables.require();
         } catch (SQLException e) {
@@ -126,10 +126,10 @@ public final class JdbcStore implements Store, Coordination {
                 statements.execute(() -> {
                     try {
                         T value = callback.run(tables);
-                        Heap.awaitRoom();
+                        HeapGuard.awaitAvailable();
                         answer.complete(value);
                     } catch (SQLException | RuntimeException e) {
-                        Heap.awaitRoom();
+                        HeapGuard.awaitAvailable();
                         answer.completeExceptionally(e);
                     } catch (Error e) {
                         // A statement has no state here. Its outcome is unknown, as after a lost connection.
@@ -157,10 +157,10 @@ public final class JdbcStore implements Store, Coordination {
         this.executor = executor;
         this.random = random;
         this.end = end;
-        this.paths = new Paths(settings.cluster());
-        this.problems = new Problems(settings.cluster(), loop::nanoTime);
-        this.watches = new Watches(loop);
-        this.condition = new Condition(State.CONNECTING, loop.now());
+        this.paths = new StorePaths(settings.cluster());
+        this.problems = new CoordinationProblems(settings.cluster(), loop::nanoTime);
+        this.watches = new ContentsWatcher(loop);
+        this.condition = new Condition(Connectivity.CONNECTING, loop.now());
     }
 
     /** Starts to connect. Returns at once, whether or not the database can be reached. */
@@ -231,8 +231,8 @@ public final class JdbcStore implements Store, Coordination {
         pause = SOONEST_LOOK;
         problems.clear(PROBLEM);
         session = current;
-        condition = new Condition(State.CONNECTED, loop.now());
-        listeners.forEach(listener -> listener.connected(current));
+        condition = new Condition(Connectivity.CONNECTED, loop.now());
+        listeners.forEach(listener -> listener.onConnected(current));
         return true;
     }
 
@@ -244,8 +244,8 @@ public final class JdbcStore implements Store, Coordination {
         }
         if (session != null) {
             session = null;
-            condition = new Condition(State.SUSPENDED, loop.now());
-            listeners.forEach(Listener::interrupted);
+            condition = new Condition(Connectivity.SUSPENDED, loop.now());
+            listeners.forEach(SessionListener::onInterrupted);
             connect();
         }
     }
@@ -254,9 +254,9 @@ public final class JdbcStore implements Store, Coordination {
         log.warn("[{}] the session with the database is lost; beginning another", settings.cluster());
         last = null;
         session = null;
-        condition = new Condition(State.LOST, loop.now());
-        listeners.forEach(Listener::interrupted);
-        listeners.forEach(Listener::lost);
+        condition = new Condition(Connectivity.LOST, loop.now());
+        listeners.forEach(SessionListener::onInterrupted);
+        listeners.forEach(SessionListener::onSessionLost);
     }
 
     // ---- what the database has
@@ -306,9 +306,9 @@ public final class JdbcStore implements Store, Coordination {
     /** Records first: then who owns one of them and has no session any more has none for ever. */
     private CompletableFuture<Boolean> reload() {
         return execute(Tables::contents).thenCompose(read -> {
-            Contents contents = read.orElse(null);
+            StoreContents contents = read.orElse(null);
             if (contents == null) {
-                Contents first = new Contents(nextRevision(), Contents.NOTHING.records());
+                StoreContents first = new StoreContents(nextRevision(), StoreContents.EMPTY.records());
                 return execute(tables -> {
                             tables.create(first);
                             return true;
@@ -317,7 +317,7 @@ public final class JdbcStore implements Store, Coordination {
             }
             return execute(Tables::sessions).thenApply(alive -> {
                 sessions = alive;
-                learn(contents.ofLiving(alive));
+                learn(contents.retainSessions(alive));
                 JdbcSession current = session;
                 if (current != null && !alive.contains(current.id())) {
                     lost();
@@ -328,8 +328,8 @@ public final class JdbcStore implements Store, Coordination {
         });
     }
 
-    private void learn(Contents contents) {
-        if (watches.learn(contents)) {
+    private void learn(StoreContents contents) {
+        if (watches.update(contents)) {
             pause = SOONEST_LOOK;
         }
     }
@@ -421,38 +421,38 @@ public final class JdbcStore implements Store, Coordination {
         return answer;
     }
 
-    private Answer unanswered(JdbcSession by) {
+    private StoreResponse unanswered(JdbcSession by) {
         return by == last
-                ? Answer.not(Result.UNKNOWN, -1, "no answer")
-                : Answer.not(Result.SESSION_ENDED, -1, "the session has ended");
+                ? StoreResponse.failure(ResultCode.UNKNOWN, -1, "no answer")
+                : StoreResponse.failure(ResultCode.SESSION_ENDED, -1, "the session has ended");
     }
 
-    CompletableFuture<Answer> write(JdbcSession by, List<Write> writes) {
+    CompletableFuture<StoreResponse> write(JdbcSession by, List<StoreWrite> writes) {
         return request(by, () -> write(by, writes, false), () -> unanswered(by));
     }
 
     /**
      * @param fresh whether what is known here was read after the request was made
      */
-    private CompletableFuture<Answer> write(JdbcSession by, List<Write> writes, boolean fresh) {
+    private CompletableFuture<StoreResponse> write(JdbcSession by, List<StoreWrite> writes, boolean fresh) {
         if (session != by) {
             return CompletableFuture.completedFuture(unanswered(by));
         }
-        Contents before = watches.contents();
-        Outcome outcome = before.after(writes, by.id(), nextRevision(), now());
-        boolean changesNothing = !outcome.changes() && !outcome.signs();
+        StoreContents before = watches.contents();
+        ApplyResult outcome = before.apply(writes, by.id(), nextRevision(), now());
+        boolean changesNothing = !outcome.modified() && !outcome.touched();
         if (changesNothing && !fresh) {
             return refresh().thenCompose(read -> write(by, writes, true));
         } else if (changesNothing) {
             return CompletableFuture.completedFuture(
-                    outcome.result() == Result.DONE
-                            ? Answer.done(now())
-                            : Answer.not(
+                    outcome.result() == ResultCode.DONE
+                            ? StoreResponse.done(now())
+                            : StoreResponse.failure(
                                     outcome.result(),
-                                    outcome.failed(),
+                                    outcome.failedIndex(),
                                     outcome.result().name()));
         }
-        return execute(tables -> outcome.changes()
+        return execute(tables -> outcome.modified()
                         ? tables.replace(before.revision(), outcome.contents(), by.id())
                         : tables.heartbeat(before.revision(), by.id()))
                 .thenCompose(done -> {
@@ -461,29 +461,29 @@ public final class JdbcStore implements Store, Coordination {
                                 .thenCompose(renewed -> reload())
                                 .thenCompose(read -> write(by, writes, true));
                     }
-                    if (outcome.changes()) {
+                    if (outcome.modified()) {
                         learn(outcome.contents());
                     }
-                    return CompletableFuture.completedFuture(Answer.done(now()));
+                    return CompletableFuture.completedFuture(StoreResponse.done(now()));
                 });
     }
 
-    CompletableFuture<Answer> read(JdbcSession by, List<String> wanted) {
+    CompletableFuture<StoreResponse> read(JdbcSession by, List<String> wanted) {
         return request(
                 by,
                 () -> refresh().thenApply(read -> {
-                    List<@Nullable Entry> found = new ArrayList<>();
+                    List<@Nullable StoreRecord> found = new ArrayList<>();
                     wanted.forEach(path -> found.add(read(path)));
-                    return Answer.read(found, Set.of());
+                    return StoreResponse.read(found, Set.of());
                 }),
                 () -> unanswered(by));
     }
 
-    private @Nullable Entry read(String path) {
-        Entry entry = watches.contents().get(path);
+    private @Nullable StoreRecord read(String path) {
+        StoreRecord entry = watches.contents().get(path);
         return entry == null || !path.equals(paths.lease()) || !signedAt.isAfter(entry.changedAt())
                 ? entry
-                : new Entry(path, entry.value(), entry.version(), entry.owner(), entry.revision(), signedAt);
+                : new StoreRecord(path, entry.value(), entry.version(), entry.owner(), entry.revision(), signedAt);
     }
 
     CompletableFuture<@Nullable List<String>> names(JdbcSession by, String path, @Nullable Runnable changed) {
@@ -494,7 +494,7 @@ public final class JdbcStore implements Store, Coordination {
                         return null;
                     }
                     if (changed != null) {
-                        watches.watchNames(path, changed);
+                        watches.watchChildren(path, changed);
                     }
                     return watches.contents().below(path).stream()
                             .map(entry -> entry.path().substring(path.length() + 1))
@@ -507,25 +507,25 @@ public final class JdbcStore implements Store, Coordination {
         var unused = request(
                 by,
                 () -> refresh().thenApply(read -> {
-                    watches.watchEnd(path, ended);
+                    watches.watchDeletion(path, ended);
                     return true;
                 }),
                 () -> false);
     }
 
-    CompletableFuture<Answer> createMissing(JdbcSession by, List<String> wanted) {
+    CompletableFuture<StoreResponse> createMissing(JdbcSession by, List<String> wanted) {
         return request(by, () -> refresh().thenCompose(read -> createMissingNow(by, wanted)), () -> unanswered(by));
     }
 
-    private CompletableFuture<Answer> createMissingNow(JdbcSession by, List<String> wanted) {
-        List<Write> missing = wanted.stream()
+    private CompletableFuture<StoreResponse> createMissingNow(JdbcSession by, List<String> wanted) {
+        List<StoreWrite> missing = wanted.stream()
                 .filter(path -> watches.contents().get(path) == null)
-                .map(path -> Write.create(path, new byte[0]))
+                .map(path -> StoreWrite.create(path, new byte[0]))
                 .toList();
         return missing.isEmpty()
-                ? CompletableFuture.completedFuture(Answer.done(null))
+                ? CompletableFuture.completedFuture(StoreResponse.done(null))
                 : write(by, missing, false)
-                        .thenCompose(answer -> answer.result() == Result.EXISTS
+                        .thenCompose(answer -> answer.result() == ResultCode.EXISTS
                                 ? createMissingNow(by, wanted)
                                 : CompletableFuture.completedFuture(answer));
     }
@@ -543,7 +543,7 @@ public final class JdbcStore implements Store, Coordination {
     }
 
     @Override
-    public Paths paths() {
+    public StorePaths paths() {
         return paths;
     }
 
@@ -564,7 +564,7 @@ public final class JdbcStore implements Store, Coordination {
     }
 
     @Override
-    public Duration proofDelay() {
+    public Duration confirmationDelay() {
         return Duration.ZERO;
     }
 
@@ -574,13 +574,13 @@ public final class JdbcStore implements Store, Coordination {
     }
 
     @Override
-    public void addListener(Listener listener) {
+    public void addListener(SessionListener listener) {
         listeners.add(listener);
     }
 
     @Override
-    public Copy copy(String path, boolean below, Runnable filled, Runnable changed) {
-        return watches.copy(path, below, filled, changed);
+    public LocalCopy localCopy(String path, boolean below, Runnable filled, Runnable changed) {
+        return watches.localCopy(path, below, filled, changed);
     }
 
     @Override
@@ -589,14 +589,15 @@ public final class JdbcStore implements Store, Coordination {
     }
 
     @Override
-    public Problems problems() {
+    public CoordinationProblems problems() {
         return problems;
     }
 
     @Override
-    public Status status() {
+    public CoordinationStatus status() {
         Condition now = condition;
-        return new Status(now.state(), now.since(), settings.address(), sessionTimeout(), problems.summary());
+        return new CoordinationStatus(
+                now.state(), now.since(), settings.address(), sessionTimeout(), problems.summary());
     }
 
     /** Ends the session, so that the others see at once what was left of this node go. */

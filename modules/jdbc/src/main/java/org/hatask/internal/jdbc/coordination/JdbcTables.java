@@ -12,7 +12,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
-import org.hatask.internal.coordination.Contents;
+import org.hatask.internal.coordination.StoreContents;
 import org.hatask.internal.jdbc.ConnectionPool;
 import org.hatask.internal.jdbc.ConnectionSource;
 import org.hatask.internal.jdbc.Database;
@@ -124,7 +124,7 @@ final class JdbcTables implements Tables, AutoCloseable {
     }
 
     @Override
-    public Optional<Contents> contents() throws SQLException {
+    public Optional<StoreContents> contents() throws SQLException {
         String sql = "SELECT revision, records FROM {clusters} WHERE cluster = :cluster";
         return query(sql, row -> RecordsAsText.read(row.getLong(1), row.getString(2)))
                 .findFirst();
@@ -137,7 +137,7 @@ final class JdbcTables implements Tables, AutoCloseable {
     }
 
     @Override
-    public void create(Contents first) throws SQLException {
+    public void create(StoreContents first) throws SQLException {
         String sql = """
                 INSERT INTO {clusters} (cluster, revision, signed_at, records) VALUES (:cluster, :revision, 0, :records)
                 {postgresql ON CONFLICT (cluster) DO NOTHING} {mysql ON DUPLICATE KEY UPDATE cluster = cluster}
@@ -153,7 +153,7 @@ final class JdbcTables implements Tables, AutoCloseable {
     }
 
     @Override
-    public boolean replace(long revision, Contents next, long session) throws SQLException {
+    public boolean replace(long revision, StoreContents next, long session) throws SQLException {
         String sql = """
                 UPDATE {clusters} SET revision = :next, records = :records
                 WHERE cluster = :cluster AND revision = :revision AND EXISTS (SELECT 1 FROM {sessions} WHERE id = :session)

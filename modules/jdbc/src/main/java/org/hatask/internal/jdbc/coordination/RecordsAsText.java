@@ -6,8 +6,8 @@ import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.List;
 import java.util.TreeMap;
-import org.hatask.internal.coordination.Contents;
-import org.hatask.internal.coordination.Entry;
+import org.hatask.internal.coordination.StoreContents;
+import org.hatask.internal.coordination.StoreRecord;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -26,7 +26,7 @@ final class RecordsAsText {
     private RecordsAsText() {}
 
     /** All values of ours are texts. */
-    static String write(Contents contents) {
+    static String write(StoreContents contents) {
         List<Row> rows = contents.records().values().stream()
                 .map(entry -> new Row(
                         entry.path(),
@@ -44,13 +44,13 @@ final class RecordsAsText {
     }
 
     /** What nobody of ours has written is as good as nothing: the nodes then write anew what they know. */
-    static Contents read(long revision, String text) {
-        TreeMap<String, Entry> records = new TreeMap<>();
+    static StoreContents read(long revision, String text) {
+        TreeMap<String, StoreRecord> records = new TreeMap<>();
         try {
             for (Row row : JSON.readValue(text, Row[].class)) {
                 records.put(
                         row.path(),
-                        new Entry(
+                        new StoreRecord(
                                 row.path(),
                                 row.value().getBytes(StandardCharsets.UTF_8),
                                 row.version(),
@@ -62,6 +62,6 @@ final class RecordsAsText {
             log.warn("the records of the cluster in the database cannot be read and are written anew", e);
             records.clear();
         }
-        return new Contents(revision, records);
+        return new StoreContents(revision, records);
     }
 }

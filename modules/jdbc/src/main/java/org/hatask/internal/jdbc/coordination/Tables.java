@@ -4,7 +4,7 @@ import java.sql.SQLException;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.Set;
-import org.hatask.internal.coordination.Contents;
+import org.hatask.internal.coordination.StoreContents;
 
 /**
  * The two data tables, for one cluster and one node. Every method is one statement that commits by itself: so no row is locked while a
@@ -25,16 +25,16 @@ interface Tables {
     /** Empty when the cluster has no records yet. */
     Optional<VersionProbe> probeVersion() throws SQLException;
 
-    Optional<Contents> contents() throws SQLException;
+    Optional<StoreContents> contents() throws SQLException;
 
     /** Ids of all sessions. */
     Set<Long> sessions() throws SQLException;
 
     /** Makes the cluster's row unless it is there. */
-    void create(Contents first) throws SQLException;
+    void create(StoreContents first) throws SQLException;
 
     /** Writes the contents in the place of those with that revision, if the session still stands. */
-    boolean replace(long revision, Contents next, long session) throws SQLException;
+    boolean replace(long revision, StoreContents next, long session) throws SQLException;
 
     /** The master gives a sign of life, if the contents still have that revision and the session stands. */
     boolean heartbeat(long revision, long session) throws SQLException;

@@ -137,7 +137,7 @@ public final class TableFence implements JdbcFence, InitializingBean {
 
     /** Does nothing if the caller passes a fence that is not for the task's own partition and epoch. */
     private void raiseFormerFences(TaskContext task, String name, long epoch) {
-        if (!(task instanceof FenceFloors.Source source) || task.epoch().orElse(-1) != epoch) {
+        if (!(task instanceof FenceFloors.FloorProvider source) || task.epoch().orElse(-1) != epoch) {
             return;
         }
         String suffix = task.partition().isEmpty() ? "" : "/" + task.partition();

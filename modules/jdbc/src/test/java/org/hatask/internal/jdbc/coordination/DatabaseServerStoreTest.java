@@ -7,9 +7,9 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import javax.sql.DataSource;
-import org.hatask.internal.coordination.Answer;
+import org.hatask.internal.coordination.StoreResponse;
 import org.hatask.internal.coordination.StoreSession;
-import org.hatask.internal.coordination.Write;
+import org.hatask.internal.coordination.StoreWrite;
 import org.hatask.support.jdbc.DatabaseProxy;
 import org.hatask.support.jdbc.DatabaseServer;
 import org.junit.jupiter.api.Test;
@@ -32,16 +32,16 @@ abstract class DatabaseServerStoreTest extends JdbcStoreConformanceTest {
     void aServerThatHangsEndsWhatIsHeldAndIsFoundAgain() throws Exception {
         sessionTimeout = SHORT_SESSION;
         JdbcStore a = (JdbcStore) connect("a");
-        StoreSession session = await().until(a::session, current -> current != null && current.holds());
+        StoreSession session = await().until(a::session, current -> current != null && current.hasValidLease());
         AutoCloseable frozen = server.freeze();
         try {
             await().pollDelay(SHORT_SESSION).until(() -> true);
-            assertThat(session.holds()).isFalse();
+            assertThat(session.hasValidLease()).isFalse();
             await().untilAsserted(() -> assertThat(a.status().problem()).contains("ledger"));
         } finally {
             frozen.close();
         }
-        await().until(a::session, current -> current != null && current.holds());
+        await().until(a::session, current -> current != null && current.hasValidLease());
         await().until(() -> a.status().problem() == null);
     }
 
@@ -55,10 +55,10 @@ abstract class DatabaseServerStoreTest extends JdbcStoreConformanceTest {
             String path = a.paths().epoch();
             CompletableFuture<Void> lost = relay.loseAnswerTo("this is lost");
 
-            Answer answer = write(a, Write.set(path, text("this is lost"), 0));
+            StoreResponse answer = write(a, StoreWrite.set(path, text("this is lost"), 0));
 
             lost.get(60, TimeUnit.SECONDS);
-            assertThat(answer.result()).isEqualTo(Answer.Result.UNKNOWN);
+            assertThat(answer.result()).isEqualTo(StoreResponse.ResultCode.UNKNOWN);
             await().until(() -> a.session() == session);
             assertThat(session.read(List.of(path))
                             .get(60, TimeUnit.SECONDS)

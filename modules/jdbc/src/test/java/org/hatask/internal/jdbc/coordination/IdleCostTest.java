@@ -101,12 +101,12 @@ class IdleCostTest {
                 dataSource, new JdbcCoordinationSettings("idle", id, "test", "test", table, SESSION, true));
         StoreMembership membership = new StoreMembership(store, state);
         StoreElection election =
-                new StoreElection(StoreElection.Strategy.OLDEST, store, state, new MastershipListener() {
+                new StoreElection(StoreElection.ElectionStrategy.OLDEST, store, state, new MastershipListener() {
                     @Override
-                    public void gained(long epoch) {}
+                    public void onGained(long epoch) {}
 
                     @Override
-                    public void lost(long epoch, String cause) {}
+                    public void onLost(long epoch, String cause) {}
                 });
         store.start();
         membership.start();

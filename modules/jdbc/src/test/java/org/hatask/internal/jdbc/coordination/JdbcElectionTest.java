@@ -8,8 +8,8 @@ import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
 import javax.sql.DataSource;
 import org.hatask.internal.cluster.Node;
-import org.hatask.internal.cluster.OperatorAction.Kind;
-import org.hatask.internal.cluster.OperatorAction.Result;
+import org.hatask.internal.cluster.OperatorAction.CommandKind;
+import org.hatask.internal.cluster.OperatorAction.CommandResult;
 import org.hatask.internal.coordination.ElectionNode;
 import org.hatask.internal.coordination.MasterElectionConformanceTest;
 import org.hatask.support.Proof;
@@ -107,6 +107,6 @@ class JdbcElectionTest extends MasterElectionConformanceTest<ElectionNode> {
     /** A record that a stranger has deleted is missed at the next sign of life only. */
     @Override
     protected void unseat(ElectionNode master, ElectionNode other) {
-        assertThat(other.order(Kind.PROMOTE, other.node.id()).result()).isEqualTo(Result.DONE);
+        assertThat(other.order(CommandKind.PROMOTE, other.node.id()).result()).isEqualTo(CommandResult.DONE);
     }
 }

@@ -16,12 +16,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import javax.sql.DataSource;
-import org.hatask.internal.cluster.Coordination.State;
-import org.hatask.internal.coordination.Entry;
+import org.hatask.internal.cluster.Coordination.Connectivity;
 import org.hatask.internal.coordination.Store;
 import org.hatask.internal.coordination.StoreConformanceTest;
+import org.hatask.internal.coordination.StoreRecord;
 import org.hatask.internal.coordination.StoreSession;
-import org.hatask.internal.coordination.Write;
+import org.hatask.internal.coordination.StoreWrite;
 import org.hatask.internal.jdbc.Database;
 import org.hatask.support.jdbc.InterceptedDataSource;
 import org.junit.jupiter.api.AfterEach;
@@ -127,7 +127,7 @@ abstract class JdbcStoreConformanceTest extends StoreConformanceTest {
         // In so short a session a statement has one second, which a busy machine may miss.
         StoreSession session = await().until(a::session, current -> current != null && takes(current, own));
         CompletableFuture<Boolean> heldAtItsEnd = new CompletableFuture<>();
-        session(b).watchEnd(own, () -> heldAtItsEnd.complete(session.holds()));
+        session(b).watchDeletion(own, () -> heldAtItsEnd.complete(session.hasValidLease()));
 
         gate.set(new CompletableFuture<>());
 
@@ -137,14 +137,14 @@ abstract class JdbcStoreConformanceTest extends StoreConformanceTest {
         gate.get().complete(null);
         await().until(a::session, next -> next != null && next != session);
         await().until(() -> a.status().problem() == null);
-        await().until(() -> a.status().state() == State.CONNECTED);
+        await().until(() -> a.status().state() == Connectivity.CONNECTED);
         close(a);
     }
 
     private static boolean takes(StoreSession session, String path) {
-        session.write(List.of(Write.createOwned(path, text("")))).join();
-        Entry found = session.read(List.of(path)).join().entry(0);
-        return found != null && found.owner() == session.id() && session.holds();
+        session.write(List.of(StoreWrite.createEphemeral(path, text("")))).join();
+        StoreRecord found = session.read(List.of(path)).join().entry(0);
+        return found != null && found.owner() == session.id() && session.hasValidLease();
     }
 
     @Test
@@ -155,7 +155,8 @@ abstract class JdbcStoreConformanceTest extends StoreConformanceTest {
         JdbcStore a = newStore("a", pool);
         await().until(() -> a.session() != null);
         Store b = connect("b");
-        assertThat(write(a, Write.create(a.paths().members() + "/x", text(""))).isDone())
+        assertThat(write(a, StoreWrite.create(a.paths().members() + "/x", text("")))
+                        .isDone())
                 .isTrue();
         assertThat(read(b, a.paths().members() + "/x")).isNotNull();
         close(a);

@@ -54,9 +54,9 @@ class StatementErrorTest {
     @Test
     void errorInAStepOnTheLoopFailsTheCheck() throws Exception {
         try (JdbcStore store = newStore()) {
-            store.addListener(new Store.Listener() {
+            store.addListener(new Store.SessionListener() {
                 @Override
-                public void connected(StoreSession session) {
+                public void onConnected(StoreSession session) {
                     throw new OutOfMemoryError("injected");
                 }
             });

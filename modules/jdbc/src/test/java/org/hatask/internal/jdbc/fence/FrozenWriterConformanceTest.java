@@ -137,7 +137,7 @@ abstract class FrozenWriterConformanceTest {
                 false);
         TaskContext task = (TaskContext) Proxy.newProxyInstance(
                 getClass().getClassLoader(),
-                new Class<?>[] {TaskContext.class, FenceFloors.Source.class},
+                new Class<?>[] {TaskContext.class, FenceFloors.FloorProvider.class},
                 (proxy, method, arguments) -> answers.get(method.getName()));
 
         TaskContext.callWith(task, Executors.callable(() -> survivor.write("a", 2)));

@@ -28,7 +28,7 @@ import org.apache.zookeeper.Watcher.Event.KeeperState;
 import org.apache.zookeeper.data.Stat;
 import org.hatask.internal.durable.ClaimTurns;
 import org.hatask.internal.supervision.GuardedScheduler;
-import org.hatask.internal.supervision.Heap;
+import org.hatask.internal.supervision.HeapGuard;
 import org.hatask.internal.text.OneLine;
 import org.hatask.internal.zookeeper.Reply;
 import org.hatask.internal.zookeeper.ZooKeeperAccess;
@@ -654,7 +654,7 @@ final class MirrorKeeper implements AutoCloseable {
                         try {
                             task.run();
                         } catch (RuntimeException | Error e) {
-                            Heap.awaitRoom();
+                            HeapGuard.awaitAvailable();
                             away("an unexpected error: " + e, false);
                             log.error("unexpected error in the task store; reading everything anew", e);
                         }

@@ -12,15 +12,15 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import org.hatask.internal.coordination.Answer;
-import org.hatask.internal.coordination.Contents;
-import org.hatask.internal.coordination.Entry;
 import org.hatask.internal.coordination.SimulatedProcess;
 import org.hatask.internal.coordination.SimulatedStore;
 import org.hatask.internal.coordination.SimulatedWay;
 import org.hatask.internal.coordination.Simulation;
 import org.hatask.internal.coordination.Store;
-import org.hatask.internal.coordination.Write;
+import org.hatask.internal.coordination.StoreContents;
+import org.hatask.internal.coordination.StoreRecord;
+import org.hatask.internal.coordination.StoreResponse;
+import org.hatask.internal.coordination.StoreWrite;
 import org.hatask.internal.jdbc.SqlCallback;
 import org.jspecify.annotations.Nullable;
 
@@ -34,15 +34,15 @@ public final class SimulatedDatabase implements SimulatedStore, Tables {
     private final Simulation simulation;
     private final Duration sessionTimeout;
     private final Map<Long, Instant> expiries = new HashMap<>();
-    private @Nullable Contents contents;
+    private @Nullable StoreContents contents;
     private Instant signedAt = Instant.EPOCH;
     private boolean up = true;
     private boolean steady;
 
     /** What was last made a text, and what came back: once for all who read it. */
-    private @Nullable Contents written;
+    private @Nullable StoreContents written;
 
-    private @Nullable Contents readBack;
+    private @Nullable StoreContents readBack;
 
     /** What each way takes at least. */
     private Duration least = Duration.ofNanos(50_000);
@@ -70,7 +70,7 @@ public final class SimulatedDatabase implements SimulatedStore, Tables {
 
     @Override
     public Optional<VersionProbe> probeVersion() {
-        Contents current = contents;
+        StoreContents current = contents;
         return current == null
                 ? Optional.empty()
                 : Optional.of(new VersionProbe(
@@ -84,7 +84,7 @@ public final class SimulatedDatabase implements SimulatedStore, Tables {
     }
 
     @Override
-    public Optional<Contents> contents() {
+    public Optional<StoreContents> contents() {
         if (written != contents) {
             written = contents;
             readBack = contents == null ? null : RecordsAsText.read(contents.revision(), RecordsAsText.write(contents));
@@ -98,14 +98,14 @@ public final class SimulatedDatabase implements SimulatedStore, Tables {
     }
 
     @Override
-    public void create(Contents first) {
+    public void create(StoreContents first) {
         if (contents == null) {
             contents = first;
         }
     }
 
     @Override
-    public boolean replace(long revision, Contents next, long session) {
+    public boolean replace(long revision, StoreContents next, long session) {
         boolean done = isAt(revision) && expiries.containsKey(session);
         if (done) {
             contents = next;
@@ -167,26 +167,26 @@ public final class SimulatedDatabase implements SimulatedStore, Tables {
         up = true;
     }
 
-    private Contents known() {
-        return contents == null ? Contents.NOTHING : contents.ofLiving(expiries.keySet());
+    private StoreContents known() {
+        return contents == null ? StoreContents.EMPTY : contents.retainSessions(expiries.keySet());
     }
 
     @Override
-    public Answer read(List<String> paths) {
-        List<@Nullable Entry> found = new ArrayList<>();
+    public StoreResponse read(List<String> paths) {
+        List<@Nullable StoreRecord> found = new ArrayList<>();
         paths.forEach(path -> found.add(known().get(path)));
-        return Answer.read(found, Set.of());
+        return StoreResponse.read(found, Set.of());
     }
 
     @Override
-    public List<Entry> below(String parent) {
+    public List<StoreRecord> below(String parent) {
         return known().below(parent);
     }
 
     @Override
-    public Answer write(long session, List<Write> writes) {
-        contents = known().after(writes, session, known().revision() + 1, now()).contents();
-        return Answer.done(now());
+    public StoreResponse write(long session, List<StoreWrite> writes) {
+        contents = known().apply(writes, session, known().revision() + 1, now()).contents();
+        return StoreResponse.done(now());
     }
 
     @Override

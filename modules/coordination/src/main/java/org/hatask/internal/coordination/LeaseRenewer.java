@@ -1,0 +1,167 @@
+package org.hatask.internal.coordination;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Maintains a lease for the mastership of the cluster or of partitions: follows the store's session, ticks, sends renewals and detects
+ * expiry. The lease is the time for which the session is guaranteed to stay alive, and every acknowledged write extends it.
+ *
+ * <p>The loop owns the state.
+ */
+public final class LeaseRenewer {
+
+    public static final int TICKS_PER_SESSION = 12;
+
+    /** A node that holds nothing renews less often, but often enough to act as master as soon as it is chosen. */
+    public static final int TICKS_PER_STANDBY_RENEWAL = 3;
+
+    /** The cause that listeners receive when the lease expires. */
+    public static final String EXPIRED = "its lease ended before it could be renewed";
+
+    private static final int MAX_PENDING_RENEWALS = 3;
+
+    /** The component that depends on the lease. Called on the loop. */
+    public interface LeaseUser {
+
+        /** Handles a connection, also a reconnection with the same session. {@link #onSessionLost} precedes each new session. */
+        void onConnected(StoreSession session);
+
+        /** Drops everything that depended on the session. May be called when there was no session. */
+        void onSessionLost();
+
+        /** Renews the lease and retries whatever has failed. Called while connected, with {@code tick} counting from 1. */
+        void onTick(StoreSession session, long tick);
+    }
+
+    private enum RenewerState {
+        NEW,
+        RUNNING,
+        CLOSED
+    }
+
+    private final Store store;
+    private final Loop loop;
+    private final LeaseUser client;
+    private RenewerState state = RenewerState.NEW;
+    private @Nullable StoreSession session;
+    private long startNanos;
+    private long ticks;
+    private int pendingRenewals;
+
+    public LeaseRenewer(Store store, LeaseUser client) {
+        this.store = store;
+        this.loop = store.loop();
+        this.client = client;
+        store.followSession(this::onConnected, this::endSession);
+    }
+
+    /** Starts to call the client. Only the first call has an effect. */
+    public void start() {
+        if (state != RenewerState.NEW) {
+            return;
+        }
+        state = RenewerState.RUNNING;
+        startNanos = loop.nanoTime();
+        StoreSession current = store.session();
+        if (current != null) {
+            onConnected(current);
+        }
+        tick();
+    }
+
+    public void close() {
+        state = RenewerState.CLOSED;
+    }
+
+    /** Returns the session, also while the connection is interrupted, or null. */
+    public @Nullable StoreSession session() {
+        return session;
+    }
+
+    /** Returns the session while the store is reachable, otherwise null. */
+    public @Nullable StoreSession connectedSession() {
+        return state == RenewerState.RUNNING && session == store.session() ? session : null;
+    }
+
+    /** Returns whether a mastership that was acquired now would be valid at once. Thread-safe. */
+    boolean isValid() {
+        StoreSession current = store.session();
+        return current != null && current.hasValidLease();
+    }
+
+    /** Returns whether this node started less than a session timeout ago, so that its application may still fail to start. */
+    public boolean isNewNode() {
+        return loop.nanoTime() - startNanos < store.sessionTimeout().toNanos();
+    }
+
+    /** Sends a renewal, unless the store is unreachable or too many renewals are unanswered. */
+    public void renew(List<StoreWrite> writes, Consumer<StoreResponse> callback) {
+        StoreSession current = connectedSession();
+        if (current == null || pendingRenewals >= MAX_PENDING_RENEWALS) {
+            return;
+        }
+        loop.onCompletion(current.write(writes), (answer, failure) -> {
+            pendingRenewals--;
+            if (answer != null) {
+                callback.accept(answer);
+            }
+        });
+        pendingRenewals++;
+    }
+
+    /** Makes the lease valid without waiting for a tick. Some stores need a second write for that: see {@link Store#confirmationDelay()}. */
+    public void establish(StoreSession current, Runnable renewal) {
+        renewal.run();
+        if (!current.hasValidLease()) {
+            loop.schedule(store.confirmationDelay(), renewal);
+        }
+    }
+
+    /** Runs {@code onExpiry} when the lease of that session expires. The watch stops as soon as {@code needed} returns false. */
+    public void watchExpiry(StoreSession current, BooleanSupplier needed, Runnable onExpiry) {
+        loop.schedule(current.leaseRemaining(), () -> {
+            if (!needed.getAsBoolean()) {
+                return;
+            }
+            if (current.leaseRemaining().isZero()) {
+                onExpiry.run();
+            } else {
+                watchExpiry(current, needed, onExpiry);
+            }
+        });
+    }
+
+    /** Treats the session as lost. */
+    void endSession() {
+        session = null;
+        client.onSessionLost();
+    }
+
+    private void onConnected(StoreSession current) {
+        if (state != RenewerState.RUNNING) {
+            return;
+        }
+        if (current != session) {
+            endSession();
+            session = current;
+        }
+        client.onConnected(current);
+    }
+
+    private void tick() {
+        if (state != RenewerState.RUNNING) {
+            return;
+        }
+        StoreSession current = connectedSession();
+        // Scheduled first, so that an exception in the client does not stop the ticks.
+        Duration timeout = current == null ? store.sessionTimeout() : current.timeout();
+        loop.schedule(timeout.dividedBy(TICKS_PER_SESSION), this::tick);
+        if (current != null) {
+            client.onTick(current, ++ticks);
+        }
+    }
+}

@@ -1,0 +1,149 @@
+package org.hatask.internal.coordination;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Delayed;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.TimeUnit;
+import org.hatask.internal.supervision.EngineThreads;
+import org.hatask.internal.supervision.FirstError;
+import org.hatask.internal.supervision.GuardedScheduler;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A {@link Loop} on one daemon thread at a time. A task that throws is logged, and later tasks still run. After an {@link Error}
+ * {@link #check()} fails, because the state that the loop owns may be half updated. After {@link #close()} tasks are dropped, because
+ * callbacks may come late.
+ */
+public final class SingleThreadLoop implements Loop, AutoCloseable {
+
+    private static final Logger log = LoggerFactory.getLogger(SingleThreadLoop.class);
+
+    private static final Duration IDLE = Duration.ofSeconds(10);
+
+    private final ScheduledThreadPoolExecutor executor;
+    private final FirstError error;
+    /** The message for a stall. Built in advance, because the cause may be a heap that stays exhausted. */
+    private final String stalled;
+
+    // Written by the loop.
+    private volatile @Nullable Thread thread;
+    private volatile boolean busy;
+    private volatile long finished;
+
+    // Owned by the supervisor's thread.
+    private long finishedAtLastCheck;
+    private int stalledChecks;
+
+    public SingleThreadLoop(String name) {
+        error = new FirstError("thread " + name);
+        stalled = "thread " + name + " has made no progress for " + STALL_CHECKS + "s";
+        ThreadFactory threads = task -> EngineThreads.create(name, task);
+        executor = new GuardedScheduler(1, threads) {
+            @Override
+            protected void beforeExecute(Thread current, Runnable task) {
+                thread = current;
+                busy = true;
+            }
+
+            @Override
+            protected void afterExecute(Runnable task, @Nullable Throwable failure) {
+                finished = finished + 1;
+                busy = false;
+            }
+
+            @Override
+            protected void failed(Throwable failure) {
+                error.report(failure);
+            }
+        };
+        // Some have nothing to do for days. While something is scheduled the thread stays.
+        executor.setKeepAliveTime(IDLE.toNanos(), TimeUnit.NANOSECONDS);
+        executor.allowCoreThreadTimeOut(true);
+        executor.setRemoveOnCancelPolicy(true);
+        executor.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
+        executor.setContinueExistingPeriodicTasksAfterShutdownPolicy(false);
+    }
+
+    @Override
+    public void execute(Runnable task) {
+        try {
+            executor.execute(task);
+        } catch (RejectedExecutionException closed) {
+            log.trace("dropped after close");
+        }
+    }
+
+    @Override
+    public void schedule(Duration delay, Runnable task) {
+        try {
+            executor.schedule(task, Math.max(0, delay.toNanos()), TimeUnit.NANOSECONDS);
+        } catch (RejectedExecutionException closed) {
+            log.trace("dropped after close");
+        }
+    }
+
+    /** Does nothing after {@link #close()}. */
+    @Override
+    public void executeAndWait(Runnable task, Duration atMost) {
+        if (isCurrent()) {
+            task.run();
+            return;
+        }
+        CompletableFuture<Void> done = new CompletableFuture<>();
+        execute(() -> {
+            try {
+                task.run();
+            } finally {
+                done.complete(null);
+            }
+        });
+        if (!executor.isShutdown()) {
+            done.completeOnTimeout(null, atMost.toMillis(), TimeUnit.MILLISECONDS)
+                    .join();
+        }
+    }
+
+    @Override
+    public long nanoTime() {
+        return System.nanoTime();
+    }
+
+    @Override
+    public Instant now() {
+        return Instant.now();
+    }
+
+    @Override
+    public boolean isCurrent() {
+        return Thread.currentThread() == thread;
+    }
+
+    @Override
+    public void reportFailure(@Nullable Object result, @Nullable Throwable failure) {
+        error.report(failure);
+    }
+
+    /** Fails after an {@link Error}, and when a task is due but none has finished for {@link #STALL_CHECKS} checks. */
+    @Override
+    public @Nullable String check() {
+        long now = finished;
+        stalledChecks = now == finishedAtLastCheck && isTaskDue() ? stalledChecks + 1 : 0;
+        finishedAtLastCheck = now;
+        return stalledChecks >= STALL_CHECKS ? stalled : error.check();
+    }
+
+    private boolean isTaskDue() {
+        return busy || executor.getQueue().peek() instanceof Delayed next && next.getDelay(TimeUnit.NANOSECONDS) <= 0;
+    }
+
+    @Override
+    public void close() {
+        executor.shutdown();
+    }
+}

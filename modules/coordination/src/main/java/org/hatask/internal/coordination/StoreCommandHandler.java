@@ -1,0 +1,372 @@
+package org.hatask.internal.coordination;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
+import org.hatask.internal.cluster.ClusterState;
+import org.hatask.internal.cluster.ClusterView;
+import org.hatask.internal.cluster.CommandHandler;
+import org.hatask.internal.cluster.Node;
+import org.hatask.internal.cluster.OperatorAction;
+import org.hatask.internal.cluster.OperatorAction.CommandKind;
+import org.hatask.internal.cluster.OperatorAction.CommandResult;
+import org.hatask.internal.cluster.OperatorCommands;
+import org.hatask.internal.text.OneLine;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Executes operator commands as a compare-and-set on {@code /assigned}. The receiving node only stores the command, on condition that
+ * the master has not changed. The affected nodes carry it out, and the resulting master records the result. A command therefore survives
+ * the receiving node.
+ *
+ * <p>The public methods are thread-safe; the work runs on the loop.
+ */
+public final class StoreCommandHandler implements CommandHandler {
+
+    private static final Logger log = LoggerFactory.getLogger(StoreCommandHandler.class);
+    private static final int MAX_TRIES = 20;
+    private static final int MAX_TEXT = 1000;
+    private static final Duration PAUSE = Duration.ofMillis(250);
+    private static final Duration GIVE_UP = Duration.ofSeconds(15);
+
+    private final Store store;
+    private final Loop loop;
+    private final StorePaths paths;
+    private final ClusterState state;
+    private final CommandRules rules;
+    private final Duration patience;
+
+    /**
+     * @param operated whether only the operator chooses the master
+     * @param patience how long a command waits for its result before it answers that it is still under way
+     */
+    public StoreCommandHandler(Store store, ClusterState state, boolean operated, Duration patience) {
+        this.store = store;
+        this.loop = store.loop();
+        this.paths = store.paths();
+        this.state = state;
+        this.rules = new CommandRules(operated);
+        this.patience = patience;
+    }
+
+    @Override
+    public CompletableFuture<OperatorAction> submit(Command command) {
+        OperatorAction action =
+                OperatorAction.received(command, state.view().self().id(), loop.now());
+        log.info(
+                "[{}] {} orders to {} {}{}",
+                store.cluster(),
+                command.by(),
+                action.kind(),
+                action.node(),
+                command.why() == null ? "" : ": " + command.why());
+        CommandRequest request = new CommandRequest(command, action);
+        loop.execute(request::attempt);
+        // The caller also gets an answer if this node stops meanwhile.
+        String unknown = "This node could not find out what became of it: look at /actuator/ha of another one.";
+        CompletableFuture<OperatorAction> answer = request.result.completeOnTimeout(
+                action.withResult(CommandResult.FAILED, unknown, loop.now()),
+                patience.plus(GIVE_UP).toMillis(),
+                TimeUnit.MILLISECONDS);
+        return answer.thenApply(ended -> {
+            log.info(
+                    "[{}] {} of {}: {}{}",
+                    store.cluster(),
+                    ended.kind(),
+                    ended.node(),
+                    ended.result(),
+                    ended.message() == null ? "" : ", " + ended.message());
+            return ended;
+        });
+    }
+
+    /** The stored state on which a decision is based. */
+    private record StoredCommands(OperatorCommands commands, long epoch) {}
+
+    /** Reads the stored state. Completes with empty if the store does not return it. */
+    private CompletableFuture<Optional<StoredCommands>> read(StoreSession session) {
+        return session.read(List.of(paths.assigned(), paths.epoch())).thenApplyAsync(this::parse, loop);
+    }
+
+    private Optional<StoredCommands> parse(StoreResponse read) {
+        StoreRecord orders = read.entry(0);
+        StoreRecord epoch = read.entry(1);
+        if (orders == null || epoch == null) {
+            return Optional.empty();
+        }
+        // A corrupt record is replaced by this node's last known copy.
+        OperatorCommands known = RecordCodec.readCommands(orders.value())
+                .orElseGet(() -> state.view().commands());
+        return Optional.of(new StoredCommands(known.withVersion(orders.version()), epoch.version()));
+    }
+
+    /** One command, from its arrival to its result. The loop owns the state. */
+    private final class CommandRequest {
+
+        private final Command command;
+        private final OperatorAction action;
+        private final CompletableFuture<OperatorAction> result = new CompletableFuture<>();
+        private int attempts;
+
+        CommandRequest(Command command, OperatorAction action) {
+            this.command = command;
+            this.action = action;
+        }
+
+        void attempt() {
+            attempts++;
+            StoreSession session = store.session();
+            if (session != null && state.view().isJoined()) {
+                onResult(read(session), read -> read.ifPresentOrElse(stored -> decide(session, stored), this::retry));
+            } else if (attempts > 1) {
+                retry(); // An earlier attempt may have stored the command.
+            } else {
+                finish(
+                        CommandResult.REFUSED,
+                        "This node is not connected to " + store.name()
+                                + " or no member. Nothing was changed; ask another node.");
+            }
+        }
+
+        private void retry() {
+            if (attempts < MAX_TRIES) {
+                loop.schedule(PAUSE, this::attempt);
+            } else {
+                finish(
+                        CommandResult.FAILED,
+                        store.name()
+                                + " did not answer. Whether the order was written is unknown: look at /actuator/ha.");
+            }
+        }
+
+        private void decide(StoreSession session, StoredCommands stored) {
+            if (stored.commands().action(action.id()).isPresent()) {
+                awaitResult(action); // Stored by an attempt whose answer was lost.
+                return;
+            }
+            ClusterView view = state.view();
+            Optional<String> refusal = rules.findRefusal(command, view, stored.commands(), stored.epoch(), loop.now());
+            if (refusal.isPresent()) {
+                refuse(refusal.get());
+                return;
+            }
+            OperatorAction written = rules.takesEffectImmediately(command, view)
+                    ? action.withResult(CommandResult.DONE, "The order is in force.", loop.now())
+                    : action;
+            OperatorCommands next = rules.apply(command, view, stored.commands(), written, loop.now())
+                    .updateUnderWay(this::supersede);
+            List<StoreWrite> writes = new ArrayList<>();
+            writes.add(StoreWrite.check(paths.epoch(), (int) stored.epoch()));
+            if (command.kind() == CommandKind.PROMOTE) {
+                writes.add(StoreWrite.exists(paths.member(command.node())));
+            }
+            writes.add(OperatorCommandsWatch.write(paths.assigned(), next));
+            onResult(session.write(writes), answer -> {
+                switch (answer.result()) {
+                    case DONE -> awaitResult(written);
+                    case CHANGED, MISSING -> onResult(read(session), now -> onConflict(stored, now.orElse(null)));
+                    case UNKNOWN -> retry();
+                    case EXISTS, REFUSED, SESSION_ENDED ->
+                        finish(
+                                CommandResult.REFUSED,
+                                store.name() + " does not take the order (" + answer.detail()
+                                        + "). Nothing was changed.");
+                }
+            });
+        }
+
+        /** Fails an earlier promotion or demotion if this command replaces it. */
+        private OperatorAction supersede(OperatorAction earlier) {
+            return movesMaster(action) && movesMaster(earlier) && !earlier.id().equals(action.id())
+                    ? earlier.withResult(
+                            CommandResult.FAILED, "Replaced by a later order of " + action.by() + ".", loop.now())
+                    : earlier;
+        }
+
+        private static boolean movesMaster(OperatorAction action) {
+            return action.kind() == CommandKind.PROMOTE || action.kind() == CommandKind.DEMOTE;
+        }
+
+        /** Retries if only results were recorded meanwhile. Another command or another master may change the operator's intent. */
+        private void onConflict(StoredCommands before, @Nullable StoredCommands now) {
+            boolean unchanged = now != null
+                    && now.epoch() == before.epoch()
+                    && now.commands().hasSameEffectAs(before.commands())
+                    && (command.kind() != CommandKind.PROMOTE
+                            || state.view().member(command.node()).isPresent());
+            if (unchanged && attempts < MAX_TRIES) {
+                attempt();
+            } else {
+                refuse("Another order, another master or the end of the node came in the same moment. Nothing"
+                        + " was changed; look at /actuator/ha before you repeat it.");
+            }
+        }
+
+        private void awaitResult(OperatorAction written) {
+            if (written.result() != CommandResult.UNDER_WAY) {
+                result.complete(written);
+                return;
+            }
+            loop.schedule(
+                    patience,
+                    () -> result.complete(
+                            action.withProgress("It is ordered and goes on; /actuator/ha/history tells how it ends.")));
+            checkResult();
+        }
+
+        private void checkResult() {
+            ClusterView view = state.view();
+            view.commands()
+                    .action(action.id())
+                    .filter(stored -> stored.result() != CommandResult.UNDER_WAY)
+                    .ifPresent(result::complete);
+            if (!result.isDone()) {
+                loop.onResult(view.changed(), changed -> checkResult());
+            }
+        }
+
+        private void refuse(String reason) {
+            OperatorAction refused = action.withResult(CommandResult.REFUSED, reason, loop.now());
+            update(orders -> orders.with(refused), MAX_TRIES);
+            result.complete(refused);
+        }
+
+        private void finish(CommandResult outcome, String message) {
+            result.complete(action.withResult(outcome, message, loop.now()));
+        }
+
+        private <T> void onResult(CompletableFuture<T> request, Consumer<T> callback) {
+            request.thenAcceptAsync(callback, loop).exceptionally(failure -> {
+                log.error("[{}] Unexpected error in an operator command; the command fails", store.cluster(), failure);
+                finish(CommandResult.FAILED, "Internal error, see the log of this node.");
+                return null;
+            });
+        }
+    }
+
+    // ---- recording the results
+
+    @Override
+    public void onPromoted(long epoch) {
+        String self = state.view().self().id();
+        String result = self + " is master of epoch " + epoch + ".";
+        updateUnderWay(
+                action -> isDone(action, self) ? action.withResult(CommandResult.DONE, result, loop.now()) : action);
+        // Wait, because a promoted node that has only lost its session returns and takes over.
+        loop.schedule(
+                store.sessionTimeout(),
+                () -> updateUnderWay(action -> isMasterOf(epoch) && hasLeft(action)
+                        ? action.withResult(CommandResult.FAILED, action.node() + " has left; " + result, loop.now())
+                        : action));
+    }
+
+    private static boolean isDone(OperatorAction action, String master) {
+        return switch (action.kind()) {
+            case PROMOTE -> action.node().equals(master);
+            case DEMOTE, DRAIN -> !action.node().equals(master);
+            case RESUME -> false;
+        };
+    }
+
+    private boolean isMasterOf(long epoch) {
+        ClusterView view = state.view();
+        return view.isMaster(view.self()) && view.lastEpoch() == epoch;
+    }
+
+    private boolean hasLeft(OperatorAction action) {
+        return action.kind() == CommandKind.PROMOTE
+                && state.view().member(action.node()).isEmpty();
+    }
+
+    @Override
+    public void onDemoted() {
+        String self = state.view().self().id();
+        if (rules.operatorChoosesMaster()) {
+            updateUnderWay(action -> action.kind() == CommandKind.DEMOTE
+                            && action.node().equals(self)
+                    ? action.withResult(
+                            CommandResult.DONE, "Nobody is master until an operator promotes a node.", loop.now())
+                    : action);
+        }
+    }
+
+    private void updateUnderWay(UnaryOperator<OperatorAction> change) {
+        update(orders -> orders.updateUnderWay(change), MAX_TRIES);
+    }
+
+    @Override
+    public void onPromotionFailed(String problem) {
+        update(orders -> withFailedPromotion(orders, OneLine.of(problem, MAX_TEXT)), MAX_TRIES);
+    }
+
+    /** Appoints the previous master again, or marks this node's appointment as failed if there is none. */
+    private OperatorCommands withFailedPromotion(OperatorCommands orders, String reason) {
+        Node self = state.view().self();
+        OperatorCommands.Appointment failed = orders.appointment();
+        if (failed == null || !self.id().equals(failed.nodeId())) {
+            return orders;
+        }
+        String previous = failed.previous();
+        boolean revert = previous != null && !previous.equals(self.id());
+        OperatorCommands next = orders.withAppointment(
+                revert
+                        ? new OperatorCommands.Appointment(
+                                previous, null, null, null, null, null, loop.now(), "failed promotion of " + self.id())
+                        : failed.withFailure(self, reason));
+        String message = self.id() + " could not take up its duties and is on standby again: " + reason
+                + (revert ? " " + previous + " is appointed as before." : "");
+        return Optional.ofNullable(failed.actionId())
+                .flatMap(orders::action)
+                .map(action -> next.with(action.withResult(CommandResult.FAILED, message, loop.now())))
+                .orElse(next);
+    }
+
+    /** Applies the change to the current content of the record. Logs a warning if all tries fail. */
+    private void update(UnaryOperator<OperatorCommands> change, int tries) {
+        loop.execute(() -> {
+            StoreSession session = store.session();
+            if (session == null) {
+                updateLater(change, tries);
+            } else {
+                loop.onResult(
+                        read(session),
+                        read -> read.ifPresentOrElse(
+                                stored -> write(session, stored.commands(), change, tries),
+                                () -> updateLater(change, tries)));
+            }
+        });
+    }
+
+    private void write(
+            StoreSession session, OperatorCommands stored, UnaryOperator<OperatorCommands> change, int tries) {
+        OperatorCommands next = change.apply(stored);
+        if (next.equals(stored)) {
+            return;
+        }
+        loop.onResult(session.write(List.of(OperatorCommandsWatch.write(paths.assigned(), next))), answer -> {
+            if (answer.result() == StoreResponse.ResultCode.CHANGED && tries > 1) {
+                update(change, tries - 1);
+            } else if (!answer.isDone()) {
+                updateLater(change, tries);
+            }
+        });
+    }
+
+    private void updateLater(UnaryOperator<OperatorCommands> change, int tries) {
+        if (tries > 1) {
+            loop.schedule(PAUSE, () -> update(change, tries - 1));
+        } else {
+            log.warn(
+                    "[{}] The result of an operator command could not be written to {}; the history does not show it",
+                    store.cluster(),
+                    paths.assigned());
+        }
+    }
+}

@@ -1,0 +1,167 @@
+package org.hatask.internal.coordination.groups;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import org.hatask.internal.cluster.Assignment;
+import org.hatask.internal.cluster.Assignment.EpochChange;
+import org.hatask.internal.cluster.Assignment.Leader;
+import org.hatask.internal.cluster.Assignment.PartitionState;
+import org.hatask.internal.cluster.Partition;
+import org.hatask.internal.coordination.RecordCodec;
+import org.jspecify.annotations.Nullable;
+
+/** What stands in the store of groups and their masters. Thousands of partitions are to fit into a record that all nodes read. */
+final class GroupRecordCodec {
+
+    private static final int NOBODY = -1;
+
+    private GroupRecordCodec() {}
+
+    /**
+     * The assignment, with each leader named once.
+     *
+     * @param leaders by name
+     * @param groups by name
+     */
+    private record StoredAssignment(
+            @Nullable Long revision,
+            @Nullable List<@Nullable String> leaders,
+            @Nullable Map<String, @Nullable StoredGroup> groups,
+            @Nullable Map<Long, @Nullable EpochChange> changes,
+            @Nullable Map<String, Set<String>> drained) {}
+
+    /**
+     * @param masters by partition: indexes of leaders
+     * @param epochs by partition
+     * @param next by partition, where there is one: to whom it is to be handed over
+     * @param orders by partition, where there is one: why an operator wants it where it is
+     */
+    private record StoredGroup(
+            int @Nullable [] masters,
+            long @Nullable [] epochs,
+            @Nullable Map<Integer, Integer> next,
+            @Nullable Map<Integer, String> orders) {}
+
+    static byte[] write(Assignment assignment) {
+        List<Leader> leaders = List.copyOf(assignment.leaders());
+        Map<Leader, Integer> indexes = new HashMap<>();
+        leaders.forEach(leader -> indexes.put(leader, indexes.size()));
+        Map<String, @Nullable StoredGroup> groups = new TreeMap<>();
+        assignment.groups().forEach((group, states) -> groups.put(group, write(states, indexes)));
+        return RecordCodec.write(new StoredAssignment(
+                assignment.revision(),
+                leaders.stream().map(Leader::toString).toList(),
+                groups,
+                new TreeMap<>(assignment.changes()),
+                assignment.drained().isEmpty() ? null : assignment.drained()));
+    }
+
+    private static StoredGroup write(List<PartitionState> states, Map<Leader, Integer> indexes) {
+        int[] masters = new int[states.size()];
+        long[] epochs = new long[states.size()];
+        Map<Integer, Integer> next = new TreeMap<>();
+        Map<Integer, String> orders = new TreeMap<>();
+        for (int number = 0; number < masters.length; number++) {
+            PartitionState state = states.get(number);
+            masters[number] = state.master() == null ? NOBODY : Objects.requireNonNull(indexes.get(state.master()));
+            epochs[number] = state.epoch();
+            if (state.next() != null) {
+                next.put(number, indexes.get(state.next()));
+            }
+            if (state.operatorReason() != null) {
+                orders.put(number, state.operatorReason());
+            }
+        }
+        return new StoredGroup(masters, epochs, next.isEmpty() ? null : next, orders.isEmpty() ? null : orders);
+    }
+
+    /** Empty when it is none. */
+    static Optional<Assignment> read(byte[] json) {
+        return RecordCodec.read(json, StoredAssignment.class).flatMap(written -> {
+            try {
+                return Optional.of(read(written));
+            } catch (IllegalArgumentException | IndexOutOfBoundsException | NullPointerException e) {
+                return Optional.empty();
+            }
+        });
+    }
+
+    /** Whatever is missing or wrong ends in one of the exceptions that are caught above. */
+    private static Assignment read(StoredAssignment written) {
+        List<Leader> leaders = Objects.requireNonNull(written.leaders()).stream()
+                .map(name -> parseLeader(Objects.requireNonNull(name)).orElseThrow(IllegalArgumentException::new))
+                .toList();
+        Map<String, List<PartitionState>> groups = new TreeMap<>();
+        Objects.requireNonNull(written.groups())
+                .forEach((group, states) -> groups.put(group, read(Objects.requireNonNull(states), leaders)));
+        TreeMap<Long, EpochChange> changes = new TreeMap<>();
+        Objects.requireNonNull(written.changes()).forEach((epoch, change) -> {
+            EpochChange known = Objects.requireNonNull(change);
+            changes.put(
+                    epoch, new EpochChange(Objects.requireNonNull(known.at()), Objects.requireNonNull(known.cause())));
+        });
+        return new Assignment(
+                groups,
+                changes,
+                written.drained() == null ? Map.of() : written.drained(),
+                Objects.requireNonNull(written.revision()));
+    }
+
+    private static List<PartitionState> read(StoredGroup group, List<Leader> leaders) {
+        int[] masters = Objects.requireNonNull(group.masters());
+        long[] epochs = Objects.requireNonNull(group.epochs());
+        if (masters.length != epochs.length || masters.length > Partition.MAX_COUNT) {
+            throw new IllegalArgumentException();
+        }
+        Map<Integer, Integer> next = group.next() == null ? Map.of() : group.next();
+        Map<Integer, String> orders = group.orders() == null ? Map.of() : group.orders();
+        List<PartitionState> states = new ArrayList<>();
+        for (int number = 0; number < masters.length; number++) {
+            Integer heir = next.get(number);
+            states.add(new PartitionState(
+                    masters[number] == NOBODY ? null : leaders.get(masters[number]),
+                    epochs[number],
+                    heir == null ? null : leaders.get(heir),
+                    orders.get(number)));
+        }
+        return states;
+    }
+
+    static Optional<Leader> parseLeader(String name) {
+        String[] parts = name.split(String.valueOf(Leader.SEPARATOR), -1);
+        boolean isOne = parts.length == 3
+                && RecordCodec.isValidName(parts[0])
+                && RecordCodec.isValidName(parts[1])
+                && parts[2].matches("[1-9][0-9]{0,8}");
+        return isOne ? Optional.of(new Leader(parts[0], parts[1], Integer.parseInt(parts[2]))) : Optional.empty();
+    }
+
+    /**
+     * Content of a leader's record.
+     *
+     * @param groups that it knows, with the number of their partitions
+     */
+    private record StoredRegistration(@Nullable Map<String, @Nullable Integer> groups) {}
+
+    static byte[] write(Map<String, Integer> groups) {
+        return RecordCodec.write(new StoredRegistration(new TreeMap<>(groups)));
+    }
+
+    static Map<String, Integer> readGroups(byte[] json) {
+        Map<String, Integer> groups = new TreeMap<>();
+        RecordCodec.read(json, StoredRegistration.class)
+                .map(StoredRegistration::groups)
+                .ifPresent(known -> known.forEach((group, size) -> {
+                    if (size != null && size > 0 && size <= Partition.MAX_COUNT) {
+                        groups.put(group, size);
+                    }
+                }));
+        return groups;
+    }
+}

@@ -1,0 +1,142 @@
+package org.hatask.internal.coordination;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.hatask.internal.cluster.NodeBuilder.aNode;
+
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import org.hatask.internal.cluster.ClusterView;
+import org.hatask.internal.cluster.Master;
+import org.hatask.internal.cluster.Node;
+import org.hatask.internal.cluster.NodeState;
+import org.hatask.internal.cluster.OperatorCommands;
+import org.hatask.internal.coordination.Eligibility.EligibilityStatus;
+import org.junit.jupiter.api.Test;
+
+class EligibilityTest {
+
+    private static final Instant NOON = Instant.parse("2026-03-01T12:00:00Z");
+    private static final Node N1 = node("n1", NodeState.UP, true);
+    private static final Node N2 = node("n2", NodeState.UP, true);
+
+    private static Node node(String id, NodeState state, boolean eligible) {
+        return aNode(id, "i-" + id)
+                .at("http://" + id + ":80")
+                .masterEligible(eligible)
+                .startedAt(NOON)
+                .build()
+                .withState(state);
+    }
+
+    private static Eligibility standing(Node self, List<Node> members, OperatorCommands orders, boolean inVain) {
+        Master master = new Master("n9", "i-n9", 4, NOON, "x");
+        return Eligibility.of(
+                new ClusterView(self, members, master, null, null, 4, orders, new CompletableFuture<>()), null, inVain);
+    }
+
+    private static EligibilityStatus meaning(Node self, List<Node> members, OperatorCommands orders) {
+        return standing(self, members, orders, false).status();
+    }
+
+    private static OperatorCommands promoted(Node node) {
+        return OperatorCommands.NONE.withAppointment(
+                new OperatorCommands.Appointment(node.id(), node.incarnation(), null, null, "a1", null, NOON, "alice"));
+    }
+
+    private static OperatorCommands demoted(Node node) {
+        return OperatorCommands.NONE.withAppointment(new OperatorCommands.Appointment(
+                null, null, node.id(), node.incarnation(), "a1", node.id(), NOON, "alice"));
+    }
+
+    @Test
+    void withoutOrdersTheStrategyDecides() {
+        assertThat(meaning(N1, List.of(N1, N2), OperatorCommands.NONE)).isEqualTo(EligibilityStatus.ELECTABLE);
+        assertThat(meaning(N1, List.of(N2), OperatorCommands.NONE)).isEqualTo(EligibilityStatus.NOT_A_MEMBER);
+        Node pure = node("n3", NodeState.UP, false);
+        assertThat(meaning(pure, List.of(N1, pure), OperatorCommands.NONE)).isEqualTo(EligibilityStatus.BARRED);
+        Node stopping = node("n1", NodeState.DRAINING, true);
+        assertThat(standing(stopping, List.of(stopping, N2), OperatorCommands.NONE, false))
+                .isEqualTo(new Eligibility(EligibilityStatus.BARRED, "shutdown of n1"));
+    }
+
+    @Test
+    void aStoppingNodeMayLeadIfAllOthersStopToo() {
+        Node other = N2.withState(NodeState.DRAINING);
+        Node stopping = N1.withState(NodeState.DRAINING);
+        assertThat(meaning(stopping, List.of(stopping, other), OperatorCommands.NONE))
+                .isEqualTo(EligibilityStatus.ELECTABLE);
+        Node pure = node("n3", NodeState.DRAINING, false);
+        assertThat(meaning(pure, List.of(pure, other), OperatorCommands.NONE)).isEqualTo(EligibilityStatus.BARRED);
+    }
+
+    @Test
+    void whosePlaceIsTakenByAnotherProcessDoesNotLead() {
+        Node twin = aNode("n1", "another").at("http://n1:80").startedAt(NOON).build();
+
+        assertThat(standing(N1, List.of(twin, N2), OperatorCommands.NONE, false))
+                .isEqualTo(new Eligibility(
+                        EligibilityStatus.BARRED,
+                        "the place of n1 among the members is taken by another process at http://n1:80"));
+    }
+
+    @Test
+    void theOthersDeferToThePromotedProcessAsLongAsItLives() {
+        assertThat(standing(N1, List.of(N1, N2), promoted(N2), false))
+                .isEqualTo(new Eligibility(EligibilityStatus.DEFERS, "promotion of n2 by alice"));
+        assertThat(meaning(N2, List.of(N1, N2), promoted(N2))).isEqualTo(EligibilityStatus.APPOINTED);
+        assertThat(meaning(N1, List.of(N1), promoted(N2))).isEqualTo(EligibilityStatus.ELECTABLE);
+        Node restarted =
+                aNode("n2", "another").at("http://n2:80").startedAt(NOON).build();
+        assertThat(meaning(N1, List.of(N1, restarted), promoted(N2))).isEqualTo(EligibilityStatus.ELECTABLE);
+        Node leaving = N2.withState(NodeState.DRAINING);
+        assertThat(meaning(N1, List.of(N1, leaving), promoted(N2))).isEqualTo(EligibilityStatus.ELECTABLE);
+    }
+
+    @Test
+    void aPromotedNodeThatNeverTakesOverIsNotWaitedForForEver() {
+        assertThat(standing(N1, List.of(N1, N2), promoted(N2), true).status()).isEqualTo(EligibilityStatus.ELECTABLE);
+        assertThat(standing(N2, List.of(N1, N2), promoted(N2), true).status()).isEqualTo(EligibilityStatus.APPOINTED);
+    }
+
+    @Test
+    void aDemotedProcessIsTakenAgainWhenTheOthersDoNotTakeOver() {
+        assertThat(standing(N1, List.of(N1, N2), demoted(N1), true).status()).isEqualTo(EligibilityStatus.ELECTABLE);
+    }
+
+    @Test
+    void aDemotedProcessIsOutWhileAnotherCanLead() {
+        assertThat(meaning(N1, List.of(N1, N2), demoted(N1))).isEqualTo(EligibilityStatus.BARRED);
+        assertThat(meaning(N1, List.of(N1), demoted(N1))).isEqualTo(EligibilityStatus.ELECTABLE);
+        assertThat(meaning(N1, List.of(N1, node("n2", NodeState.UP, false)), demoted(N1)))
+                .isEqualTo(EligibilityStatus.ELECTABLE);
+        assertThat(meaning(N2, List.of(N1, N2), demoted(N1))).isEqualTo(EligibilityStatus.ELECTABLE);
+    }
+
+    @Test
+    void whoStandsAsideDoesSoWhileAnotherCanLeadEvenIfPromoted() {
+        assertThat(aside(N1, List.of(N1, N2), OperatorCommands.NONE))
+                .isEqualTo(new Eligibility(EligibilityStatus.PREFERS_OTHERS, "stuck"));
+        assertThat(aside(N1, List.of(N1, N2), promoted(N1)).status()).isEqualTo(EligibilityStatus.PREFERS_OTHERS);
+        assertThat(aside(N1, List.of(N1), OperatorCommands.NONE).status()).isEqualTo(EligibilityStatus.ELECTABLE);
+        assertThat(aside(N1, List.of(N1, node("n2", NodeState.UP, false)), promoted(N1))
+                        .status())
+                .isEqualTo(EligibilityStatus.APPOINTED);
+    }
+
+    private static Eligibility aside(Node self, List<Node> members, OperatorCommands orders) {
+        return Eligibility.of(
+                new ClusterView(self, members, null, null, null, 4, orders, new CompletableFuture<>()), "stuck", false);
+    }
+
+    @Test
+    void aDrainStandsAboveEverything() {
+        OperatorCommands.DrainCommand drain = new OperatorCommands.DrainCommand(NOON, "bob", null);
+        OperatorCommands orders = promoted(N1).withDrained("n1", drain);
+
+        assertThat(standing(N1, List.of(N1, N2), orders, false))
+                .isEqualTo(new Eligibility(EligibilityStatus.BARRED, "drain of n1 by bob"));
+        assertThat(orders.drained()).isEqualTo(Map.of("n1", drain));
+    }
+}
