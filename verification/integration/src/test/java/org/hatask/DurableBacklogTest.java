@@ -9,7 +9,7 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.hatask.internal.durable.FlakyStore;
-import org.hatask.internal.durable.FlakyStore.Line;
+import org.hatask.internal.durable.FlakyStore.NetworkState;
 import org.hatask.internal.durable.MemoryTaskStore;
 import org.hatask.spi.TaskQuery;
 import org.hatask.spi.TaskStore;
@@ -39,7 +39,7 @@ class DurableBacklogTest {
     static final int CONCURRENCY = 2;
     private static final AtomicInteger RUNS = new AtomicInteger();
     private static final TaskStore STORE = new MemoryTaskStore(Clock.systemUTC(), 10_000);
-    private static final FlakyStore LINE = new FlakyStore(STORE).withoutNews();
+    private static final FlakyStore LINE = new FlakyStore(STORE).withoutNotifications();
 
     @Configuration(proxyBeanMethods = false)
     @EngineAlone
@@ -64,7 +64,7 @@ class DurableBacklogTest {
 
     @Test
     void startsAreHeldUpByEndsThatCannotBeWrittenAndGoOnWithThemAtOnce(HaTestCluster cluster) {
-        LINE.set(Line.CUT, "replace"::equals);
+        LINE.set(NetworkState.DISCONNECTED, "replace"::equals);
         HaTasks tasks = cluster.node("n1").bean(HaTasks.class);
         int submitted = 60;
         IntStream.range(0, submitted).forEach(i -> tasks.submit("desk.quick"));
@@ -73,7 +73,7 @@ class DurableBacklogTest {
         await().until(() -> RUNS.get() >= unwritten);
         await().during(Duration.ofMillis(300)).until(() -> RUNS.get() <= unwritten + CONCURRENCY);
 
-        LINE.set(Line.WHOLE);
+        LINE.set(NetworkState.CONNECTED);
         await().until(() -> STORE.list(new TaskQuery(null, Set.of(TaskState.SUCCEEDED), null, 100))
                         .size()
                 == submitted);

@@ -19,7 +19,7 @@ import org.hatask.internal.actuator.HaEndpoint;
 import org.hatask.internal.actuator.HaReport;
 import org.hatask.internal.autoconfigure.HaEndpointAutoConfiguration;
 import org.hatask.internal.durable.FlakyStore;
-import org.hatask.internal.durable.FlakyStore.Line;
+import org.hatask.internal.durable.FlakyStore.NetworkState;
 import org.hatask.internal.durable.MemoryTaskStore;
 import org.hatask.internal.durable.TaskManager;
 import org.hatask.spi.TaskAttempt;
@@ -138,7 +138,7 @@ class DurableFaultsTest {
 
     @AfterEach
     void mend() {
-        LINES.values().forEach(line -> line.set(Line.WHOLE));
+        LINES.values().forEach(line -> line.set(NetworkState.CONNECTED));
         GATES.values().forEach(CountDownLatch::countDown);
     }
 
@@ -160,7 +160,7 @@ class DurableFaultsTest {
     void nodeThatIsCutOffStopsWhatAnotherStartsAgain() {
         String id = submit("desk.again", "t1");
 
-        LINES.get(nodeOf("t1")).set(Line.CUT);
+        LINES.get(nodeOf("t1")).set(NetworkState.DISCONNECTED);
 
         await().until(() -> state(id) == TaskState.SUCCEEDED);
         await().until(() -> INTERRUPTED.contains("t1"));
@@ -176,7 +176,7 @@ class DurableFaultsTest {
         AtomicBoolean failed = new AtomicBoolean();
         LINES.values()
                 .forEach(line -> line.set(
-                        Line.CUT,
+                        NetworkState.DISCONNECTED,
                         method -> StackWalker.getInstance()
                                         .walk(frames -> frames.anyMatch(
                                                 frame -> frame.getMethodName().equals("insteadOfRunning")))
@@ -196,7 +196,7 @@ class DurableFaultsTest {
         String id = submit("desk.again", "t-hanging");
         CompletableFuture<Void> released = new CompletableFuture<>();
         Set<String> hanging = ConcurrentHashMap.newKeySet();
-        LINES.forEach((node, line) -> line.set(Line.WHOLE, method -> {
+        LINES.forEach((node, line) -> line.set(NetworkState.CONNECTED, method -> {
             if (Set.of("outdated", "prune", "tidy", "waiting").contains(method)) {
                 hanging.add(node + " " + method);
                 released.join();
@@ -205,7 +205,7 @@ class DurableFaultsTest {
         }));
         try {
             await().until(() -> LINES.keySet().stream().allMatch(node -> hanging.contains(node + " outdated")));
-            LINES.get(nodeOf("t-hanging")).set(Line.CUT);
+            LINES.get(nodeOf("t-hanging")).set(NetworkState.DISCONNECTED);
 
             await().until(() -> state(id) == TaskState.SUCCEEDED);
         } finally {
@@ -217,14 +217,14 @@ class DurableFaultsTest {
     void taskThatFailsOnNodeLossIsNotStartedAgainAndItsLateResultIsDropped() {
         String id = submit("desk.once", "t2");
         String node = nodeOf("t2");
-        long before = nodes.node(node).bean(TaskManager.class).superseded();
+        long before = nodes.node(node).bean(TaskManager.class).supersededOutcomes();
 
-        LINES.get(node).set(Line.CUT);
+        LINES.get(node).set(NetworkState.DISCONNECTED);
         await().until(() -> state(id) == TaskState.FAILED);
         GATES.get("t2").countDown();
-        LINES.get(node).set(Line.WHOLE);
+        LINES.get(node).set(NetworkState.CONNECTED);
 
-        await().until(() -> nodes.node(node).bean(TaskManager.class).superseded() == before + 1);
+        await().until(() -> nodes.node(node).bean(TaskManager.class).supersededOutcomes() == before + 1);
         assertThat(state(id)).isEqualTo(TaskState.FAILED);
         assertThat(STORE.find(List.of(id)).get(0).failure().message()).contains(node);
         assertThat(RAN_ON.get("t2")).hasSize(1);
@@ -235,10 +235,10 @@ class DurableFaultsTest {
     void nothingIsTakenFromAnybodyWhenTheStoreWasAwayForAll() {
         String id = submit("desk.once", "t3");
 
-        LINES.values().forEach(line -> line.set(Line.CUT));
+        LINES.values().forEach(line -> line.set(NetworkState.DISCONNECTED));
         // Longer than a lease.
         await().pollDelay(Duration.ofSeconds(6)).until(() -> true);
-        LINES.values().forEach(line -> line.set(Line.WHOLE));
+        LINES.values().forEach(line -> line.set(NetworkState.CONNECTED));
         await().during(Duration.ofMillis(1500)).until(() -> state(id) == TaskState.RUNNING);
         GATES.get("t3").countDown();
 
@@ -259,18 +259,18 @@ class DurableFaultsTest {
                 .get(HaReport.Work.DURABLE)));
         for (FlakyStore line : LINES.values()) {
             // Whose claims had failed says after the first good one that this is over, so before the second.
-            Claiming.set(line, Line.WHOLE);
-            Claiming.set(line, Line.WHOLE);
+            Claiming.set(line, NetworkState.CONNECTED);
+            Claiming.set(line, NetworkState.CONNECTED);
         }
         int before = output.toString().length();
 
-        LINES.get("n1").set(Line.CUT);
+        LINES.get("n1").set(NetworkState.DISCONNECTED);
         // Longer than a lease: without one, nothing is asked for any more.
         await().during(Duration.ofSeconds(6))
                 .until(() -> !endpoint.report().status().canRun().get(HaReport.Work.DURABLE));
         String whileAway = output.toString().substring(before);
         assertThat(endpoint.report().status().level()).isEqualTo(HaReport.Level.OUTAGE);
-        LINES.get("n1").set(Line.WHOLE);
+        LINES.get("n1").set(NetworkState.CONNECTED);
 
         assertThat(whileAway)
                 .containsOnlyOnce("The store of durable tasks does not answer this node: cut off")
@@ -285,10 +285,10 @@ class DurableFaultsTest {
         String id = submit("desk.once", "t4");
         FlakyStore line = LINES.get(nodeOf("t4"));
 
-        line.set(Line.ANSWERS_LOST, method -> method.equals("replace"));
+        line.set(NetworkState.RESPONSES_LOST, method -> method.equals("replace"));
         GATES.get("t4").countDown();
         await().until(() -> state(id) == TaskState.SUCCEEDED);
-        line.set(Line.WHOLE);
+        line.set(NetworkState.CONNECTED);
 
         String next = submit("desk.once", "t5");
         GATES.get("t5").countDown();
@@ -298,17 +298,17 @@ class DurableFaultsTest {
 
     @Test
     void taskThatWasGivenToANodeInAnAnswerThatGotLostIsGivenBackAndRunsOnce() {
-        LINES.values().forEach(line -> Claiming.set(line, Line.ANSWERS_LOST));
+        LINES.values().forEach(line -> Claiming.set(line, NetworkState.RESPONSES_LOST));
         String id =
                 nodes.node("n1").bean(HaTasks.class).submit("desk.once", "t6").id();
         await().until(() -> state(id) == TaskState.RUNNING);
 
         // Nobody is given anything any more: what was lost is all there is to be found.
-        LINES.values().forEach(line -> line.set(Line.CUT, "claim"::equals));
+        LINES.values().forEach(line -> line.set(NetworkState.DISCONNECTED, "claim"::equals));
         await().until(() -> state(id) == TaskState.PENDING);
         assertThat(RAN_ON).doesNotContainKey("t6");
 
-        LINES.values().forEach(line -> line.set(Line.WHOLE));
+        LINES.values().forEach(line -> line.set(NetworkState.CONNECTED));
         await().until(() -> RAN_ON.containsKey("t6"));
         GATES.get("t6").countDown();
         await().until(() -> state(id) == TaskState.SUCCEEDED);
@@ -333,7 +333,8 @@ class DurableFaultsTest {
 
     @Test
     void whatFailedOnANodeIsLeftToOthersForAWhileAndThenMadeThere() {
-        LINES.forEach((node, line) -> Claiming.set(line, node.equals("n1") ? Line.WHOLE : Line.CUT));
+        LINES.forEach((node, line) ->
+                Claiming.set(line, node.equals("n1") ? NetworkState.CONNECTED : NetworkState.DISCONNECTED));
 
         String id = nodes.node("n1").bean(HaTasks.class).submit("desk.second").id();
 

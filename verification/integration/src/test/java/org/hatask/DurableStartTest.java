@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.hatask.internal.durable.FlakyStore;
-import org.hatask.internal.durable.FlakyStore.Line;
+import org.hatask.internal.durable.FlakyStore.NetworkState;
 import org.hatask.internal.durable.MemoryTaskStore;
 import org.hatask.spi.TaskRecord;
 import org.hatask.spi.TaskStore;
@@ -49,7 +49,7 @@ class DurableStartTest {
         @Bean(destroyMethod = "")
         @Primary
         TaskStore store(Environment environment) {
-            FlakyStore line = new FlakyStore(STORE).withoutBeginning();
+            FlakyStore line = new FlakyStore(STORE).withoutStartOnClaim();
             LINES.put(environment.getRequiredProperty("ha.node.id"), line);
             return line.store();
         }
@@ -71,7 +71,7 @@ class DurableStartTest {
 
     @AfterEach
     void mend() {
-        LINES.values().forEach(line -> line.set(Line.WHOLE));
+        LINES.values().forEach(line -> line.set(NetworkState.CONNECTED));
     }
 
     private static TaskRecord task(String id) {
@@ -80,7 +80,7 @@ class DurableStartTest {
 
     @ParameterizedTest
     @EnumSource(mode = Mode.EXCLUDE, names = "WHOLE")
-    void methodIsNotCalledBeforeItsStartIsKnownToBeWrittenAndThenOnce(Line trouble) {
+    void methodIsNotCalledBeforeItsStartIsKnownToBeWrittenAndThenOnce(NetworkState trouble) {
         String trade = "t " + trouble;
         FlakyStore line = LINES.get(nodes.workers().get(0).id());
         AtomicInteger tries = new AtomicInteger();
@@ -90,10 +90,11 @@ class DurableStartTest {
                 nodes.master().bean(HaTasks.class).submit("desk.note", trade).id();
         await().until(() -> tries.get() >= 3);
 
-        assertThat(task(id).state()).isEqualTo(trouble == Line.CUT ? TaskState.LEASED : TaskState.RUNNING);
+        assertThat(task(id).state())
+                .isEqualTo(trouble == NetworkState.DISCONNECTED ? TaskState.LEASED : TaskState.RUNNING);
         assertThat(RUNS).doesNotContainKey(trade);
 
-        line.set(Line.WHOLE);
+        line.set(NetworkState.CONNECTED);
 
         await().until(() -> task(id).state() == TaskState.SUCCEEDED);
         assertThat(RUNS.get(trade)).hasValue(1);

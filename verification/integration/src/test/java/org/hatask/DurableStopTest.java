@@ -15,7 +15,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.hatask.internal.durable.FlakyStore;
-import org.hatask.internal.durable.FlakyStore.Line;
+import org.hatask.internal.durable.FlakyStore.NetworkState;
 import org.hatask.internal.jdbc.tasks.JdbcStoreSettings;
 import org.hatask.internal.jdbc.tasks.JdbcTaskStore;
 import org.hatask.spi.TaskStore;
@@ -172,7 +172,7 @@ class DurableStopTest {
     /** Both tasks are there for the other node alone, which is in the midst of taking them. */
     private void submitToBeHeld(Moment moment, String trade) {
         nodes.add(STOPS);
-        Claiming.set(LINES.get(STAYS), Line.CUT);
+        Claiming.set(LINES.get(STAYS), NetworkState.DISCONNECTED);
         CLAIMS.get(STOPS).hold(moment);
         if (moment == Moment.BEFORE_THE_DATABASE_HEARS_OF_IT) {
             // One that was on its way already would take what is submitted now.
@@ -187,7 +187,7 @@ class DurableStopTest {
     @AfterEach
     void letGo() {
         CLAIMS.get(STOPS).letGo();
-        LINES.get(STAYS).set(Line.WHOLE);
+        LINES.get(STAYS).set(NetworkState.CONNECTED);
         RAN_ON.clear();
     }
 
@@ -225,7 +225,7 @@ class DurableStopTest {
         await().until(() -> !stopping.isAlive());
 
         assertThat(List.of(task(once).state(), task(again).state())).containsOnly(TaskState.PENDING);
-        LINES.get(STAYS).set(Line.WHOLE);
+        LINES.get(STAYS).set(NetworkState.CONNECTED);
         awaitState(once, TaskState.SUCCEEDED);
         awaitState(again, TaskState.SUCCEEDED);
         assertThat(RAN_ON).isEqualTo(Map.of("t once", List.of(STAYS), "t again", List.of(STAYS)));
@@ -238,7 +238,7 @@ class DurableStopTest {
 
         close();
         CLAIMS.get(STOPS).letGo();
-        LINES.get(STAYS).set(Line.WHOLE);
+        LINES.get(STAYS).set(NetworkState.CONNECTED);
 
         awaitState(again, TaskState.SUCCEEDED);
         awaitState(once, TaskState.FAILED);

@@ -37,7 +37,7 @@ class DurableUpgradeTest {
 
     private static final String OLD = "spring.profiles.active=old";
     private static final TaskStore STORE = new MemoryTaskStore(Clock.systemUTC(), 10_000);
-    private static final Logger WATCH = (Logger) LoggerFactory.getLogger("org.hatask.internal.durable.WaitingWatch");
+    private static final Logger WATCH = (Logger) LoggerFactory.getLogger("org.hatask.internal.durable.BacklogMonitor");
 
     private final ListAppender<ILoggingEvent> warnings = new ListAppender<>();
     private HaTestCluster nodes;

@@ -337,7 +337,7 @@ class InterruptedTasksTest {
         String id = submit("jobs.plain", "engine");
         String node = nodeOfStart(1, "engine");
 
-        nodes.node(node).bean(TaskManager.class).engineFailed();
+        nodes.node(node).bean(TaskManager.class).onEngineFailure();
         nodes.restart(node);
 
         nodeOfStart(2, "engine");

@@ -196,7 +196,7 @@ class SchedulesTest {
                 assertThat(schedules.list()).extracting(HaSchedule::task).containsExactly("count-stock"));
         nodes.bean("n3", TaskManager.class)
                 .schedules()
-                .order("count-stock", "", Timing.cron("0 0 2 * * *", ZoneId.of("UTC")));
+                .override("count-stock", "", Timing.cron("0 0 2 * * *", ZoneId.of("UTC")));
         await().untilAsserted(() -> assertThat(schedules.find("count-stock", ""))
                 .get()
                 .satisfies(schedule ->

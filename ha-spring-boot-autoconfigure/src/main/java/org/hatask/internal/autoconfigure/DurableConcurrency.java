@@ -3,7 +3,7 @@ package org.hatask.internal.autoconfigure;
 import java.util.Comparator;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
-import org.hatask.internal.durable.ReservedAccess;
+import org.hatask.internal.durable.ReservedConnections;
 import org.hatask.spi.TaskStore;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -91,7 +91,7 @@ final class DurableConcurrency {
                     beans.getBeanProvider(DataSourcePoolMetadataProvider.class).stream()
                             .toList());
             ObjectProvider<DataSource> dataSources = beans.getBeanProvider(DataSource.class);
-            boolean borrows = beans.getBeanProvider(TaskStore.class).getIfAvailable() instanceof ReservedAccess;
+            boolean borrows = beans.getBeanProvider(TaskStore.class).getIfAvailable() instanceof ReservedConnections;
             DataSource primary = dataSources.getIfUnique();
             return (primary != null ? Stream.of(primary) : dataSources.stream())
                     .map(dataSource -> of(metadata.getDataSourcePoolMetadata(dataSource), borrows))

@@ -321,7 +321,7 @@ public class HaAutoConfiguration {
         TaskManager manager = new TaskManager(
                 SingletonSupplier.of(() -> store(properties, beans)),
                 () -> workerSettings(properties.durable(), executor, registrar.registry(), beans),
-                new TaskManager.Parts(
+                new TaskManager.DurableDependencies(
                         cluster,
                         masterships,
                         executor,
@@ -412,7 +412,7 @@ public class HaAutoConfiguration {
             Store store,
             TaskManager durable,
             LinkTransport transport) {
-        CrashWitnesses witnesses = new CrashWitnesses(store, cluster, durable::processDied);
+        CrashWitnesses witnesses = new CrashWitnesses(store, cluster, durable::onProcessDied);
         return new CrashTakeover(cluster, election, groups::reportDead, witnesses, transport);
     }
 

@@ -132,7 +132,7 @@ public class HaEndpointAutoConfiguration {
                 health,
                 events,
                 status(standby),
-                durable::outlook,
+                durable::status,
                 supervisor,
                 Clock.systemUTC());
         transport.answerPollsWith(reporter::statistics);

@@ -36,7 +36,7 @@ class HaSupervisionConfiguration {
         parts.add(store.loop());
         parts.addAll(beans);
         // The order of a shutdown. Every step has a time limit, because the failed part may not answer.
-        List<Runnable> leave = List.of(durable::engineFailed, node::stop, durable::close, coordination::close);
+        List<Runnable> leave = List.of(durable::onEngineFailure, node::stop, durable::close, coordination::close);
         return new Supervisor(
                 parts,
                 () -> leave.forEach(HaSupervisionConfiguration::runGuarded),

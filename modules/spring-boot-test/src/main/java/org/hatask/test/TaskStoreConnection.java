@@ -6,7 +6,7 @@ import java.lang.reflect.Proxy;
 import java.time.Clock;
 import java.util.Set;
 import org.hatask.internal.durable.MemoryTaskStore;
-import org.hatask.internal.durable.ReservedAccess;
+import org.hatask.internal.durable.ReservedConnections;
 import org.hatask.internal.jdbc.tasks.JdbcTaskStore;
 import org.hatask.spi.StoreUnavailableException;
 import org.hatask.spi.TaskStore;
@@ -45,8 +45,8 @@ final class TaskStoreConnection implements BeanPostProcessor {
 
     /** Returns the store as the node sees it. */
     TaskStore to(TaskStore store) {
-        Class<?>[] types = store instanceof ReservedAccess
-                ? new Class<?>[] {TaskStore.class, ReservedAccess.class}
+        Class<?>[] types = store instanceof ReservedConnections
+                ? new Class<?>[] {TaskStore.class, ReservedConnections.class}
                 : new Class<?>[] {TaskStore.class};
         return (TaskStore) Proxy.newProxyInstance(
                 TaskStore.class.getClassLoader(),
@@ -70,8 +70,8 @@ final class TaskStoreConnection implements BeanPostProcessor {
 
     private @Nullable Object invoke(TaskStore store, Method method, @Nullable Object @Nullable [] arguments)
             throws Throwable {
-        if (method.getDeclaringClass() == ReservedAccess.class) {
-            return to(((ReservedAccess) store).reserved());
+        if (method.getDeclaringClass() == ReservedConnections.class) {
+            return to(((ReservedConnections) store).reserved());
         }
         if (method.getName().equals("isShared")) {
             return true; // The nodes of a test share even a memory store.

@@ -15,9 +15,9 @@ import org.hatask.internal.actuator.HaReport.Level;
 import org.hatask.internal.actuator.HaReport.Severity;
 import org.hatask.internal.actuator.HaReport.Work;
 import org.hatask.internal.cluster.Coordination;
-import org.hatask.internal.durable.DurableOutlook;
-import org.hatask.internal.durable.StoreSilence;
+import org.hatask.internal.durable.DurableStatus;
 import org.hatask.internal.durable.TaskFailures;
+import org.hatask.internal.durable.TaskStoreOutage;
 import org.hatask.internal.standby.StandbyStatus;
 import org.hatask.internal.supervision.Supervisor;
 import org.hatask.internal.text.OneLine;
@@ -61,7 +61,7 @@ final class Concerns {
             HaReport.FailureDetection failureDetection,
             @Nullable StandbyStatus standby,
             Set<Role> roles,
-            @Nullable DurableOutlook durable,
+            @Nullable DurableStatus durable,
             Supervisor.@Nullable EngineFailure engineFailure) {}
 
     private Concerns(Known known) {
@@ -238,8 +238,8 @@ final class Concerns {
                         "Start or resume a node" + (role == Role.WORKER ? " beside the master" : ""));
     }
 
-    private void durable(DurableOutlook durable) {
-        StoreSilence silence = durable.silence();
+    private void durable(DurableStatus durable) {
+        TaskStoreOutage silence = durable.outage();
         judge(
                 Work.DURABLE,
                 silence == null

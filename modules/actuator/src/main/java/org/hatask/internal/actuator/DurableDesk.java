@@ -146,7 +146,7 @@ public final class DurableDesk {
     @Nullable
     Object overview(@Nullable String task, @Nullable String state, @Nullable String after, @Nullable Integer limit) {
         if (!manager.isRunning()) {
-            return answer(404, manager.absence());
+            return answer(404, manager.notRunningReason());
         }
         TaskQuery query;
         try {
@@ -168,7 +168,7 @@ public final class DurableDesk {
                     manager.unrunnable(),
                     manager.failures(),
                     now.unreadable(),
-                    manager.superseded(),
+                    manager.supersededOutcomes(),
                     page.stream().map(DurableDesk::entry).toList(),
                     page.size() < query.atMost()
                             ? null
@@ -197,7 +197,7 @@ public final class DurableDesk {
                 ? read(
                         List.of("detail", id),
                         () -> manager.summary(id).map(DurableDesk::detail).orElse(null))
-                : answer(404, manager.absence());
+                : answer(404, manager.notRunningReason());
     }
 
     /**
@@ -212,7 +212,7 @@ public final class DurableDesk {
                     whenTheStoreAnswers(() -> bulkCommands.run(new Object(), () -> dismissAll(by, task.strip()))));
         }
         if (!manager.isRunning()) {
-            return answer(404, manager.absence());
+            return answer(404, manager.notRunningReason());
         }
         String what = action == null ? "" : action.toLowerCase(Locale.ROOT);
         return switch (what) {
@@ -253,7 +253,7 @@ public final class DurableDesk {
                 ? read(
                         List.of("schedules", atMost),
                         () -> Map.of("schedules", manager.schedules().list(atMost), "paused", manager.paused()))
-                : answer(404, manager.absence());
+                : answer(404, manager.notRunningReason());
     }
 
     /** An order about a schedule; answered as {@link #order}. */
@@ -266,7 +266,7 @@ public final class DurableDesk {
             @Nullable String zone,
             @Nullable String time) {
         if (!manager.isRunning()) {
-            return answer(404, manager.absence());
+            return answer(404, manager.notRunningReason());
         }
         String what = action == null ? "" : action.toLowerCase(Locale.ROOT);
         if (task == null || task.isBlank()) {
@@ -305,7 +305,7 @@ public final class DurableDesk {
                         by,
                         what + " to " + timing,
                         task,
-                        () -> manager.schedules().order(task, schedule, timing),
+                        () -> manager.schedules().override(task, schedule, timing),
                         () -> "It is due by this in the whole cluster, until you order restore.");
             }
             case "restore" ->
@@ -313,7 +313,7 @@ public final class DurableDesk {
                         by,
                         what,
                         task,
-                        () -> manager.schedules().order(task, schedule, null),
+                        () -> manager.schedules().override(task, schedule, null),
                         () -> "It is due as the application says.");
             default -> answer(400, "'action' must be one of run, pause, resume, change, restore, dismiss.");
         };
@@ -381,7 +381,7 @@ public final class DurableDesk {
     }
 
     private Object changeAll(String by, String what, String task, Set<TaskState> states) {
-        TaskManager.Changed result = what.equals("cancel")
+        TaskManager.BulkResult result = what.equals("cancel")
                 ? manager.cancelAll(task, states, MOST_CHANGED)
                 : manager.retryAll(task, states, MOST_CHANGED);
         log.info(
@@ -435,7 +435,7 @@ public final class DurableDesk {
     }
 
     private Object dismissAll(String by, String task) {
-        TaskManager.Changed result = manager.dismissAll(task, MOST_CHANGED);
+        TaskManager.BulkResult result = manager.dismissAll(task, MOST_CHANGED);
         log.info("{} failures of task '{}' were dismissed by {}", result.changed(), shown(task), shown(by));
         return new Answer(
                 "Dismissed: " + result.changed() + "."

@@ -20,7 +20,7 @@ import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.OperatorCommands;
 import org.hatask.internal.dispatch.Dispatcher;
 import org.hatask.internal.dispatch.Explanation;
-import org.hatask.internal.durable.DurableOutlook;
+import org.hatask.internal.durable.DurableStatus;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.execute.TaskRegistry;
@@ -49,7 +49,7 @@ public final class HaReporter {
     private final Supervisor supervisor;
     private final Clock clock;
     private final Supplier<@Nullable StandbyStatus> standby;
-    private final Supplier<@Nullable DurableOutlook> durable;
+    private final Supplier<@Nullable DurableStatus> durable;
 
     public HaReporter(
             String clusterName,
@@ -64,7 +64,7 @@ public final class HaReporter {
             NodeHealth health,
             RecentEvents events,
             Supplier<@Nullable StandbyStatus> standby,
-            Supplier<@Nullable DurableOutlook> durable,
+            Supplier<@Nullable DurableStatus> durable,
             Supervisor supervisor,
             Clock clock) {
         this.clusterName = clusterName;

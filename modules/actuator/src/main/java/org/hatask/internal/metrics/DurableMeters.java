@@ -83,7 +83,7 @@ public final class DurableMeters implements SmartLifecycle, AutoCloseable {
         TimeGauge.builder("ha.durable.age", () -> figures.age().toNanos() / 1e9, TimeUnit.SECONDS)
                 .description("How old the figures of the store are")
                 .register(meters);
-        FunctionCounter.builder("ha.durable.superseded", manager, TaskManager::superseded)
+        FunctionCounter.builder("ha.durable.superseded", manager, TaskManager::supersededOutcomes)
                 .description("Results of this node that were dropped, as the task was in other hands or over")
                 .register(meters);
         reassigned = Counter.builder("ha.durable.reassigned")

@@ -16,8 +16,8 @@ import org.hatask.Role;
 import org.hatask.internal.actuator.HaReport.Level;
 import org.hatask.internal.actuator.HaReport.Severity;
 import org.hatask.internal.actuator.HaReport.Work;
-import org.hatask.internal.durable.DurableOutlook;
-import org.hatask.internal.durable.StoreSilence;
+import org.hatask.internal.durable.DurableStatus;
+import org.hatask.internal.durable.TaskStoreOutage;
 import org.hatask.internal.durable.UnrunnableTasks;
 import org.hatask.support.Documentation;
 import org.junit.jupiter.api.Test;
@@ -41,7 +41,7 @@ class ConcernsTest {
     private HaReport.FailureDetection failureDetection = new HaReport.FailureDetection(false, List.of());
     private String connection = "CONNECTED";
     private String meetingPlace = "zk:2181";
-    private DurableOutlook durable = new DurableOutlook(null, Map.of(), List.of(), List.of(), List.of(), 0);
+    private DurableStatus durable = new DurableStatus(null, Map.of(), List.of(), List.of(), List.of(), 0);
 
     private Map<String, Integer> leads = Map.of();
 
@@ -229,8 +229,8 @@ class ConcernsTest {
 
     @Test
     void aStoreOfDurableTasksThatDoesNotAnswerKeepsThemFromRunning() {
-        durable = new DurableOutlook(
-                new StoreSilence(NOON, "connection refused"), Map.of(), List.of(), List.of(), List.of(), 0);
+        durable = new DurableStatus(
+                new TaskStoreOutage(NOON, "connection refused"), Map.of(), List.of(), List.of(), List.of(), 0);
 
         HaReport.Status status = judge(member("n1", "a", "UP", WELL));
 
@@ -244,7 +244,7 @@ class ConcernsTest {
 
     @Test
     void durableTasksThatWaitInVainAreToldWithWhatToDo() {
-        durable = new DurableOutlook(
+        durable = new DurableStatus(
                 null,
                 Map.of("desk.confirm", 300L),
                 List.of(new UnrunnableTasks("desk.old", "void()", 2, "no node has a task of this name")),
@@ -315,11 +315,11 @@ class ConcernsTest {
     @Test
     void whatHasNoRecordedBeginningCountsFromWhenItWasFirstSeen() {
         HaReport.Member n1 = member("n1", "a", "UP", WELL);
-        DurableOutlook well = durable;
+        DurableStatus well = durable;
         for (int time = 0; time < 2; time++) {
             Instant begin = now;
             for (long waiting = 9; waiting < 12; waiting++) {
-                durable = new DurableOutlook(null, Map.of("mail", waiting), List.of(), List.of(), List.of(), 0);
+                durable = new DurableStatus(null, Map.of("mail", waiting), List.of(), List.of(), List.of(), 0);
                 assertThat(judge(n1).since()).isEqualTo(begin);
                 now = now.plusSeconds(5);
             }

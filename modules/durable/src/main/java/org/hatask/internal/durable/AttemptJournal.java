@@ -45,7 +45,7 @@ final class AttemptJournal implements Journal {
 
     @Override
     public void progress(String text) {
-        claimed.progress(text);
+        claimed.setProgress(text);
     }
 
     @Override
@@ -74,7 +74,7 @@ final class AttemptJournal implements Journal {
         } catch (CodecException e) {
             throw new TaskStoreException(String.valueOf(e.getMessage()), e);
         }
-        ChangeWriter.Result result;
+        ChangeWriter.WriteResult result;
         try {
             result = await(writer.change(claimed, record -> withCheckpoint(record, json)));
         } catch (InterruptedException | TimeoutException e) {
@@ -88,7 +88,7 @@ final class AttemptJournal implements Journal {
                     ? why
                     : new TaskStoreException("The checkpoint of task " + claimed + " cannot be kept", e.getCause());
         }
-        if (result == ChangeWriter.Result.TOO_LATE) {
+        if (result == ChangeWriter.WriteResult.TOO_LATE) {
             throw new TaskStoreException(
                     "The checkpoint of task " + claimed
                             + " is not stored, because this attempt was superseded. Stop the attempt.",
@@ -115,7 +115,7 @@ final class AttemptJournal implements Journal {
     }
 
     private TaskRecord withCheckpoint(TaskRecord record, String json) {
-        TaskRecord after = Transitions.reported(record, record.progress(), json);
+        TaskRecord after = Transitions.withProgress(record, record.progress(), json);
         if (!store.fits(after)) {
             throw new TaskStoreException(
                     "The checkpoint of task " + record + " is too large to be kept: " + json.length()

@@ -22,7 +22,7 @@ import org.hatask.NoNodeAvailableException;
 import org.hatask.Role;
 import org.hatask.TaskState;
 import org.hatask.internal.cluster.Partition;
-import org.hatask.internal.durable.ChangeWriter.Result;
+import org.hatask.internal.durable.ChangeWriter.WriteResult;
 import org.hatask.internal.execute.ArgumentCodec;
 import org.hatask.internal.execute.Attempt;
 import org.hatask.internal.execute.Outcome;
@@ -63,28 +63,28 @@ final class AttemptRunner {
     private final TaskStore store;
     private final WorkerLease lease;
     private final ClaimedTasks claimedTasks;
-    private final TaskManager.Parts parts;
+    private final TaskManager.DurableDependencies dependencies;
     private final TaskExecutor executor;
     private final ArgumentCodec codec;
-    private final Function<TaskRecord, @Nullable UnaryOperator<TaskRecord>> insteadOfRunning;
+    private final Function<TaskRecord, @Nullable UnaryOperator<TaskRecord>> replacementStep;
     private final Duration pollInterval;
     private final LongSupplier nanoTime;
     private final Consumer<TaskRecord> onWritten;
     private final Consumer<String> onCapacity;
     private final OutcomeRules rules;
-    private final ChangeWriter starts;
-    private final ChangeWriter writer;
-    private final LongAdder superseded = new LongAdder();
-    private final AtomicReference<Stopping> stopping = new AtomicReference<>(Stopping.NO);
+    private final ChangeWriter startWriter;
+    private final ChangeWriter changeWriter;
+    private final LongAdder supersededOutcomes = new LongAdder();
+    private final AtomicReference<StopReason> stopping = new AtomicReference<>(StopReason.NONE);
 
     /** The names of the tasks that have failed because this node is shutting down. */
-    private final Set<String> leftToOthers = ConcurrentHashMap.newKeySet();
+    private final Set<String> failedByShutdown = ConcurrentHashMap.newKeySet();
 
     /** Whether this node stops, and why. A failure of the engine counts towards the poison limit, because a task may have caused it. */
-    private enum Stopping {
-        NO,
-        IN_ORDER,
-        ENGINE_FAILED
+    private enum StopReason {
+        NONE,
+        SHUTDOWN,
+        ENGINE_FAILURE
     }
 
     /** An error between two steps of a task would leave the task claimed forever, under a lease that is still renewed. */
@@ -98,7 +98,7 @@ final class AttemptRunner {
             TaskStore store,
             WorkerLease lease,
             ClaimedTasks claimedTasks,
-            TaskManager.Parts parts,
+            TaskManager.DurableDependencies parts,
             Function<TaskRecord, @Nullable UnaryOperator<TaskRecord>> insteadOfRunning,
             Duration pollInterval,
             LongSupplier nanoTime,
@@ -107,21 +107,21 @@ final class AttemptRunner {
         this.store = store;
         this.lease = lease;
         this.claimedTasks = claimedTasks;
-        this.parts = parts;
+        this.dependencies = parts;
         this.executor = parts.executor();
         this.codec = parts.codec();
-        this.insteadOfRunning = insteadOfRunning;
+        this.replacementStep = insteadOfRunning;
         this.pollInterval = pollInterval;
         this.nanoTime = nanoTime;
         this.onWritten = onWritten;
         this.onCapacity = onCapacity;
         this.rules = new OutcomeRules(store, codec);
-        this.starts = new ChangeWriter(store, "ha-durable-starts");
-        this.writer = new ChangeWriter(store, "ha-durable-writer");
+        this.startWriter = new ChangeWriter(store, "ha-durable-starts");
+        this.changeWriter = new ChangeWriter(store, "ha-durable-writer");
     }
 
     /** Starts all waiting tasks for which there is a slot. */
-    void startMore() {
+    void startWaitingTasks() {
         for (ClaimedTask next = claimedTasks.assignSlot(); next != null; next = claimedTasks.assignSlot()) {
             try {
                 start(next);
@@ -136,7 +136,7 @@ final class AttemptRunner {
     }
 
     /** Runs the next step of a task when the future completes, and reports an exception of that step. */
-    private <T> void then(CompletableFuture<T> future, BiConsumer<T, @Nullable Throwable> step) {
+    private <T> void whenComplete(CompletableFuture<T> future, BiConsumer<T, @Nullable Throwable> step) {
         future.whenComplete((value, error) -> {
             HeapGuard.awaitAvailable();
             try {
@@ -149,7 +149,7 @@ final class AttemptRunner {
 
     /** Returns whether this node would start an attempt of the task now. */
     boolean admits(TaskDefinition task) {
-        return !leftToOthers.contains(task.name()) && executor.admits(task, partition(task));
+        return !failedByShutdown.contains(task.name()) && executor.admits(task, partition(task));
     }
 
     /** Returns the partition of a durable task. Groups with a master for each key have no durable tasks. */
@@ -159,7 +159,7 @@ final class AttemptRunner {
 
     /** Returns the epoch for a new attempt: 0 unless the task is for the master and this node is the master. */
     long epoch(TaskDefinition task) {
-        return task.role() == Role.MASTER ? parts.mastership().heldEpoch(partition(task)) : 0;
+        return task.role() == Role.MASTER ? dependencies.mastership().heldEpoch(partition(task)) : 0;
     }
 
     private void start(ClaimedTask claimed) {
@@ -169,30 +169,31 @@ final class AttemptRunner {
         long epoch = epoch(task);
         boolean entitled = task.role() != Role.MASTER || epoch != 0 && (!running || current.epoch() == epoch);
         if (!lease.isHeldBy(claimed.worker())) {
-            finish(claimed, this::released);
+            finish(claimed, this::releaseNow);
         } else if (!entitled || !admits(task)) {
-            finish(claimed, record -> Transitions.givenBack(record, store.now().plus(pollInterval)));
+            finish(claimed, record -> Transitions.release(record, store.now().plus(pollInterval)));
         } else if (running) {
             execute(claimed, epoch);
         } else {
-            then(starts.change(claimed, record -> startedInTime(record, epoch, task)), (result, error) -> {
-                if (result == Result.WRITTEN && claimed.isHeld()) {
-                    execute(claimed, epoch);
-                } else {
-                    claimedTasks.finish(claimed);
-                    remove(claimed, result, error);
-                }
-                startMore();
-            });
+            whenComplete(
+                    startWriter.change(claimed, record -> startUnlessExpired(record, epoch, task)), (result, error) -> {
+                        if (result == WriteResult.WRITTEN && claimed.isHeld()) {
+                            execute(claimed, epoch);
+                        } else {
+                            claimedTasks.finish(claimed);
+                            remove(claimed, result, error);
+                        }
+                        startWaitingTasks();
+                    });
         }
     }
 
     /** Starts the task, or releases it if its time to live ran out while it waited. The {@link Housekeeper} then fails it. */
-    private TaskRecord startedInTime(TaskRecord record, long epoch, TaskDefinition task) {
+    private TaskRecord startUnlessExpired(TaskRecord record, long epoch, TaskDefinition task) {
         Instant now = store.now();
         Instant latestStart = record.latestStart();
         return latestStart != null && !now.isBefore(latestStart)
-                ? Transitions.givenBack(record, now)
+                ? Transitions.release(record, now)
                 : record.started(now, epoch, task.onNodeLoss());
     }
 
@@ -201,10 +202,10 @@ final class AttemptRunner {
         TaskRecord record = claimed.record();
         UnaryOperator<TaskRecord> instead;
         try {
-            instead = insteadOfRunning.apply(record);
+            instead = replacementStep.apply(record);
         } catch (RuntimeException e) {
             log.warn("Task {} could not be started and is released: {}", claimed, e.getMessage());
-            instead = this::released;
+            instead = this::releaseNow;
         }
         if (instead != null) {
             finish(claimed, instead);
@@ -225,7 +226,7 @@ final class AttemptRunner {
                 call.context(),
                 Trace.NONE);
         if (!lease.isHeldBy(claimed.worker()) || record.cancelRequested() || !claimedTasks.start(claimed, attempt)) {
-            finish(claimed, this::released);
+            finish(claimed, this::releaseNow);
             return;
         }
         excuseIfShuttingDown(claimed);
@@ -234,10 +235,10 @@ final class AttemptRunner {
             outcome = executor.submit(
                     attempt,
                     () -> codec.readArguments(task, call.arguments().getBytes(StandardCharsets.UTF_8)),
-                    new AttemptJournal(claimed, writer, store, codec));
+                    new AttemptJournal(claimed, changeWriter, store, codec));
         } catch (RuntimeException | Error e) {
             log.error("Task {} could not be submitted to the executor and is released", claimed, e);
-            finish(claimed, this::released);
+            finish(claimed, this::releaseNow);
             return;
         }
         CompletableFuture<Outcome> awaited = outcome.copy();
@@ -248,33 +249,33 @@ final class AttemptRunner {
                     timeout + TIMEOUT_GRACE.toNanos(),
                     TimeUnit.NANOSECONDS);
         }
-        then(awaited, (result, error) -> {
+        whenComplete(awaited, (result, error) -> {
             finish(
                     claimed,
-                    stepAfter(claimed, result, error),
+                    finalStep(claimed, result, error),
                     result instanceof Outcome.Failed failed ? failed.error() : error);
-            startMore();
+            startWaitingTasks();
         });
     }
 
     /** Returns the last change for an outcome. Serializing a result or an exception runs application code, which may throw. */
-    private UnaryOperator<TaskRecord> stepAfter(
+    private UnaryOperator<TaskRecord> finalStep(
             ClaimedTask claimed, @Nullable Outcome outcome, @Nullable Throwable error) {
-        if (stopping.get() != Stopping.NO
+        if (stopping.get() != StopReason.NONE
                 && outcome instanceof Outcome.Failed failed
                 && SHUTDOWN_ERRORS.stream().anyMatch(failed::isCausedBy)) {
-            leftToOthers.add(claimed.task().name());
+            failedByShutdown.add(claimed.task().name());
             String type = failed.error().getClass().getName();
-            return stepAfter(claimed, Outcome.Unknown.interrupted("the shutdown of its node caused a " + type), null);
+            return finalStep(claimed, Outcome.Unknown.interrupted("the shutdown of its node caused a " + type), null);
         }
         boolean interrupted = outcome instanceof Outcome.Cancelled
                 || outcome instanceof Outcome.Unknown unknown && unknown.cause() == Outcome.Unknown.Cause.INTERRUPTED;
-        if (interrupted && stopping.get() == Stopping.ENGINE_FAILED) {
-            return record -> Transitions.lost(
+        if (interrupted && stopping.get() == StopReason.ENGINE_FAILURE) {
+            return record -> Transitions.markLost(
                     record, store.now(), "The engine of its node failed.", TaskSupervisor.DEATHS_TO_PARK);
         }
         if (outcome instanceof Outcome.Failed failed && failed.error() instanceof OutOfMemoryError) {
-            claimed.ranOutOfMemory();
+            claimed.markOutOfMemory();
         }
         try {
             return rules.step(claimed, outcome, error);
@@ -284,8 +285,8 @@ final class AttemptRunner {
         }
     }
 
-    private TaskRecord released(TaskRecord record) {
-        return Transitions.givenBack(record, store.now());
+    private TaskRecord releaseNow(TaskRecord record) {
+        return Transitions.release(record, store.now());
     }
 
     private void finish(ClaimedTask claimed, UnaryOperator<TaskRecord> step) {
@@ -295,40 +296,41 @@ final class AttemptRunner {
     /** @param thrown the exception of the task's method, for the log; null if there is none */
     private void finish(ClaimedTask claimed, UnaryOperator<TaskRecord> step, @Nullable Throwable thrown) {
         claimedTasks.finish(claimed);
-        writeLast(claimed, step, thrown);
+        writeFinalChange(claimed, step, thrown);
         onCapacity.accept(claimed.task().name());
     }
 
     /** Returns a finishing task that was never started to the store. */
     void release(ClaimedTask claimed) {
-        writeLast(claimed, this::released, null);
+        writeFinalChange(claimed, this::releaseNow, null);
     }
 
-    private void writeLast(ClaimedTask claimed, UnaryOperator<TaskRecord> step, @Nullable Throwable thrown) {
+    private void writeFinalChange(ClaimedTask claimed, UnaryOperator<TaskRecord> step, @Nullable Throwable thrown) {
         TaskRecord before = claimed.record();
-        String progress = claimed.takeProgress();
-        then(writer.change(claimed, record -> step.apply(withProgress(record, progress))), (result, error) -> {
-            try {
-                if (result == Result.WRITTEN) {
-                    FailureLog.changed(before, claimed.record(), thrown);
-                }
-                remove(claimed, result, error);
-            } finally {
-                startMore();
-            }
-        });
+        String progress = claimed.removeProgress();
+        whenComplete(
+                changeWriter.change(claimed, record -> step.apply(withProgress(record, progress))), (result, error) -> {
+                    try {
+                        if (result == WriteResult.WRITTEN) {
+                            FailureLog.logIfFailed(before, claimed.record(), thrown);
+                        }
+                        remove(claimed, result, error);
+                    } finally {
+                        startWaitingTasks();
+                    }
+                });
     }
 
     /** @param result null if the last change failed with the error */
-    private void remove(ClaimedTask claimed, @Nullable Result result, @Nullable Throwable error) {
-        claimedTasks.remove(claimed, result == Result.WRITTEN);
+    private void remove(ClaimedTask claimed, @Nullable WriteResult result, @Nullable Throwable error) {
+        claimedTasks.remove(claimed, result == WriteResult.WRITTEN);
         onCapacity.accept(claimed.task().name());
-        if (result == Result.WRITTEN) {
+        if (result == WriteResult.WRITTEN) {
             onWritten.accept(claimed.record());
         } else if (error != null) {
             log.error("The last change of task {} could not be written; the task is recovered later", claimed, error);
         } else if (claimed.attempt() != null) {
-            superseded.increment();
+            supersededOutcomes.increment();
             log.info("The outcome of task {} is dropped, because this node's claim on the task has ended", claimed);
         } else {
             log.debug("The claim on task {} ended before the task started", claimed);
@@ -336,8 +338,8 @@ final class AttemptRunner {
     }
 
     /** Returns how many outcomes were dropped because their claim had ended. */
-    long superseded() {
-        return superseded.sum();
+    long supersededOutcomes() {
+        return supersededOutcomes.sum();
     }
 
     void cancel(ClaimedTask claimed, String reason) {
@@ -352,22 +354,22 @@ final class AttemptRunner {
      * not count towards the poison limit, even if no other node saw the shutdown.
      */
     void recordShutdown() {
-        stopping.compareAndSet(Stopping.NO, Stopping.IN_ORDER);
+        stopping.compareAndSet(StopReason.NONE, StopReason.SHUTDOWN);
         claimedTasks.all().forEach(this::excuseIfShuttingDown);
     }
 
     private void excuseIfShuttingDown(ClaimedTask claimed) {
         Attempt attempt = claimed.attempt();
         // A task that has called System.exit is the cause of the shutdown, and would stop one node after the other.
-        if (stopping.get() == Stopping.IN_ORDER && attempt != null && !executor.isExitingJvm(attempt)) {
+        if (stopping.get() == StopReason.SHUTDOWN && attempt != null && !executor.isExitingJvm(attempt)) {
             int number = claimed.record().attempt();
-            writeInBackground(claimed, record -> Transitions.excused(record, number));
+            writeInBackground(claimed, record -> Transitions.excuseAttempt(record, number));
         }
     }
 
     /** Lets the attempts that are interrupted from now on count as lost with this node. */
-    void engineFailed() {
-        stopping.compareAndSet(Stopping.NO, Stopping.ENGINE_FAILED);
+    void onEngineFailure() {
+        stopping.compareAndSet(StopReason.NONE, StopReason.ENGINE_FAILURE);
     }
 
     void writeProgress() {
@@ -381,12 +383,12 @@ final class AttemptRunner {
     }
 
     private static TaskRecord withProgress(TaskRecord record, @Nullable String progress) {
-        return progress == null ? record : Transitions.reported(record, progress, record.checkpoint());
+        return progress == null ? record : Transitions.withProgress(record, progress, record.checkpoint());
     }
 
     /** Writes a change for which no step of the task waits, and logs a failure. */
-    private CompletableFuture<Result> writeInBackground(ClaimedTask claimed, UnaryOperator<TaskRecord> step) {
-        return writer.change(claimed, step).whenComplete((result, error) -> {
+    private CompletableFuture<WriteResult> writeInBackground(ClaimedTask claimed, UnaryOperator<TaskRecord> step) {
+        return changeWriter.change(claimed, step).whenComplete((result, error) -> {
             if (error != null) {
                 log.warn("A change of task {} could not be written and is dropped", claimed, error);
             }
@@ -397,20 +399,21 @@ final class AttemptRunner {
     void close(Duration atMost) {
         String reason = "Its node stopped and it did not end.";
         for (ClaimedTask claimed : claimedTasks.all()) {
-            if (claimed.state() == ClaimedTask.State.RUNNING) {
+            if (claimed.state() == ClaimedTask.ClaimState.RUNNING) {
                 log.warn("Task {} ignores its interrupt; this node stops and records the attempt as lost", claimed);
                 TaskRecord before = claimed.record();
                 writeInBackground(
                                 claimed,
-                                record -> Transitions.lost(record, store.now(), reason, TaskSupervisor.DEATHS_TO_PARK))
+                                record -> Transitions.markLost(
+                                        record, store.now(), reason, TaskSupervisor.DEATHS_TO_PARK))
                         .thenAccept(result -> {
-                            if (result == Result.WRITTEN) {
-                                FailureLog.changed(before, claimed.record(), null);
+                            if (result == WriteResult.WRITTEN) {
+                                FailureLog.logIfFailed(before, claimed.record(), null);
                             }
                         });
             }
         }
-        starts.close();
-        writer.close(atMost);
+        startWriter.close();
+        changeWriter.close(atMost);
     }
 }

@@ -18,15 +18,15 @@ import org.hatask.spi.TaskStore;
 final class BulkChange {
 
     /** Small, because a task is loaded with its payloads to be changed. */
-    private static final int AT_ONCE = 16;
+    private static final int PAGE_SIZE = 16;
 
     /** How often the changes of one page are tried anew that others were quicker with. */
-    private static final int TRIES = 5;
+    private static final int MAX_TRIES = 5;
 
     private final TaskStore store;
     private final Function<TaskRecord, Optional<TaskRecord>> step;
-    private final Consumer<TaskRecord> told;
-    private boolean missed;
+    private final Consumer<TaskRecord> onChanged;
+    private boolean hasConflictsLeft;
 
     /**
      * @param step the changed task; empty when this one is left alone
@@ -35,30 +35,31 @@ final class BulkChange {
     BulkChange(TaskStore store, Function<TaskRecord, Optional<TaskRecord>> step, Consumer<TaskRecord> told) {
         this.store = store;
         this.step = step;
-        this.told = told;
+        this.onChanged = told;
     }
 
-    TaskManager.Changed run(String task, Set<TaskState> states, int atMost) {
+    TaskManager.BulkResult run(String task, Set<TaskState> states, int atMost) {
         int done = 0;
         TaskQuery.Position after = null;
         while (done < atMost) {
-            int size = Math.min(AT_ONCE, atMost - done);
+            int size = Math.min(PAGE_SIZE, atMost - done);
             List<TaskRecord> page = store.list(new TaskQuery(task, states, after, size));
             done += change(store.find(page.stream().map(TaskRecord::id).toList()), states);
             if (page.size() < size) {
-                return new TaskManager.Changed(done, missed);
+                return new TaskManager.BulkResult(done, hasConflictsLeft);
             }
             after = TaskQuery.Position.of(page.get(page.size() - 1));
         }
-        return new TaskManager.Changed(
+        return new TaskManager.BulkResult(
                 done,
-                missed || !store.list(new TaskQuery(task, states, after, 1)).isEmpty());
+                hasConflictsLeft
+                        || !store.list(new TaskQuery(task, states, after, 1)).isEmpty());
     }
 
     private int change(List<TaskRecord> page, Set<TaskState> states) {
         int done = 0;
         List<TaskRecord> open = page;
-        for (int i = 0; i < TRIES && !open.isEmpty(); i++) {
+        for (int i = 0; i < MAX_TRIES && !open.isEmpty(); i++) {
             List<TaskRecord> changed = open.stream()
                     .filter(task -> states.contains(task.state()))
                     .map(step)
@@ -68,7 +69,7 @@ final class BulkChange {
             done += changed.size() - late.size();
             open = late.isEmpty() ? List.of() : store.find(late);
         }
-        missed |= !open.isEmpty();
+        hasConflictsLeft |= !open.isEmpty();
         return done;
     }
 
@@ -78,7 +79,7 @@ final class BulkChange {
         List<String> late = new ArrayList<>();
         for (int i = 0; i < changed.size(); i++) {
             if (replaced.get(i)) {
-                told.accept(changed.get(i));
+                onChanged.accept(changed.get(i));
             } else {
                 late.add(changed.get(i).id());
             }

@@ -39,19 +39,19 @@ final class ChangeWriter implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(ChangeWriter.class);
     private static final int MAX_BATCH = 200;
-    private static final long SHORTEST_PAUSE_MILLIS = 100;
-    private static final long LONGEST_PAUSE_MILLIS = 2000;
+    private static final long MIN_BACKOFF_MILLIS = 100;
+    private static final long MAX_BACKOFF_MILLIS = 2000;
 
     /** The retry delay of a change that fails while others succeed. Each try blocks all other changes until the store times out. */
     private static final Duration SUSPECT_DELAY = Duration.ofSeconds(30);
 
-    enum Result {
+    enum WriteResult {
         WRITTEN,
         /** The claim has ended, or the writer has stopped. */
         TOO_LATE
     }
 
-    private enum State {
+    private enum WriterState {
         OPEN,
         /** The thread stops when no change is pending. */
         CLOSING,
@@ -60,7 +60,7 @@ final class ChangeWriter implements AutoCloseable {
 
     private final TaskStore store;
     private final Thread thread;
-    private final AtomicReference<State> state = new AtomicReference<>(State.OPEN);
+    private final AtomicReference<WriterState> state = new AtomicReference<>(WriterState.OPEN);
 
     /** A change stays here until it has a result, so an error on the writer's thread loses no change. */
     private final Queue<PendingChange> pending = new ConcurrentLinkedQueue<>();
@@ -76,7 +76,7 @@ final class ChangeWriter implements AutoCloseable {
 
         private final ClaimedTask claimed;
         private final UnaryOperator<TaskRecord> step;
-        private final CompletableFuture<Result> result = new CompletableFuture<>();
+        private final CompletableFuture<WriteResult> result = new CompletableFuture<>();
         private @Nullable TaskRecord from;
         private @Nullable TaskRecord to;
 
@@ -114,18 +114,18 @@ final class ChangeWriter implements AutoCloseable {
      *     several times, and only with a record that the task's worker still holds
      * @return completes on the writer's thread; exceptionally if the step throws or the store rejects the record
      */
-    CompletableFuture<Result> change(ClaimedTask claimed, UnaryOperator<TaskRecord> step) {
+    CompletableFuture<WriteResult> change(ClaimedTask claimed, UnaryOperator<TaskRecord> step) {
         PendingChange change = new PendingChange(claimed, step);
         pending.add(change);
         wakeUps.release();
-        if (state.get() == State.STOPPED) {
-            complete(change, Result.TOO_LATE);
+        if (state.get() == WriterState.STOPPED) {
+            complete(change, WriteResult.TOO_LATE);
         }
         return change.result;
     }
 
     private void run() {
-        while (!Thread.interrupted() && (state.get() == State.OPEN || !pending.isEmpty())) {
+        while (!Thread.interrupted() && (state.get() == WriterState.OPEN || !pending.isEmpty())) {
             try {
                 HeapGuard.awaitAvailable();
                 writeNextBatch();
@@ -134,23 +134,23 @@ final class ChangeWriter implements AutoCloseable {
                 break;
             } catch (Throwable e) {
                 GuardedScheduler.logFailure(e);
-                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(SHORTEST_PAUSE_MILLIS));
+                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(MIN_BACKOFF_MILLIS));
             }
         }
-        state.set(State.STOPPED);
+        state.set(WriterState.STOPPED);
         if (!pending.isEmpty()) {
             log.warn(
                     "{} changes of durable tasks were not written before this node stopped; other nodes recover these tasks",
                     pending.size());
         }
-        pending.forEach(change -> complete(change, Result.TOO_LATE));
+        pending.forEach(change -> complete(change, WriteResult.TOO_LATE));
     }
 
     /** Writes one batch. Pauses if there is none or the write fails; a new change or {@link #close} ends the pause early. */
     private void writeNextBatch() throws InterruptedException {
         List<PendingChange> batch = nextBatch();
         if (batch.isEmpty()) {
-            wakeUps.tryAcquire(LONGEST_PAUSE_MILLIS, TimeUnit.MILLISECONDS);
+            wakeUps.tryAcquire(MAX_BACKOFF_MILLIS, TimeUnit.MILLISECONDS);
             return;
         }
         try {
@@ -168,10 +168,10 @@ final class ChangeWriter implements AutoCloseable {
                         pending.size(),
                         e.getMessage());
             }
-            backoffMillis = Math.min(LONGEST_PAUSE_MILLIS, Math.max(SHORTEST_PAUSE_MILLIS, backoffMillis * 2));
+            backoffMillis = Math.min(MAX_BACKOFF_MILLIS, Math.max(MIN_BACKOFF_MILLIS, backoffMillis * 2));
         } catch (RuntimeException | Error e) {
             log.error("Changes of durable tasks could not be written; retrying", e);
-            backoffMillis = LONGEST_PAUSE_MILLIS;
+            backoffMillis = MAX_BACKOFF_MILLIS;
         }
         long now = System.nanoTime();
         for (PendingChange change : batch) {
@@ -188,7 +188,7 @@ final class ChangeWriter implements AutoCloseable {
         List<PendingChange> batch = new ArrayList<>();
         PendingChange single = null;
         long now = System.nanoTime();
-        long shortestDelay = state.get() == State.OPEN ? 1 : Long.MAX_VALUE;
+        long shortestDelay = state.get() == WriterState.OPEN ? 1 : Long.MAX_VALUE;
         for (PendingChange change : pending) {
             if (!seen.add(change.claimed)) {
                 continue;
@@ -212,9 +212,9 @@ final class ChangeWriter implements AutoCloseable {
     private boolean prepare(PendingChange change) {
         try {
             if (!change.claimed.isHeld()) {
-                complete(change, Result.TOO_LATE);
+                complete(change, WriteResult.TOO_LATE);
             } else if (change.next() == change.claimed.record()) {
-                complete(change, Result.WRITTEN);
+                complete(change, WriteResult.WRITTEN);
             }
         } catch (StoreUnavailableException e) {
             throw e;
@@ -246,19 +246,19 @@ final class ChangeWriter implements AutoCloseable {
         for (int i = 0; i < changes.size(); i++) {
             PendingChange change = changes.get(i);
             if (replaced.get(i)) {
-                change.claimed.stored(change.next().withVersion(change.next().version() + 1));
-                complete(change, Result.WRITTEN);
+                change.claimed.setRecord(change.next().withVersion(change.next().version() + 1));
+                complete(change, WriteResult.WRITTEN);
             } else {
                 conflicts.add(change);
             }
         }
         if (!conflicts.isEmpty()) {
-            resolve(conflicts);
+            resolveConflicts(conflicts);
         }
     }
 
     /** Reads the records that had another version than expected. */
-    private void resolve(List<PendingChange> conflicts) {
+    private void resolveConflicts(List<PendingChange> conflicts) {
         Map<String, TaskRecord> records = new HashMap<>();
         try {
             store.find(conflicts.stream().map(change -> change.next().id()).toList())
@@ -272,17 +272,17 @@ final class ChangeWriter implements AutoCloseable {
         for (PendingChange change : conflicts) {
             TaskRecord stored = records.get(change.next().id());
             if (stored != null && stored.equals(change.next().withVersion(stored.version()))) {
-                change.claimed.stored(stored);
-                complete(change, Result.WRITTEN);
+                change.claimed.setRecord(stored);
+                complete(change, WriteResult.WRITTEN);
             } else if (stored != null && change.claimed.isSameClaim(stored)) {
-                change.claimed.stored(stored); // The next batch applies the step to this record.
+                change.claimed.setRecord(stored); // The next batch applies the step to this record.
             } else {
-                complete(change, Result.TOO_LATE);
+                complete(change, WriteResult.TOO_LATE);
             }
         }
     }
 
-    private void complete(PendingChange change, Result result) {
+    private void complete(PendingChange change, WriteResult result) {
         HeapGuard.awaitAvailable();
         change.result.complete(result);
         pending.remove(change);
@@ -296,7 +296,7 @@ final class ChangeWriter implements AutoCloseable {
 
     /** Writes the pending changes and stops. Returns false if that takes too long; the remaining changes are then too late. */
     boolean close(Duration atMost) {
-        state.compareAndSet(State.OPEN, State.CLOSING);
+        state.compareAndSet(WriterState.OPEN, WriterState.CLOSING);
         wakeUps.release();
         try {
             thread.join(Math.max(1, atMost.toMillis()));

@@ -12,7 +12,7 @@ import org.hatask.spi.TaskRecord;
 public final class ClaimTurns {
 
     /** The delay after which every node may claim a task that is due. */
-    public static final Duration LAST_TURN = Duration.ofMillis(300);
+    public static final Duration MAX_DELAY = Duration.ofMillis(300);
 
     private ClaimTurns() {}
 
@@ -22,7 +22,7 @@ public final class ClaimTurns {
      *
      * @param task a task that the request {@linkplain ClaimRequest#wants wants}
      */
-    public static Instant turn(ClaimRequest request, TaskRecord task) {
+    public static Instant earliestClaimTime(ClaimRequest request, TaskRecord task) {
         Set<String> others =
                 Objects.requireNonNull(request.tasks().get(task.task())).others();
         long hash = Rendezvous.hash(task.id());
@@ -30,6 +30,6 @@ public final class ClaimTurns {
         long before = others.stream()
                 .filter(node -> !node.equals(task.lastNode()) && Rendezvous.number(hash, node) > own)
                 .count();
-        return task.dueAt().plus(LAST_TURN.multipliedBy(before).dividedBy(Math.max(1, others.size())));
+        return task.dueAt().plus(MAX_DELAY.multipliedBy(before).dividedBy(Math.max(1, others.size())));
     }
 }

@@ -7,14 +7,14 @@ import org.hatask.spi.TaskRecord;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Owns this node's state of one claimed task: the {@link State}, the last stored record, the attempt and the unwritten progress.
+ * Owns this node's state of one claimed task: the {@link ClaimState}, the last stored record, the attempt and the unwritten progress.
  * Thread-safe. Only {@link ClaimedTasks} changes the state, together with the slots; only a {@link ChangeWriter} replaces the record.
  */
 final class ClaimedTask {
 
     private static final Duration PROGRESS_INTERVAL = Duration.ofSeconds(1);
 
-    enum State {
+    enum ClaimState {
         /** Waits for a slot. */
         WAITING,
         /** Has a slot, and is not submitted to the executor yet. */
@@ -28,7 +28,7 @@ final class ClaimedTask {
             return this == STARTING || this == RUNNING;
         }
 
-        private boolean allows(State next) {
+        private boolean allows(ClaimState next) {
             return switch (this) {
                 case WAITING -> next == STARTING || next == FINISHING;
                 case STARTING -> next == RUNNING || next == FINISHING;
@@ -42,7 +42,7 @@ final class ClaimedTask {
     private final String worker;
     private final TaskDefinition task;
     private final long claimedNanos;
-    private volatile State state = State.WAITING;
+    private volatile ClaimState state = ClaimState.WAITING;
     private volatile TaskRecord record;
     private volatile @Nullable Attempt attempt;
     private volatile boolean outOfMemory;
@@ -73,12 +73,12 @@ final class ClaimedTask {
         return Duration.ofNanos(nowNanos - claimedNanos);
     }
 
-    State state() {
+    ClaimState state() {
         return state;
     }
 
-    /** Changes the state. A transition that {@link State} does not allow is a bug, and throws. */
-    void moveTo(State next) {
+    /** Changes the state. A transition that {@link ClaimState} does not allow is a bug, and throws. */
+    void moveTo(ClaimState next) {
         if (!state.allows(next)) {
             throw new IllegalStateException("Claimed task " + this + " cannot go from " + state + " to " + next);
         }
@@ -90,7 +90,7 @@ final class ClaimedTask {
         return record;
     }
 
-    void stored(TaskRecord newRecord) {
+    void setRecord(TaskRecord newRecord) {
         record = newRecord;
     }
 
@@ -110,7 +110,7 @@ final class ClaimedTask {
         return attempt;
     }
 
-    void started(Attempt newAttempt) {
+    void setAttempt(Attempt newAttempt) {
         attempt = newAttempt;
     }
 
@@ -122,7 +122,7 @@ final class ClaimedTask {
                 && made.number() == TaskRuns.runAttempt(other);
     }
 
-    void ranOutOfMemory() {
+    void markOutOfMemory() {
         outOfMemory = true;
     }
 
@@ -131,7 +131,7 @@ final class ClaimedTask {
         return outOfMemory;
     }
 
-    synchronized void progress(String text) {
+    synchronized void setProgress(String text) {
         unwrittenProgress = text;
     }
 
@@ -142,7 +142,7 @@ final class ClaimedTask {
         }
         writingProgress = true;
         nextProgressNanos = nowNanos + PROGRESS_INTERVAL.toNanos();
-        return takeProgress();
+        return removeProgress();
     }
 
     synchronized void finishProgressWrite() {
@@ -150,7 +150,7 @@ final class ClaimedTask {
     }
 
     /** Removes and returns the unwritten progress, or null. The caller must write it. */
-    synchronized @Nullable String takeProgress() {
+    synchronized @Nullable String removeProgress() {
         String text = unwrittenProgress;
         unwrittenProgress = null;
         return text;

@@ -10,7 +10,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.function.Predicate;
-import org.hatask.internal.durable.ClaimedTask.State;
+import org.hatask.internal.durable.ClaimedTask.ClaimState;
 import org.hatask.internal.execute.Attempt;
 import org.hatask.internal.execute.Shares;
 import org.hatask.internal.execute.TaskExecutor;
@@ -65,9 +65,9 @@ final class ClaimedTasks {
         Set<String> full = new HashSet<>();
         for (ClaimedTask claimed : tasks) {
             String name = claimed.task().name();
-            if (claimed.state() == State.WAITING && !full.contains(name)) {
-                if (startable(name) > 0) {
-                    claimed.moveTo(State.STARTING);
+            if (claimed.state() == ClaimState.WAITING && !full.contains(name)) {
+                if (startableCount(name) > 0) {
+                    claimed.moveTo(ClaimState.STARTING);
                     slots.add(name);
                     return claimed;
                 }
@@ -80,8 +80,8 @@ final class ClaimedTasks {
     /** Marks the task as running, or returns false after {@link #close}. So a shutdown either finds the attempt or prevents it. */
     synchronized boolean start(ClaimedTask claimed, Attempt attempt) {
         if (!closed) {
-            claimed.started(attempt);
-            claimed.moveTo(State.RUNNING);
+            claimed.setAttempt(attempt);
+            claimed.moveTo(ClaimState.RUNNING);
         }
         return !closed;
     }
@@ -89,7 +89,7 @@ final class ClaimedTasks {
     /** Marks the task as finishing and frees its slot, so that the next task need not wait for the write of the last change. */
     synchronized void finish(ClaimedTask claimed) {
         boolean hadSlot = claimed.state().hasSlot();
-        claimed.moveTo(State.FINISHING);
+        claimed.moveTo(ClaimState.FINISHING);
         if (hadSlot) {
             slots.giveBack(claimed.task().name());
             freedSlots.merge(claimed.task().name(), 1, Integer::sum);
@@ -99,7 +99,7 @@ final class ClaimedTasks {
     /** Marks the matching waiting tasks as finishing and returns them. The caller must release them. */
     synchronized List<ClaimedTask> finishWaiting(Predicate<ClaimedTask> which) {
         List<ClaimedTask> found = tasks.stream()
-                .filter(claimed -> claimed.state() == State.WAITING && which.test(claimed))
+                .filter(claimed -> claimed.state() == ClaimState.WAITING && which.test(claimed))
                 .toList();
         found.forEach(this::finish);
         return found;
@@ -107,7 +107,7 @@ final class ClaimedTasks {
 
     /** Stops tracking a task whose last change has a result. */
     synchronized void remove(ClaimedTask claimed, boolean written) {
-        claimed.moveTo(State.DONE);
+        claimed.moveTo(ClaimState.DONE);
         tasks.remove(claimed);
         if (!written && claimed.attempt() != null) {
             unrecorded.add(claimed);
@@ -124,7 +124,7 @@ final class ClaimedTasks {
     }
 
     /** Returns a future that completes when no task is tracked. */
-    synchronized Future<Void> whenEmpty() {
+    synchronized Future<Void> emptyFuture() {
         return empty;
     }
 
@@ -132,12 +132,12 @@ final class ClaimedTasks {
         return List.copyOf(tasks);
     }
 
-    /** Returns the tasks that ran here and whose outcome was not written, until {@link Reconciliation} has handled them. */
+    /** Returns the tasks that ran here and whose outcome was not written, until {@link ClaimReconciler} has handled them. */
     synchronized List<ClaimedTask> unrecorded() {
         return List.copyOf(unrecorded);
     }
 
-    synchronized void reconciled(ClaimedTask claimed) {
+    synchronized void markReconciled(ClaimedTask claimed) {
         unrecorded.remove(claimed);
     }
 
@@ -145,30 +145,30 @@ final class ClaimedTasks {
     synchronized Map<String, Integer> capacity(Collection<String> names) {
         Map<String, Integer> free = new HashMap<>();
         if (!closed) {
-            names.forEach(name -> free.put(name, startable(name) - count(name, State.WAITING)));
+            names.forEach(name -> free.put(name, startableCount(name) - count(name, ClaimState.WAITING)));
         }
         return free;
     }
 
     /** Returns how many more tasks may be finishing before starts and claims pause. */
     synchronized int finishingCapacity() {
-        return MAX_FINISHING_PER_SLOT * concurrency - count(null, State.FINISHING);
+        return MAX_FINISHING_PER_SLOT * concurrency - count(null, ClaimState.FINISHING);
     }
 
     /** Returns whether so few tasks of this name wait that the poller should claim more. */
     synchronized boolean needsMore(String name) {
-        return count(name, State.WAITING) <= concurrency / 2 && finishingCapacity() > 0;
+        return count(name, ClaimState.WAITING) <= concurrency / 2 && finishingCapacity() > 0;
     }
 
     /** Returns by name how many slots became free since the last call. */
-    synchronized Map<String, Integer> takeFreedSlots() {
+    synchronized Map<String, Integer> resetFreedSlots() {
         Map<String, Integer> since = freedSlots;
         freedSlots = new HashMap<>();
         return since;
     }
 
     /** Returns for how many more tasks of this name there is both a slot and a thread. */
-    private int startable(String name) {
+    private int startableCount(String name) {
         int free = slots.room(name);
         // One scheduled run may always start, even if long durable tasks hold all slots.
         boolean extra = free <= 0
@@ -176,11 +176,11 @@ final class ClaimedTasks {
                 && tasks.stream()
                         .noneMatch(claimed ->
                                 claimed.state().hasSlot() && claimed.task().isPlanned());
-        return Math.min(extra ? 1 : free, executor.room(name) - count(name, State.STARTING));
+        return Math.min(extra ? 1 : free, executor.room(name) - count(name, ClaimState.STARTING));
     }
 
     /** @param name null for all names */
-    private int count(@Nullable String name, State state) {
+    private int count(@Nullable String name, ClaimState state) {
         int count = 0;
         for (ClaimedTask claimed : tasks) {
             if (claimed.state() == state

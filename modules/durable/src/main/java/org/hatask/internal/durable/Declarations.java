@@ -28,9 +28,9 @@ public record Declarations(List<Declaration> all, @Nullable String movedTo, long
     static final Declarations NONE = new Declarations(List.of(), null, 0);
 
     /** How long a declaration without nodes keeps its position, so that an old node that restarts does not count as a new version. */
-    static final Duration REMEMBERED = Duration.ofMinutes(15);
+    static final Duration RETENTION = Duration.ofMinutes(15);
 
-    private static final int MAX_REMEMBERED = 8;
+    private static final int MAX_RETAINED = 8;
 
     /** Limits the names and nodes of all declarations together, because comparing declarations takes quadratic time. */
     private static final int MAX_ENTRIES = 10_000;
@@ -58,7 +58,7 @@ public record Declarations(List<Declaration> all, @Nullable String movedTo, long
         public Declaration {
             names = List.copyOf(names);
             nodes = List.copyOf(nodes);
-            endedAt = endedAt == null ? null : Times.kept(endedAt);
+            endedAt = endedAt == null ? null : StoredTimes.normalize(endedAt);
             Objects.requireNonNull(settings);
             if (names.isEmpty()) {
                 throw new IllegalArgumentException("A declaration needs the name of its task");
@@ -71,7 +71,7 @@ public record Declarations(List<Declaration> all, @Nullable String movedTo, long
                     && settings.equals(other.settings);
         }
 
-        private Declaration on(Stream<String> incarnations, Instant now) {
+        private Declaration withNodes(Stream<String> incarnations, Instant now) {
             List<String> living = incarnations.distinct().toList();
             Instant ended = living.isEmpty() ? Objects.requireNonNullElse(endedAt, now) : null;
             return new Declaration(names, version, settings, living, ended);
@@ -89,7 +89,7 @@ public record Declarations(List<Declaration> all, @Nullable String movedTo, long
     }
 
     /** Adds the nodes of a declaration. An unknown declaration becomes the last one. */
-    Declarations adding(Declaration own, Instant now) {
+    Declarations withDeclaration(Declaration own, Instant now) {
         if (all.stream().anyMatch(known -> known.matches(own) && known.nodes().containsAll(own.nodes()))) {
             return this;
         }
@@ -97,10 +97,10 @@ public record Declarations(List<Declaration> all, @Nullable String movedTo, long
         for (int i = 0; i < all.size(); i++) {
             Declaration known = all.get(i);
             Instant ended = known.endedAt();
-            if (ended == null || ended.plus(REMEMBERED).isAfter(now) && all.size() - i <= MAX_REMEMBERED) {
+            if (ended == null || ended.plus(RETENTION).isAfter(now) && all.size() - i <= MAX_RETAINED) {
                 kept.add(
                         known.matches(own)
-                                ? known.on(Stream.concat(known.nodes().stream(), own.nodes().stream()), now)
+                                ? known.withNodes(Stream.concat(known.nodes().stream(), own.nodes().stream()), now)
                                 : known);
             }
         }
@@ -111,16 +111,16 @@ public record Declarations(List<Declaration> all, @Nullable String movedTo, long
     }
 
     /** Removes the nodes that are not among these incarnations. */
-    Declarations retaining(Set<String> alive, Instant now) {
+    Declarations retainNodes(Set<String> alive, Instant now) {
         return new Declarations(
                 all.stream()
-                        .map(known -> known.on(known.nodes().stream().filter(alive::contains), now))
+                        .map(known -> known.withNodes(known.nodes().stream().filter(alive::contains), now))
                         .toList(),
                 movedTo,
                 moves);
     }
 
-    Declarations moved(@Nullable String name, long newMoves) {
+    Declarations withMove(@Nullable String name, long newMoves) {
         return new Declarations(all, name, newMoves);
     }
 
@@ -130,7 +130,7 @@ public record Declarations(List<Declaration> all, @Nullable String movedTo, long
 
     /** Returns whether a node declares both schedules, as two different tasks. */
     boolean isOtherTaskThan(Declarations other) {
-        return living().anyMatch(one -> other.living()
+        return activeDeclarations().anyMatch(one -> other.activeDeclarations()
                 .anyMatch(two -> !one.names().equals(two.names()) && !Collections.disjoint(one.nodes(), two.nodes())));
     }
 
@@ -145,7 +145,8 @@ public record Declarations(List<Declaration> all, @Nullable String movedTo, long
 
     /** Returns the living declaration with the highest version or, if versions cannot be compared, the one that appeared last. */
     Optional<Declaration> newest() {
-        return living().reduce((earlier, later) -> isHigher(earlier.version(), later.version()) ? earlier : later);
+        return activeDeclarations()
+                .reduce((earlier, later) -> isHigher(earlier.version(), later.version()) ? earlier : later);
     }
 
     /** Returns the name under which the schedule should be stored: if possible, one that all living nodes have for the task. */
@@ -154,27 +155,30 @@ public record Declarations(List<Declaration> all, @Nullable String movedTo, long
         return names.stream()
                 .filter(this::isKnownToAll)
                 .findFirst()
-                .orElse(living().anyMatch(known -> known.names().contains(current)) ? current : names.get(0));
+                .orElse(
+                        activeDeclarations().anyMatch(known -> known.names().contains(current))
+                                ? current
+                                : names.get(0));
     }
 
     boolean isKnownToAll(String name) {
-        return living().allMatch(known -> known.names().contains(name));
+        return activeDeclarations().allMatch(known -> known.names().contains(name));
     }
 
-    private Stream<Declaration> living() {
+    private Stream<Declaration> activeDeclarations() {
         return all.stream().filter(known -> !known.nodes().isEmpty());
     }
 
     private static boolean isHigher(@Nullable String version, @Nullable String other) {
-        long[] first = numbers(version);
-        long[] second = numbers(other);
+        long[] first = parseVersion(version);
+        long[] second = parseVersion(other);
         int length = Math.max(first.length, second.length);
         return first.length > 0
                 && second.length > 0
                 && Arrays.compare(Arrays.copyOf(first, length), Arrays.copyOf(second, length)) > 0;
     }
 
-    private static long[] numbers(@Nullable String version) {
+    private static long[] parseVersion(@Nullable String version) {
         Matcher matcher = VERSION.matcher(Objects.requireNonNullElse(version, ""));
         if (!matcher.matches()) {
             return new long[0];

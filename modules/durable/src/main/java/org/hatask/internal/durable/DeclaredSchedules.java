@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
  * {@link Declarations} of its schedules and removes the nodes that have no registered worker. Only the nodes of the newest declaration
  * write their settings, so versions do not overwrite each other. A round in which nothing has changed reads twice and writes nothing.
  *
- * <p>A schedule that no living node declares becomes {@linkplain Transitions#dormant dormant}, and keeps its state for a node that returns.
+ * <p>A schedule that no living node declares becomes {@linkplain Transitions#makeDormant dormant}, and keeps its state for a node that returns.
  *
  * <p>A renamed task has one record for each name. One of them is the schedule; the others are dormant and refer to it. See ADR 0024.
  *
@@ -39,12 +39,12 @@ final class DeclaredSchedules {
     private static final Logger log = LoggerFactory.getLogger(DeclaredSchedules.class);
 
     /** How long an ended schedule can continue where it stopped. After that it starts anew, and keeps only an operator's override. */
-    static final Duration KEPT = Duration.ofDays(7);
+    static final Duration RESUMABLE_FOR = Duration.ofDays(7);
 
     private final TaskStore store;
     private final ClusterState cluster;
     private final Schedules schedules;
-    private final Schedules.Change change;
+    private final Schedules.TaskUpdater updater;
     private final List<TaskDefinition> declared;
 
     /** The ids of the records that a round reads, by task name. */
@@ -53,7 +53,7 @@ final class DeclaredSchedules {
     /** The records of the current round, by task name. */
     private final Map<String, TaskRecord> records = new HashMap<>();
 
-    private Set<String> alive = Set.of();
+    private Set<String> liveIncarnations = Set.of();
     private volatile boolean reconciled;
 
     /** @param declares whether Spring's scheduling is enabled on this node */
@@ -62,12 +62,12 @@ final class DeclaredSchedules {
             TaskRegistry registry,
             ClusterState cluster,
             Schedules schedules,
-            Schedules.Change change,
+            Schedules.TaskUpdater change,
             boolean declares) {
         this.store = store;
         this.cluster = cluster;
         this.schedules = schedules;
-        this.change = change;
+        this.updater = change;
         this.declared = registry.all().stream()
                 .filter(task -> declares && task.isPlanned())
                 .toList();
@@ -79,7 +79,7 @@ final class DeclaredSchedules {
     }
 
     /** Includes the schedules of these task names in later rounds, so that they end when no node declares them. */
-    void watch(Set<String> names) {
+    void track(Set<String> names) {
         names.stream().filter(name -> !ids.containsKey(name)).forEach(this::read);
     }
 
@@ -94,11 +94,11 @@ final class DeclaredSchedules {
                 .filter(record -> record.recurrence() != null)
                 .forEach(record -> records.put(record.task(), record));
         ids.keySet().retainAll(records.keySet());
-        alive = livingNodes(store);
-        if (!alive.contains(cluster.view().self().incarnation())) {
+        liveIncarnations = readLiveIncarnations(store);
+        if (!liveIncarnations.contains(cluster.view().self().incarnation())) {
             return; // The other nodes would remove this node again until its worker is registered.
         }
-        TaskSupervisor.Stages stages = new TaskSupervisor.Stages();
+        TaskSupervisor.IndependentSteps stages = new TaskSupervisor.IndependentSteps();
         Set<String> own = new HashSet<>();
         declared.forEach(task -> stages.run(() -> own.add(reconcile(task))));
         for (TaskRecord record : List.copyOf(records.values())) {
@@ -106,11 +106,11 @@ final class DeclaredSchedules {
                 stages.run(() -> retire(record));
             }
         }
-        stages.end();
+        stages.throwIfFailed();
         reconciled = true;
     }
 
-    static Set<String> livingNodes(TaskStore store) {
+    static Set<String> readLiveIncarnations(TaskStore store) {
         return store.workers().stream().map(WorkerLease::incarnationOf).collect(Collectors.toSet());
     }
 
@@ -118,7 +118,7 @@ final class DeclaredSchedules {
     private String reconcile(TaskDefinition task) {
         // A version without formerNames creates a second schedule. The oldest one that has not ended continues.
         List<TaskRecord> found = task.names().stream()
-                .map(name -> schedules.follow(task, name, this::current))
+                .map(name -> schedules.resolve(task, name, this::cachedOrRead))
                 .flatMap(Optional::stream)
                 .sorted(Comparator.comparing(TaskRecord::hasDormantSignature)
                         .thenComparing(TaskRecord::submittedAt)
@@ -129,12 +129,12 @@ final class DeclaredSchedules {
         if (schedule.recurrence() == null || declarations(schedule).movedTo() != null) {
             return schedule.task();
         }
-        report(task, before, schedule);
+        logChanges(task, before, schedule);
         found.stream()
                 .filter(other -> !other.id().equals(schedule.id()))
                 .forEach(other -> update(other, (record, living) -> merge(record, schedule)));
         for (String name : task.names()) {
-            if (current(name) == null) {
+            if (cachedOrRead(name) == null) {
                 create(task, name, schedule.task());
             }
         }
@@ -152,25 +152,26 @@ final class DeclaredSchedules {
         }
         Instant now = store.now();
         Declaration own = declaration(task);
-        Declarations declarations = stored.declarations().adding(own, now).retaining(living, now);
+        Declarations declarations =
+                stored.declarations().withDeclaration(own, now).retainNodes(living, now);
         Recurrence recurrence = stored.with(declarations);
         if (record.hasDormantSignature() && hasExpired(stored, now)) {
-            recurrence = recurrence.restarted(now);
+            recurrence = recurrence.restartAt(now);
         }
-        TaskRecord joined = Transitions.awake(Transitions.recurringAs(record, recurrence), now);
+        TaskRecord joined = Transitions.reactivate(Transitions.withRecurrence(record, recurrence), now);
         TaskRecord changed = declarations.newest().filter(own::matches).isPresent()
-                ? Schedules.declaring(task, joined, task.timings(), recurrence.arguments(), now)
+                ? Schedules.applySettings(task, joined, task.timings(), recurrence.arguments(), now)
                 : joined;
-        return changed.dueAt().equals(record.dueAt()) ? changed : schedules.afterLostRun(changed);
+        return changed.dueAt().equals(record.dueAt()) ? changed : schedules.delayAfterLostRun(changed);
     }
 
     private Declaration declaration(TaskDefinition task) {
         Node self = cluster.view().self();
         return new Declaration(
-                task.names(), self.version(), Schedules.settings(task), List.of(self.incarnation()), null);
+                task.names(), self.version(), Schedules.describeSettings(task), List.of(self.incarnation()), null);
     }
 
-    private void report(TaskDefinition task, TaskRecord before, TaskRecord after) {
+    private void logChanges(TaskDefinition task, TaskRecord before, TaskRecord after) {
         Recurrence schedule = Recurrence.of(after);
         if (before.hasDormantSignature()
                 || !schedule.timings().equals(Recurrence.of(before).timings())) {
@@ -193,14 +194,14 @@ final class DeclaredSchedules {
     private TaskRecord create(TaskDefinition task, String name, @Nullable String movedTo) {
         Instant now = store.now();
         Declarations declarations = movedTo == null
-                ? Declarations.NONE.adding(declaration(task), now)
-                : Declarations.NONE.moved(movedTo, 0);
-        Recurrence fresh = schedules.beginning(task, now).with(declarations);
+                ? Declarations.NONE.withDeclaration(declaration(task), now)
+                : Declarations.NONE.withMove(movedTo, 0);
+        Recurrence fresh = schedules.newRecurrence(task, now).with(declarations);
         TaskRecord wanted = schedules.record(task, name, Schedules.KEY, fresh, now);
         TaskRecord known = records.get(name);
-        TaskRecord kept = store.submit(List.of(movedTo == null ? wanted : Transitions.dormant(wanted)))
+        TaskRecord kept = store.submit(List.of(movedTo == null ? wanted : Transitions.makeDormant(wanted)))
                 .get(0);
-        return remember(update(kept, (record, living) -> {
+        return cache(update(kept, (record, living) -> {
             // The key may belong to a schedule that was removed, or to a reference that leads nowhere.
             boolean unused = record.recurrence() == null
                     || known != null
@@ -209,8 +210,8 @@ final class DeclaredSchedules {
             if (!unused) {
                 return record;
             }
-            TaskRecord again = Transitions.recurringAs(record, fresh);
-            return movedTo == null ? Transitions.awake(again, now) : Transitions.dormant(again);
+            TaskRecord again = Transitions.withRecurrence(record, fresh);
+            return movedTo == null ? Transitions.reactivate(again, now) : Transitions.makeDormant(again);
         }));
     }
 
@@ -227,12 +228,12 @@ final class DeclaredSchedules {
                 || declarations(other).isOtherTaskThan(kept)) {
             return other;
         }
-        return Transitions.dormant(with(other, Declarations.NONE.moved(schedule.task(), 0)));
+        return Transitions.makeDormant(withDeclarations(other, Declarations.NONE.withMove(schedule.task(), 0)));
     }
 
-    /** Stops the schedule under its current name. {@link Schedules#follow} then starts it under the new name, on any node. */
+    /** Stops the schedule under its current name. {@link Schedules#resolve} then starts it under the new name, on any node. */
     private void move(TaskDefinition task, TaskRecord schedule, String name) {
-        TaskRecord target = current(name);
+        TaskRecord target = cachedOrRead(name);
         if (target == null || declarations(target).movedTo() == null || !mayMove(schedule)) {
             return;
         }
@@ -243,23 +244,24 @@ final class DeclaredSchedules {
         update(schedule, (record, living) -> {
             Declarations declarations = declarations(record);
             return record.recurrence() != null && declarations.movedTo() == null && mayMove(record)
-                    ? Transitions.dormant(
-                            with(record, declarations.moved(name, Math.max(moves, declarations.moves() + 1))))
+                    ? Transitions.makeDormant(withDeclarations(
+                            record, declarations.withMove(name, Math.max(moves, declarations.moves() + 1))))
                     : record;
         });
-        schedules.follow(task, schedule.task(), this::read);
+        schedules.resolve(task, schedule.task(), this::read);
     }
 
     /** A move changes the id of a run. So it waits until the run has finished, unless a node cannot claim the run without the move. */
     private static boolean mayMove(TaskRecord schedule) {
         return !schedule.state().isHeld()
-                && (!TaskRuns.isInRun(schedule) || !declarations(schedule).isKnownToAll(schedule.task()));
+                && (!TaskRuns.hasRunInProgress(schedule)
+                        || !declarations(schedule).isKnownToAll(schedule.task()));
     }
 
     /** Handles a record that is not the schedule of a task that this node declares. */
     private void retire(TaskRecord found) {
         String movedTo = declarations(found).movedTo();
-        TaskRecord target = movedTo == null ? null : current(movedTo);
+        TaskRecord target = movedTo == null ? null : cachedOrRead(movedTo);
         boolean leadsNowhere = movedTo != null && target == null;
         // A node that only dispatches may run while all workers are stopped.
         boolean mayEnd = cluster.view().self().acceptsTasks();
@@ -274,13 +276,15 @@ final class DeclaredSchedules {
                         ? hasExpired(stored, now) && stored.declared() == null
                         : leadsNowhere;
                 if (record.failedAt() != null && target != null && !target.hasDormantSignature()) {
-                    return Transitions.dismissed(
+                    return Transitions.dismissFailure(
                             record); // The failure has moved to the new name with the rest of the state.
                 }
-                return obsolete ? Transitions.recurringNoMore(record, now) : Transitions.dormant(record);
+                return obsolete ? Transitions.endSchedule(record, now) : Transitions.makeDormant(record);
             }
-            Declarations declarations = stored.declarations().retaining(living, now);
-            return mayEnd && declarations.newest().isEmpty() ? Transitions.dormant(with(record, declarations)) : record;
+            Declarations declarations = stored.declarations().retainNodes(living, now);
+            return mayEnd && declarations.newest().isEmpty()
+                    ? Transitions.makeDormant(withDeclarations(record, declarations))
+                    : record;
         });
         if (after.hasDormantSignature()
                 && !found.hasDormantSignature()
@@ -290,7 +294,7 @@ final class DeclaredSchedules {
     }
 
     private static boolean hasExpired(Recurrence ended, Instant now) {
-        return ended.declarations().endedAt().plus(KEPT).isBefore(now);
+        return ended.declarations().endedAt().plus(RESUMABLE_FOR).isBefore(now);
     }
 
     /**
@@ -298,13 +302,13 @@ final class DeclaredSchedules {
      * node that has just added itself does not count as dead.
      */
     private TaskRecord update(TaskRecord record, BiFunction<TaskRecord, Set<String>, TaskRecord> step) {
-        return step.apply(record, alive).equals(record)
+        return step.apply(record, liveIncarnations).equals(record)
                 ? record
-                : remember(change.apply(record.id(), whole -> step.apply(whole, livingNodes(store)))
+                : cache(updater.apply(record.id(), whole -> step.apply(whole, readLiveIncarnations(store)))
                         .orElse(record));
     }
 
-    private @Nullable TaskRecord current(String name) {
+    private @Nullable TaskRecord cachedOrRead(String name) {
         TaskRecord known = records.get(name);
         return known != null ? known : read(name);
     }
@@ -312,11 +316,11 @@ final class DeclaredSchedules {
     private @Nullable TaskRecord read(String name) {
         return store.find(name, Schedules.KEY)
                 .filter(record -> record.recurrence() != null)
-                .map(this::remember)
+                .map(this::cache)
                 .orElse(null);
     }
 
-    private TaskRecord remember(TaskRecord record) {
+    private TaskRecord cache(TaskRecord record) {
         if (record.recurrence() != null) {
             ids.put(record.task(), record.id());
             records.put(record.task(), record);
@@ -329,7 +333,7 @@ final class DeclaredSchedules {
         return recurrence == null ? Declarations.NONE : recurrence.declarations();
     }
 
-    static TaskRecord with(TaskRecord record, Declarations declarations) {
-        return Transitions.recurringAs(record, Recurrence.of(record).with(declarations));
+    static TaskRecord withDeclarations(TaskRecord record, Declarations declarations) {
+        return Transitions.withRecurrence(record, Recurrence.of(record).with(declarations));
     }
 }

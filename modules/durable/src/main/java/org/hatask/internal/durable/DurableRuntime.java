@@ -19,33 +19,33 @@ import org.hatask.spi.TaskStore;
  */
 final class DurableRuntime {
 
-    private static final Duration POLL = Duration.ofMillis(100);
-    private static final Duration SUPERVISE = Duration.ofSeconds(1);
-    private static final Duration REFRESH_FAILURES = Duration.ofSeconds(2);
-    private static final Duration WATCH = Duration.ofSeconds(10);
-    private static final Duration STOP = Duration.ofSeconds(3);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
+    private static final Duration SUPERVISION_INTERVAL = Duration.ofSeconds(1);
+    private static final Duration FAILURE_REFRESH_INTERVAL = Duration.ofSeconds(2);
+    private static final Duration MONITOR_INTERVAL = Duration.ofSeconds(10);
+    private static final Duration STOP_TIMEOUT = Duration.ofSeconds(3);
 
     final TaskWorker worker;
-    final ResultWatch results;
+    final ResultPoller results;
     final WaitingParents parents;
     final Schedules schedules;
     final DeclaredSchedules declared;
-    final WaitingWatch waiting;
+    final BacklogMonitor backlog;
 
-    private final StoreWatch watch = new StoreWatch(Clock.systemUTC());
+    private final TaskStoreMonitor storeMonitor = new TaskStoreMonitor(Clock.systemUTC());
     private final ThreadFactory threads = new DaemonThreads("ha-durable-");
     private final List<ScheduledExecutorService> schedulers = new ArrayList<>();
     private final TaskSupervisor supervisor;
-    private final Recurring supervising;
-    private final LongRuns longRuns;
+    private final PeriodicJob supervisionJob;
+    private final LongRunDetector longRuns;
 
     /** Starts the periodic jobs. The caller starts the {@link #worker}. */
-    DurableRuntime(TaskManager manager, TaskManager.Parts parts, WorkerSettings settings) {
+    DurableRuntime(TaskManager manager, TaskManager.DurableDependencies parts, WorkerSettings settings) {
         TaskStore store = manager.store();
-        TaskStore reserved = store instanceof ReservedAccess access ? access.reserved() : store;
+        TaskStore reserved = store instanceof ReservedConnections access ? access.reserved() : store;
         TaskRegistry registry = parts.registry().get();
         ClusterState cluster = parts.cluster();
-        results = new ResultWatch(store, parts.callbacks(), System::nanoTime);
+        results = new ResultPoller(store, parts.callbacks(), System::nanoTime);
         schedules = new Schedules(
                 store,
                 registry,
@@ -56,36 +56,45 @@ final class DurableRuntime {
                 manager::change,
                 parts.events()::accept);
         worker = new TaskWorker(
-                reserved, watch, settings, parts, registry, schedules::insteadOfRunning, System::nanoTime, task -> {
-                    results.tell(task);
+                reserved,
+                storeMonitor,
+                settings,
+                parts,
+                registry,
+                schedules::replacementStep,
+                System::nanoTime,
+                task -> {
+                    results.notifyWaiters(task);
                     manager.resolveEarlierRuns(task);
                 });
         supervisor =
                 new TaskSupervisor(reserved, worker.lease(), System::nanoTime, parts.events()::accept, worker::wake);
-        waiting = new WaitingWatch(store, cluster, parts.mastership());
+        backlog = new BacklogMonitor(store, cluster, parts.mastership());
         declared = new DeclaredSchedules(store, registry, cluster, schedules, manager::change, parts.schedules());
-        longRuns = new LongRuns(store, registry, manager::unstoredRuns);
+        longRuns = new LongRunDetector(store, registry, manager::unstoredRuns);
         parents =
                 new WaitingParents(store, parts, task -> worker.hasSlot(registry.currentName(task)), System::nanoTime);
 
         // Separate threads, so that neither housekeeping nor a poll delays a takeover, and housekeeping delays no poll.
-        supervising = new Recurring(supervisor::supervise, newScheduler(1), watch);
-        cluster.addListener(this::viewChanged); // Earlier views concern no task of this node.
-        supervising.every(SUPERVISE);
+        supervisionJob = new PeriodicJob(supervisor::supervise, newScheduler(1), storeMonitor);
+        cluster.addListener(this::onViewChanged); // Earlier views concern no task of this node.
+        supervisionJob.scheduleEvery(SUPERVISION_INTERVAL);
 
         ScheduledExecutorService polling = newScheduler(2);
-        new Recurring(results::poll, polling, watch).every(POLL);
-        new Recurring(waiting::refresh, polling, watch).every(WATCH);
-        new Recurring(manager::refreshFailures, polling, watch).every(REFRESH_FAILURES);
-        new Recurring(parents::check, polling, watch).every(SUPERVISE);
-        new Recurring(() -> parents.admitChildren(worker::wake), polling, watch).every(POLL);
+        new PeriodicJob(results::poll, polling, storeMonitor).scheduleEvery(POLL_INTERVAL);
+        new PeriodicJob(backlog::refresh, polling, storeMonitor).scheduleEvery(MONITOR_INTERVAL);
+        new PeriodicJob(manager::refreshFailures, polling, storeMonitor).scheduleEvery(FAILURE_REFRESH_INTERVAL);
+        new PeriodicJob(parents::check, polling, storeMonitor).scheduleEvery(SUPERVISION_INTERVAL);
+        new PeriodicJob(() -> parents.admitChildren(worker::wake), polling, storeMonitor).scheduleEvery(POLL_INTERVAL);
 
         ScheduledExecutorService housekeeping = newScheduler(1);
-        new Housekeeper(store, worker.lease(), settings.retention(), System::nanoTime).start(housekeeping, watch);
-        new Recurring(() -> longRuns.check(cluster.view().self().id()), housekeeping, watch).every(WATCH);
+        new Housekeeper(store, worker.lease(), settings.retention(), System::nanoTime)
+                .start(housekeeping, storeMonitor);
+        new PeriodicJob(() -> longRuns.check(cluster.view().self().id()), housekeeping, storeMonitor)
+                .scheduleEvery(MONITOR_INTERVAL);
 
         if (store.isShared()) {
-            new VersionWatch(store, registry, cluster, declared, waiting::names).start(newScheduler(1), watch);
+            new VersionMonitor(store, registry, cluster, declared, backlog::names).start(newScheduler(1), storeMonitor);
         }
     }
 
@@ -95,36 +104,36 @@ final class DurableRuntime {
         return scheduler;
     }
 
-    private void viewChanged(ClusterView before, ClusterView after) {
+    private void onViewChanged(ClusterView before, ClusterView after) {
         supervisor.viewChanged(before, after);
         if (!before.members().equals(after.members())) {
-            supervising.soon();
+            supervisionJob.runSoon();
         }
         worker.wake();
     }
 
-    void processDied(String incarnation) {
-        supervisor.processDied(incarnation);
-        supervising.soon();
+    void onProcessDied(String incarnation) {
+        supervisor.onProcessDied(incarnation);
+        supervisionJob.runSoon();
     }
 
-    DurableOutlook outlook(List<TaskFailures> failures) {
-        return new DurableOutlook(
-                watch.silence(),
-                waiting.paused(),
-                waiting.unrunnable(),
-                longRuns.found(),
+    DurableStatus status(List<TaskFailures> failures) {
+        return new DurableStatus(
+                storeMonitor.outage(),
+                backlog.paused(),
+                backlog.unrunnable(),
+                longRuns.longRuns(),
                 failures,
-                waiting.withoutKey());
+                backlog.withoutKey());
     }
 
     void finish() {
-        worker.finish(STOP);
+        worker.finish(STOP_TIMEOUT);
     }
 
     void close() {
         schedulers.forEach(ScheduledExecutorService::shutdownNow);
-        worker.close(STOP);
+        worker.close(STOP_TIMEOUT);
         results.close();
     }
 }

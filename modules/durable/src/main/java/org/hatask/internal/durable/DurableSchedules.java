@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /** What the application may do with the {@link Schedules} of the cluster. Holds nothing itself. */
 public final class DurableSchedules implements HaSchedules {
 
-    private static final int MAX_ID = 150;
+    private static final int MAX_ID_LENGTH = 150;
 
     private final DurableTasks tasks;
     private final TaskManager manager;
@@ -23,15 +23,16 @@ public final class DurableSchedules implements HaSchedules {
 
     @Override
     public HaSchedule put(String task, String id, Timing timing, @Nullable Object... arguments) {
-        DurableTasks.require(task, "name of the task");
-        DurableTasks.require(id, "id of the schedule");
-        DurableTasks.require(timing, "timing of the schedule");
-        DurableTasks.require(arguments, "array of arguments (of a single argument that is null, write (Object) null)");
-        if (id.isBlank() || id.length() > MAX_ID) {
+        DurableTasks.requireArgument(task, "name of the task");
+        DurableTasks.requireArgument(id, "id of the schedule");
+        DurableTasks.requireArgument(timing, "timing of the schedule");
+        DurableTasks.requireArgument(
+                arguments, "array of arguments (of a single argument that is null, write (Object) null)");
+        if (id.isBlank() || id.length() > MAX_ID_LENGTH) {
             throw new IllegalArgumentException(
-                    "The id of a schedule has 1 to " + MAX_ID + " characters, not " + id.length() + ".");
+                    "The id of a schedule has 1 to " + MAX_ID_LENGTH + " characters, not " + id.length() + ".");
         }
-        DurableTasks.CheckedCall call = tasks.checked(task, arguments);
+        DurableTasks.CheckedCall call = tasks.checkCall(task, arguments);
         return write(
                 "schedule '" + id + "' of task " + task,
                 schedules -> schedules.prepare(call.task(), id, timing, call.arguments()),

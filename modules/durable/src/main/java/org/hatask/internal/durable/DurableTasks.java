@@ -41,10 +41,10 @@ import org.jspecify.annotations.Nullable;
 /** Submits durable tasks and tells what becomes of them. Holds nothing itself. */
 public final class DurableTasks implements HaTasks, DurableCalls {
 
-    private static final int MAX_KEY = 200;
+    private static final int MAX_KEY_LENGTH = 200;
 
     /** The largest number of tasks that an error message lists. */
-    private static final int MAX_NAMED = 20;
+    private static final int MAX_LISTED_TASKS = 20;
 
     /** Longest delay and time to live. */
     private static final Duration MAX_TIME = Duration.ofDays(36_500);
@@ -74,7 +74,7 @@ public final class DurableTasks implements HaTasks, DurableCalls {
 
     @Override
     public @Nullable Object call(TaskDefinition task, @Nullable Object[] arguments, @Nullable Instant scheduledTime) {
-        Submission submission = new Submission(task, json(task, arguments));
+        PreparedSubmission submission = new PreparedSubmission(task, serializeArguments(task, arguments));
         if (scheduledTime != null) {
             submission.key = ScheduledTimes.append(Schedules.KEY, scheduledTime);
         }
@@ -86,11 +86,11 @@ public final class DurableTasks implements HaTasks, DurableCalls {
         submit(
                 List.of(submission),
                 stored -> {
-                    result.transactionIsOver();
-                    follow(stored.get(0).id(), Function.identity(), result);
+                    result.markTransactionCompleted();
+                    completeWhenFinished(stored.get(0).id(), Function.identity(), result);
                 },
                 reason -> {
-                    result.transactionIsOver();
+                    result.markTransactionCompleted();
                     result.completeExceptionally(reason);
                 });
         return result;
@@ -98,7 +98,7 @@ public final class DurableTasks implements HaTasks, DurableCalls {
 
     @Override
     public void fired(TaskDefinition task, @Nullable Throwable error) {
-        manager.fired(task.name(), error);
+        manager.recordUnstoredRun(task.name(), error);
     }
 
     @Override
@@ -108,17 +108,17 @@ public final class DurableTasks implements HaTasks, DurableCalls {
 
     @Override
     public TaskSubmission prepare(String task, @Nullable Object... arguments) {
-        CheckedCall call = checked(task, arguments);
-        return new Submission(call.task(), call.arguments());
+        CheckedCall call = checkCall(task, arguments);
+        return new PreparedSubmission(call.task(), call.arguments());
     }
 
     /** @param arguments as the codec writes them */
     record CheckedCall(TaskDefinition task, String arguments) {}
 
     /** @throws IllegalArgumentException when this node has no such durable task, or the arguments do not fit its parameters */
-    CheckedCall checked(String task, @Nullable Object[] arguments) {
-        require(task, "name of the task");
-        require(arguments, "array of arguments (of a single argument that is null, write (Object) null)");
+    CheckedCall checkCall(String task, @Nullable Object[] arguments) {
+        requireArgument(task, "name of the task");
+        requireArgument(arguments, "array of arguments (of a single argument that is null, write (Object) null)");
         TaskDefinition definition = registry.get()
                 .find(task)
                 .orElseThrow(() -> new IllegalArgumentException(
@@ -133,18 +133,20 @@ public final class DurableTasks implements HaTasks, DurableCalls {
             throw new IllegalArgumentException(
                     "Task '" + task + "' takes " + expected + " arguments, not " + arguments.length + ".");
         }
-        @Nullable Object[] widened = Widening.widened(definition, arguments);
+        @Nullable Object[] widened = ArgumentWidening.widen(definition, arguments);
         try {
-            return new CheckedCall(definition, json(definition, widened));
+            return new CheckedCall(definition, serializeArguments(definition, widened));
         } catch (TaskArgumentException e) {
             throw new IllegalArgumentException(
-                    Widening.misfit(definition, widened).orElseGet(() -> String.valueOf(e.getMessage())), e);
+                    ArgumentWidening.describeMismatch(definition, widened)
+                            .orElseGet(() -> String.valueOf(e.getMessage())),
+                    e);
         }
     }
 
     /** For callers that no compiler has told that it must not be null. */
     @SuppressWarnings("ConstantValue")
-    static void require(Object value, String what) {
+    static void requireArgument(Object value, String what) {
         if (value == null) {
             throw new IllegalArgumentException("The " + what + " must not be null.");
         }
@@ -158,7 +160,7 @@ public final class DurableTasks implements HaTasks, DurableCalls {
     }
 
     /** Read back at once: what another node could not read must not be recorded. */
-    private String json(TaskDefinition task, @Nullable Object[] arguments) {
+    private String serializeArguments(TaskDefinition task, @Nullable Object[] arguments) {
         byte[] json = codec.writeArguments(task, arguments);
         try {
             codec.readArguments(task, json);
@@ -168,7 +170,7 @@ public final class DurableTasks implements HaTasks, DurableCalls {
         return new String(json, StandardCharsets.UTF_8);
     }
 
-    private final class Submission implements TaskSubmission {
+    private final class PreparedSubmission implements TaskSubmission {
 
         private final TaskDefinition task;
         private final String arguments;
@@ -176,17 +178,17 @@ public final class DurableTasks implements HaTasks, DurableCalls {
         private Duration delay = Duration.ZERO;
         private @Nullable Duration timeToLive;
 
-        Submission(TaskDefinition task, String arguments) {
+        PreparedSubmission(TaskDefinition task, String arguments) {
             this.task = task;
             this.arguments = arguments;
         }
 
         @Override
         public TaskSubmission idempotencyKey(String newKey) {
-            require(newKey, "idempotency key");
-            if (newKey.isEmpty() || newKey.length() > MAX_KEY) {
+            requireArgument(newKey, "idempotency key");
+            if (newKey.isEmpty() || newKey.length() > MAX_KEY_LENGTH) {
                 throw new IllegalArgumentException(
-                        "An idempotency key has 1 to " + MAX_KEY + " characters, not " + newKey.length() + ".");
+                        "An idempotency key has 1 to " + MAX_KEY_LENGTH + " characters, not " + newKey.length() + ".");
             }
             if (newKey.startsWith(Schedules.KEY)) {
                 throw new IllegalArgumentException(
@@ -198,7 +200,7 @@ public final class DurableTasks implements HaTasks, DurableCalls {
 
         @Override
         public TaskSubmission startAfter(Duration newDelay) {
-            require(newDelay, "delay of a task");
+            requireArgument(newDelay, "delay of a task");
             if (newDelay.isNegative() || newDelay.compareTo(MAX_TIME) > 0) {
                 throw new IllegalArgumentException("A task can start between now and " + MAX_TIME.toDays()
                         + " days from now, not " + newDelay + " from now.");
@@ -209,7 +211,7 @@ public final class DurableTasks implements HaTasks, DurableCalls {
 
         @Override
         public TaskSubmission timeToLive(Duration time) {
-            require(time, "time to live");
+            requireArgument(time, "time to live");
             if (time.isNegative() || time.isZero() || time.compareTo(MAX_TIME) > 0) {
                 throw new IllegalArgumentException("A time to live is more than zero and at most " + MAX_TIME.toDays()
                         + " days, not " + time + ".");
@@ -224,7 +226,7 @@ public final class DurableTasks implements HaTasks, DurableCalls {
         }
 
         /** Only now, as each of the two may have been set first. */
-        private void requireTimeToBegin() {
+        private void requireTimeToLiveAboveDelay() {
             if (timeToLive != null && timeToLive.compareTo(delay) <= 0) {
                 throw new IllegalArgumentException("Task '" + task + "' would never begin: it starts " + delay
                         + " after its submission, and its time to live, which counts from there too, is " + timeToLive
@@ -242,7 +244,7 @@ public final class DurableTasks implements HaTasks, DurableCalls {
                     .orElseGet(() -> task.nameKnownTo(cluster.view().members()));
         }
 
-        private TaskRecord record(String id, Instant now) {
+        private TaskRecord toRecord(String id, Instant now) {
             return TaskRecord.submitted(
                     id,
                     storedName(),
@@ -259,12 +261,13 @@ public final class DurableTasks implements HaTasks, DurableCalls {
 
     @Override
     public List<DurableTask> submitAll(Collection<TaskSubmission> submissions) {
-        require(submissions, "collection of submissions");
-        List<Submission> own = submissions.stream().map(DurableTasks::own).toList();
+        requireArgument(submissions, "collection of submissions");
+        List<PreparedSubmission> own =
+                submissions.stream().map(DurableTasks::asPrepared).toList();
         if (own.isEmpty()) {
             return List.of();
         }
-        own.forEach(Submission::requireTimeToBegin);
+        own.forEach(PreparedSubmission::requireTimeToLiveAboveDelay);
         return submit(own, stored -> {}, reason -> {}).stream()
                 .map(TaskRecord::view)
                 .toList();
@@ -275,35 +278,38 @@ public final class DurableTasks implements HaTasks, DurableCalls {
      * transaction. Unless this method throws, exactly one of the two callbacks runs.
      */
     private List<TaskRecord> submit(
-            List<Submission> submissions, Consumer<List<TaskRecord>> stored, Consumer<RuntimeException> notStored) {
+            List<PreparedSubmission> submissions,
+            Consumer<List<TaskRecord>> stored,
+            Consumer<RuntimeException> notStored) {
         List<String> ids =
                 submissions.stream().map(submission -> manager.nextId()).toList();
-        String change = IntStream.range(0, Math.min(ids.size(), MAX_NAMED))
+        String change = IntStream.range(0, Math.min(ids.size(), MAX_LISTED_TASKS))
                 .mapToObj(i -> submissions.get(i).task.name() + " " + ids.get(i))
                 .collect(Collectors.joining(
                         ", ",
                         "the submission of task ",
-                        ids.size() > MAX_NAMED ? " and " + (ids.size() - MAX_NAMED) + " more" : ""));
+                        ids.size() > MAX_LISTED_TASKS ? " and " + (ids.size() - MAX_LISTED_TASKS) + " more" : ""));
         try {
             TaskStore store = manager.store();
             Instant now = store.now();
             List<TaskRecord> records = IntStream.range(0, ids.size())
-                    .mapToObj(i -> submissions.get(i).record(ids.get(i), now))
+                    .mapToObj(i -> submissions.get(i).toRecord(ids.get(i), now))
                     .toList();
             Consumer<List<TaskRecord>> announce = kept -> {
-                manager.submitted(records);
+                manager.onSubmitted(records);
                 stored.accept(kept);
             };
             if (Transaction.isOpen() && !store.joinsTransaction()) {
                 records.forEach(record -> requireFit(store, record));
-                List<TaskRecord> expected = records.stream().map(this::expected).toList();
+                List<TaskRecord> expected =
+                        records.stream().map(this::expectedRecord).toList();
                 Transaction.writeAfterCommit(change, () -> announce.accept(store.submit(records)), notStored);
                 return expected;
             }
             List<TaskRecord> kept = store.submit(records);
             Transaction.onCompletion(completion -> {
                 if (completion == Transaction.Completion.ROLLED_BACK) {
-                    notStored.accept(Transaction.rolledBack(change));
+                    notStored.accept(Transaction.rollbackException(change));
                 } else {
                     // If the outcome is unknown, the rows exist exactly when the transaction committed.
                     announce.accept(kept);
@@ -329,39 +335,39 @@ public final class DurableTasks implements HaTasks, DurableCalls {
     }
 
     /** Returns the task that the store will keep for this record after the commit: an earlier one with its key, or the record. */
-    private TaskRecord expected(TaskRecord record) {
+    private TaskRecord expectedRecord(TaskRecord record) {
         String key = record.key();
         return key == null
                 ? record
                 : manager.find(record.task(), key).orElseGet(() -> Transaction.firstWithKey(record));
     }
 
-    private static Submission own(TaskSubmission submission) {
-        if (submission instanceof Submission own) {
+    private static PreparedSubmission asPrepared(TaskSubmission submission) {
+        if (submission instanceof PreparedSubmission own) {
             return own;
         }
-        require(submission, "submission");
+        requireArgument(submission, "submission");
         throw new IllegalArgumentException("A submission is made by HaTasks.prepare(…), not a "
                 + submission.getClass().getName() + ".");
     }
 
     @Override
     public Optional<DurableTask> find(String taskId) {
-        require(taskId, "id of the task");
+        requireArgument(taskId, "id of the task");
         return manager.find(taskId).map(TaskRecord::view);
     }
 
     @Override
     public Optional<DurableTask> find(String task, String idempotencyKey) {
-        require(task, "name of the task");
-        require(idempotencyKey, "idempotency key");
+        requireArgument(task, "name of the task");
+        requireArgument(idempotencyKey, "idempotency key");
         return manager.find(task, idempotencyKey).map(TaskRecord::view);
     }
 
     @Override
     public List<DurableTask> list(
             @Nullable String task, Set<TaskState> states, @Nullable DurableTask after, int atMost) {
-        require(states, "set of states, which may be empty,");
+        requireArgument(states, "set of states, which may be empty,");
         TaskQuery.Position position = after == null ? null : TaskQuery.Position.of(after);
         return manager.list(new TaskQuery(task, states, position, atMost)).stream()
                 .map(TaskRecord::view)
@@ -370,17 +376,17 @@ public final class DurableTasks implements HaTasks, DurableCalls {
 
     @Override
     public <T> CompletableFuture<@Nullable T> result(String taskId, Class<T> type) {
-        require(taskId, "id of the task");
-        require(type, "type of the result");
+        requireArgument(taskId, "id of the task");
+        requireArgument(type, "type of the result");
         CompletableFuture<@Nullable T> result = new CompletableFuture<>();
-        follow(taskId, type::cast, result);
+        completeWhenFinished(taskId, type::cast, result);
         return result;
     }
 
     /** Completes the future with what becomes of the task; who gives the future up is not looked for any more. */
-    private <T> void follow(
+    private <T> void completeWhenFinished(
             String taskId, Function<@Nullable Object, @Nullable T> cast, CompletableFuture<@Nullable T> result) {
-        CompletableFuture<TaskRecord> end = manager.end(taskId);
+        CompletableFuture<TaskRecord> end = manager.resultFuture(taskId);
         end.whenComplete((record, error) -> {
             if (record == null) {
                 result.completeExceptionally(error);
@@ -395,17 +401,17 @@ public final class DurableTasks implements HaTasks, DurableCalls {
             CompletableFuture<@Nullable T> result, TaskRecord record, Function<@Nullable Object, @Nullable T> cast) {
         try {
             switch (record.state()) {
-                case SUCCEEDED -> result.complete(cast.apply(read(record)));
+                case SUCCEEDED -> result.complete(cast.apply(readResult(record)));
                 case CANCELLED ->
                     result.completeExceptionally(new CancellationException("Task " + record + " was cancelled"));
-                default -> result.completeExceptionally(failure(record));
+                default -> result.completeExceptionally(toException(record));
             }
         } catch (RuntimeException | Error e) {
             result.completeExceptionally(e);
         }
     }
 
-    private @Nullable Object read(TaskRecord record) {
+    private @Nullable Object readResult(TaskRecord record) {
         String json = record.result();
         return json == null ? null : codec.readResult(definition(record), json.getBytes(StandardCharsets.UTF_8));
     }
@@ -417,7 +423,7 @@ public final class DurableTasks implements HaTasks, DurableCalls {
                         "This node has no task '" + record.task() + "' and so cannot read what became of " + record));
     }
 
-    private Throwable failure(TaskRecord record) {
+    private Throwable toException(TaskRecord record) {
         TaskFailure failure = record.failure();
         if (failure == null) {
             return new HaException("Task " + record + " ended without a result");
@@ -425,14 +431,14 @@ public final class DurableTasks implements HaTasks, DurableCalls {
         String node = String.valueOf(record.lastNode());
         String message = "Task " + record + ": " + failure.message();
         return switch (failure.kind()) {
-            case THREW -> thrown(record, failure, message, node);
+            case THREW -> readThrownException(record, failure, message, node);
             case TIMED_OUT -> new TaskTimeoutException(message, record.id(), node, null);
             case OUTCOME_UNKNOWN -> new TaskOutcomeUnknownException(message, record.id(), node, null);
             case EXPIRED, POISON, UNRUNNABLE -> new TaskRejectedException(message);
         };
     }
 
-    private Throwable thrown(TaskRecord record, TaskFailure failure, String message, String node) {
+    private Throwable readThrownException(TaskRecord record, TaskFailure failure, String message, String node) {
         String error = failure.error();
         return error == null
                 ? new HaException(message)
@@ -442,7 +448,7 @@ public final class DurableTasks implements HaTasks, DurableCalls {
 
     @Override
     public boolean cancel(String taskId) {
-        require(taskId, "id of the task");
+        requireArgument(taskId, "id of the task");
         return manager.cancel(taskId).isPresent();
     }
 }

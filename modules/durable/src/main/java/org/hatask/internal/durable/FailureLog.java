@@ -20,7 +20,7 @@ final class FailureLog {
      *
      * @param thrown the exception of the task's method, or null
      */
-    static void changed(TaskRecord before, TaskRecord after, @Nullable Throwable thrown) {
+    static void logIfFailed(TaskRecord before, TaskRecord after, @Nullable Throwable thrown) {
         TaskFailure failure = after.failure();
         if (failure == null) {
             return;

@@ -25,7 +25,7 @@ final class Housekeeper {
     private static final int LOGGED_PER_ROUND = 20;
 
     /** The pause between two rounds while no job has work left. */
-    private static final Duration PAUSE = Duration.ofSeconds(1);
+    private static final Duration IDLE_INTERVAL = Duration.ofSeconds(1);
 
     static final int EXPIRED_PER_ROUND = 500;
     static final int PRUNED_PER_ROUND = 2000;
@@ -33,34 +33,34 @@ final class Housekeeper {
     private final TaskStore store;
     private final WorkerLease lease;
     private final LongSupplier nanoTime;
-    private final List<Job> jobs;
+    private final List<MaintenanceJob> jobs;
 
     Housekeeper(TaskStore store, WorkerLease lease, Duration retention, LongSupplier nanoTime) {
         this.store = store;
         this.lease = lease;
         this.nanoTime = nanoTime;
         jobs = List.of(
-                new Job(Duration.ZERO, this::failExpired),
-                new Job(
+                new MaintenanceJob(Duration.ZERO, this::failExpired),
+                new MaintenanceJob(
                         Duration.ofMinutes(1),
                         () -> store.prune(store.now().minus(retention), PRUNED_PER_ROUND) == PRUNED_PER_ROUND),
-                new Job(Duration.ofMinutes(1), store::tidy),
-                new Job(Duration.ZERO, store::checkKeys));
+                new MaintenanceJob(Duration.ofMinutes(1), store::tidy),
+                new MaintenanceJob(Duration.ZERO, store::checkKeys));
     }
 
     /** Runs rounds until the scheduler is shut down. */
-    void start(ScheduledExecutorService scheduler, StoreWatch watch) {
-        AtomicReference<Recurring> rounds = new AtomicReference<>();
-        Recurring recurring = new Recurring(
+    void start(ScheduledExecutorService scheduler, TaskStoreMonitor watch) {
+        AtomicReference<PeriodicJob> rounds = new AtomicReference<>();
+        PeriodicJob recurring = new PeriodicJob(
                 () -> {
                     if (runRound()) {
-                        Objects.requireNonNull(rounds.get()).soon();
+                        Objects.requireNonNull(rounds.get()).runSoon();
                     }
                 },
                 scheduler,
                 watch);
         rounds.set(recurring);
-        recurring.every(PAUSE);
+        recurring.scheduleEvery(IDLE_INTERVAL);
     }
 
     /** Runs one batch of each job that is due. Returns whether a job has work left. */
@@ -68,9 +68,9 @@ final class Housekeeper {
         if (!lease.isHeld()) {
             return false;
         }
-        TaskSupervisor.Stages stages = new TaskSupervisor.Stages();
+        TaskSupervisor.IndependentSteps stages = new TaskSupervisor.IndependentSteps();
         jobs.forEach(job -> stages.run(job::runIfDue));
-        stages.end();
+        stages.throwIfFailed();
         return jobs.stream().anyMatch(job -> job.more);
     }
 
@@ -80,13 +80,13 @@ final class Housekeeper {
             return false;
         }
         List<TaskRecord> expired = outdated.stream()
-                .map(task -> Transitions.expired(task, store.now()))
+                .map(task -> Transitions.markExpired(task, store.now()))
                 .toList();
         List<Boolean> replaced = TaskSupervisor.replace(store, expired);
         int failed = 0;
         for (int i = 0; i < expired.size(); i++) {
             if (replaced.get(i) && ++failed <= LOGGED_PER_ROUND) {
-                FailureLog.changed(outdated.get(i), expired.get(i), null);
+                FailureLog.logIfFailed(outdated.get(i), expired.get(i), null);
             }
         }
         if (failed > LOGGED_PER_ROUND) {
@@ -97,7 +97,7 @@ final class Housekeeper {
         return failed > 0;
     }
 
-    private final class Job {
+    private final class MaintenanceJob {
 
         private final Duration interval;
         private final BooleanSupplier batch;
@@ -105,7 +105,7 @@ final class Housekeeper {
         private boolean more;
 
         /** @param batch returns whether work is left */
-        Job(Duration interval, BooleanSupplier batch) {
+        MaintenanceJob(Duration interval, BooleanSupplier batch) {
             this.interval = interval;
             this.batch = batch;
             dueNanos = nanoTime.getAsLong() + interval.toNanos();

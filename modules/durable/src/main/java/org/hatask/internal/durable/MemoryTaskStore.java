@@ -60,16 +60,16 @@ public final class MemoryTaskStore implements TaskStore {
 
     @Override
     public List<TaskRecord> submit(List<TaskRecord> fresh) {
-        limit.require(fresh);
+        limit.requireAllowed(fresh);
         List<TaskRecord> kept;
         synchronized (this) {
-            kept = fresh.stream().map(this::keep).toList();
+            kept = fresh.stream().map(this::insertIfAbsent).toList();
         }
         listeners.forEach(Runnable::run);
         return kept;
     }
 
-    private TaskRecord keep(TaskRecord task) {
+    private TaskRecord insertIfAbsent(TaskRecord task) {
         if (task.key() != null) {
             String known = idByKey.putIfAbsent(keyOf(task.task(), task.key()), task.id());
             if (known != null) {
@@ -234,7 +234,7 @@ public final class MemoryTaskStore implements TaskStore {
 
     @Override
     public synchronized int prune(Instant endedBefore, int atMost) {
-        List<TaskRecord> old = index.endedBefore(endedBefore, atMost);
+        List<TaskRecord> old = index.finishedBefore(endedBefore, atMost);
         for (TaskRecord task : old) {
             tasks.remove(task.id());
             index.remove(task);

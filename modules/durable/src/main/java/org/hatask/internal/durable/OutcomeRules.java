@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 final class OutcomeRules {
 
     /** The shortest delay after the executor has refused a task that this node claimed, because it is busy. */
-    private static final Duration SHORTEST_REFUSAL = Duration.ofMillis(200);
+    private static final Duration MIN_DELAY_AFTER_REFUSAL = Duration.ofMillis(200);
 
     /** Time for a master that the fence has refused to be notified of its demotion. */
     private static final Duration DEMOTION_DELAY = Duration.ofSeconds(2);
@@ -46,53 +46,54 @@ final class OutcomeRules {
     UnaryOperator<TaskRecord> step(ClaimedTask claimed, @Nullable Outcome outcome, @Nullable Throwable error) {
         TaskDefinition task = claimed.task();
         if (outcome == null) {
-            return record -> Transitions.failed(
+            return record -> Transitions.markFailed(
                     record,
                     store.now(),
                     new TaskFailure(TaskFailure.Kind.OUTCOME_UNKNOWN, String.valueOf(error), null),
                     null);
         }
         if (outcome instanceof Outcome.Succeeded succeeded) {
-            return succeeded(task, succeeded);
+            return successStep(task, succeeded);
         }
         if (outcome instanceof Outcome.Failed failed && failed.isInterruptedCall()) {
-            return record -> Transitions.interrupted(record, store.now(), "A task that it had called was interrupted.");
+            return record ->
+                    Transitions.markInterrupted(record, store.now(), "A task that it had called was interrupted.");
         }
         if (outcome instanceof Outcome.Failed failed
                 && failed.isLostCall()
                 && TaskRuns.rerunsOnNodeLoss(claimed.record())) {
             // This counts towards the poison limit, because the call may have killed the node.
-            return record -> Transitions.lost(
+            return record -> Transitions.markLost(
                     record, store.now(), "A task that it had called lost its node.", TaskSupervisor.DEATHS_TO_PARK);
         }
         if (outcome instanceof Outcome.Failed failed) {
-            UnaryOperator<TaskRecord> failure = failed(task, failed);
+            UnaryOperator<TaskRecord> failure = failureStep(task, failed);
             return record -> isFirstFenceRefusal(record, failed)
-                    ? Transitions.rerunNotBefore(
-                            Transitions.interrupted(record, store.now(), FENCED),
+                    ? Transitions.delayRerunUntil(
+                            Transitions.markInterrupted(record, store.now(), FENCED),
                             store.now().plus(DEMOTION_DELAY))
                     : failure.apply(record);
         }
         if (outcome instanceof Outcome.Refused refused && refused.refusal() == Refusal.BAD_ARGUMENTS) {
-            return record -> Transitions.parked(record, store.now(), refused.message());
+            return record -> Transitions.park(record, store.now(), refused.message());
         }
         if (outcome instanceof Outcome.Refused refused) {
-            Duration pause = refused.comeBackAfter().compareTo(SHORTEST_REFUSAL) > 0
+            Duration pause = refused.comeBackAfter().compareTo(MIN_DELAY_AFTER_REFUSAL) > 0
                     ? refused.comeBackAfter()
-                    : SHORTEST_REFUSAL;
-            return record -> Transitions.givenBack(record, store.now().plus(pause));
+                    : MIN_DELAY_AFTER_REFUSAL;
+            return record -> Transitions.release(record, store.now().plus(pause));
         }
         if (outcome instanceof Outcome.Unknown unknown && unknown.timedOut()) {
-            return timedOut(task, unknown);
+            return timeoutStep(task, unknown);
         }
         if (outcome instanceof Outcome.Unknown unknown) {
             return record -> unknown.cause() == Outcome.Unknown.Cause.INTERRUPTED
-                    ? Transitions.interrupted(record, store.now(), sentence(unknown.reason()))
-                    : Transitions.outcomeUnknown(record, store.now(), sentence(unknown.reason()));
+                    ? Transitions.markInterrupted(record, store.now(), toSentence(unknown.reason()))
+                    : Transitions.markOutcomeUnknown(record, store.now(), toSentence(unknown.reason()));
         }
         return record -> record.cancelRequested()
-                ? Transitions.cancelled(record, store.now())
-                : Transitions.interrupted(
+                ? Transitions.markCancelled(record, store.now())
+                : Transitions.markInterrupted(
                         record,
                         store.now(),
                         "It was interrupted on node " + record.lastNode()
@@ -110,13 +111,13 @@ final class OutcomeRules {
                         .noneMatch(earlier -> earlier.epoch() == record.epoch() && FENCED.equals(earlier.error()));
     }
 
-    private UnaryOperator<TaskRecord> succeeded(TaskDefinition task, Outcome.Succeeded succeeded) {
+    private UnaryOperator<TaskRecord> successStep(TaskDefinition task, Outcome.Succeeded succeeded) {
         String json = text(codec.writeResult(task, succeeded.value()));
         return record -> {
-            TaskRecord done = Transitions.succeeded(record, store.now(), json);
+            TaskRecord done = Transitions.markSucceeded(record, store.now(), json);
             return store.fits(done)
                     ? done
-                    : Transitions.succeeded(
+                    : Transitions.markSucceeded(
                             record,
                             store.now(),
                             text(codec.writeLostResult("Task " + record
@@ -129,37 +130,39 @@ final class OutcomeRules {
         return new String(json, StandardCharsets.UTF_8);
     }
 
-    private UnaryOperator<TaskRecord> failed(TaskDefinition task, Outcome.Failed failed) {
+    private UnaryOperator<TaskRecord> failureStep(TaskDefinition task, Outcome.Failed failed) {
         String error = text(codec.writeError(task, failed));
         TaskFailure failure =
                 new TaskFailure(TaskFailure.Kind.THREW, failed.error().toString(), error);
         RetryPolicy policy = policy(task);
         boolean again = policy.covers(failed);
-        return record ->
-                fitting(Transitions.failed(record, store.now(), failure, again ? pause(policy, record) : null), record);
+        return record -> fitToStore(
+                Transitions.markFailed(record, store.now(), failure, again ? retryDelay(policy, record) : null),
+                record);
     }
 
     /** Drops the serialized exception and keeps its message if the record is too large for the store. */
-    private TaskRecord fitting(TaskRecord after, TaskRecord before) {
+    private TaskRecord fitToStore(TaskRecord after, TaskRecord before) {
         TaskFailure failure = after.failure();
         if (store.fits(after) || failure == null) {
             return after;
         }
         Duration pause = after.state() == TaskState.RETRY_WAIT ? Duration.between(store.now(), after.dueAt()) : null;
-        return Transitions.failed(before, store.now(), new TaskFailure(failure.kind(), failure.message(), null), pause);
+        return Transitions.markFailed(
+                before, store.now(), new TaskFailure(failure.kind(), failure.message(), null), pause);
     }
 
-    private UnaryOperator<TaskRecord> timedOut(TaskDefinition task, Outcome.Unknown unknown) {
-        TaskFailure failure = new TaskFailure(TaskFailure.Kind.TIMED_OUT, sentence(unknown.reason()), null);
+    private UnaryOperator<TaskRecord> timeoutStep(TaskDefinition task, Outcome.Unknown unknown) {
+        TaskFailure failure = new TaskFailure(TaskFailure.Kind.TIMED_OUT, toSentence(unknown.reason()), null);
         RetryPolicy policy = policy(task);
         return record -> {
             boolean again = policy.covers(
                     new TaskTimeoutException(unknown.reason(), record.id(), String.valueOf(record.lastNode()), null));
-            return Transitions.failed(record, store.now(), failure, again ? pause(policy, record) : null);
+            return Transitions.markFailed(record, store.now(), failure, again ? retryDelay(policy, record) : null);
         };
     }
 
-    private static Duration pause(RetryPolicy policy, TaskRecord record) {
+    private static Duration retryDelay(RetryPolicy policy, TaskRecord record) {
         return policy.pauseAfter(record.failures() + 1);
     }
 
@@ -167,7 +170,7 @@ final class OutcomeRules {
         return retryPolicies.computeIfAbsent(task.name(), name -> new RetryPolicy(task.retry()));
     }
 
-    private static String sentence(String reason) {
+    private static String toSentence(String reason) {
         return Character.toUpperCase(reason.charAt(0)) + reason.substring(1) + ".";
     }
 }

@@ -20,7 +20,7 @@ public record PayloadLimit(int characters) {
     }
 
     /** @throws TaskStoreException when one of the tasks, which are about to be submitted, is too large */
-    public void require(Collection<TaskRecord> tasks) {
+    public void requireAllowed(Collection<TaskRecord> tasks) {
         for (TaskRecord task : tasks) {
             if (!allows(task)) {
                 throw new TaskStoreException(

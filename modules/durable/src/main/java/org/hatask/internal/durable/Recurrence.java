@@ -44,14 +44,14 @@ public record Recurrence(
         Instant next,
         @Nullable Instant manual,
         @Nullable List<Timing> declared,
-        @Nullable Former former,
+        @Nullable FormerTimings former,
         HaSchedule.Totals totals,
         @Nullable Instant failedFor,
         boolean paused,
         Declarations declarations) {
 
     /** A run that no node could start for this long is missed. */
-    static final Duration LATE = Duration.ofSeconds(10);
+    static final Duration MISFIRE_THRESHOLD = Duration.ofSeconds(10);
 
     /** The time of a schedule that is never due. */
     static final Instant NEVER = Instant.parse("9999-01-01T00:00:00Z");
@@ -63,13 +63,13 @@ public record Recurrence(
             new ConcurrentReferenceHashMap<>(16, ConcurrentReferenceHashMap.ReferenceType.WEAK);
 
     /** Limits the work of counting missed times. */
-    private static final int MOST_COUNTED = 10_000;
+    private static final int MAX_COUNTED_TIMES = 10_000;
 
     /** Limits for stored timings, which bound the time to compute the next run. */
     private static final int MAX_TIMINGS = 100;
 
     private static final int MAX_CRON_LENGTH = 1000;
-    private static final Duration LONGEST_PAUSE = Duration.ofDays(365_000);
+    private static final Duration MAX_INTERVAL = Duration.ofDays(365_000);
 
     /**
      * Timings that were replaced. Their times up to the change still run, and a change back continues with their next time.
@@ -77,12 +77,12 @@ public record Recurrence(
      * @param next their first time that has not had its run
      * @param until when they were replaced; the new timings count from here
      */
-    public record Former(List<Timing> timings, Instant next, Instant until) {
+    public record FormerTimings(List<Timing> timings, Instant next, Instant until) {
 
-        public Former {
-            timings = checked(timings);
-            next = Times.kept(next);
-            until = Times.kept(until);
+        public FormerTimings {
+            timings = validate(timings);
+            next = StoredTimes.normalize(next);
+            until = StoredTimes.normalize(until);
         }
 
         private boolean hasTimesLeft() {
@@ -91,10 +91,10 @@ public record Recurrence(
     }
 
     public Recurrence {
-        timings = checked(timings);
-        declared = declared == null ? null : checked(declared);
-        next = Times.kept(next);
-        manual = manual == null ? null : Times.kept(manual);
+        timings = validate(timings);
+        declared = declared == null ? null : validate(declared);
+        next = StoredTimes.normalize(next);
+        manual = manual == null ? null : StoredTimes.normalize(manual);
         totals = Objects.requireNonNullElse(totals, NO_RUNS);
         declarations = Objects.requireNonNullElse(declarations, Declarations.NONE);
         Objects.requireNonNull(zone);
@@ -102,7 +102,7 @@ public record Recurrence(
         Objects.requireNonNull(arguments);
     }
 
-    private static List<Timing> checked(List<Timing> timings) {
+    private static List<Timing> validate(List<Timing> timings) {
         if (timings.size() > MAX_TIMINGS) {
             throw new IllegalArgumentException("A schedule has " + timings.size() + " timings, and the limit is "
                     + MAX_TIMINGS + ". Combine them in cron expressions.");
@@ -110,8 +110,7 @@ public record Recurrence(
         for (Timing timing : timings) {
             String cron = timing.cron();
             Duration pause = timing.rate() != null ? timing.rate() : timing.delay();
-            if (cron != null && cron.length() > MAX_CRON_LENGTH
-                    || pause != null && pause.compareTo(LONGEST_PAUSE) > 0) {
+            if (cron != null && cron.length() > MAX_CRON_LENGTH || pause != null && pause.compareTo(MAX_INTERVAL) > 0) {
                 throw new IllegalArgumentException("A schedule has a cron expression of more than " + MAX_CRON_LENGTH
                         + " characters, or an interval of more than 1000 years. Shorten it.");
             }
@@ -128,7 +127,7 @@ public record Recurrence(
      * @param initialDelay the time until the first run if there is no cron expression; null for one rate or delay
      * @throws IllegalArgumentException if a cron expression is invalid
      */
-    public static Recurrence beginning(
+    public static Recurrence create(
             List<Timing> timings,
             ZoneId zone,
             Misfire misfire,
@@ -137,7 +136,7 @@ public record Recurrence(
             @Nullable Duration initialDelay) {
         Instant first = initialDelay != null && timings.stream().allMatch(timing -> timing.cron() == null)
                 ? now.plus(initialDelay)
-                : following(timings, zone, now, now, now);
+                : nextTime(timings, zone, now, now, now);
         return new Recurrence(
                 timings, zone, misfire, arguments, first, null, null, null, NO_RUNS, null, false, Declarations.NONE);
     }
@@ -162,7 +161,7 @@ public record Recurrence(
     }
 
     /** Returns the form that a {@link TaskRecord} holds. */
-    public StoredRecurrence stored() {
+    public StoredRecurrence toStored() {
         StoredRecurrence stored = new StoredRecurrence(TaskJson.writeRule(this), arguments);
         PARSED.put(stored, this);
         return stored;
@@ -174,7 +173,7 @@ public record Recurrence(
     }
 
     /** Returns whether an operator started the current or coming run. */
-    boolean outOfTurn() {
+    boolean isManualRun() {
         return manual != null;
     }
 
@@ -183,20 +182,21 @@ public record Recurrence(
      *
      * @param began when the run started; unless each time has its own run, it makes up for all times until then
      */
-    Recurrence after(Instant began, Instant ended) {
-        return outOfTurn()
-                ? runningFor(null)
-                : advanced(misfire == Misfire.RUN_ALL || next.isAfter(began) ? next : began, ended);
+    Recurrence afterRun(Instant began, Instant ended) {
+        return isManualRun()
+                ? withManualRun(null)
+                : advance(misfire == Misfire.RUN_ALL || next.isAfter(began) ? next : began, ended);
     }
 
     /** Advances to the first planned time after {@code seenTo}. */
-    private Recurrence advanced(Instant seenTo, Instant ended) {
+    private Recurrence advance(Instant seenTo, Instant ended) {
         if (former == null || !former.hasTimesLeft()) {
-            return with(timings, following(timings, zone, next, seenTo, ended), declared, null);
+            return with(timings, nextTime(timings, zone, next, seenTo, ended), declared, null);
         }
         Instant until = former.until();
-        Former rest = new Former(former.timings(), following(former.timings(), zone, next, seenTo, ended), until);
-        Instant first = following(timings, zone, until, seenTo.isAfter(until) ? seenTo : until, ended);
+        FormerTimings rest =
+                new FormerTimings(former.timings(), nextTime(former.timings(), zone, next, seenTo, ended), until);
+        Instant first = nextTime(timings, zone, until, seenTo.isAfter(until) ? seenTo : until, ended);
         return with(timings, rest.hasTimesLeft() ? rest.next() : first, declared, rest);
     }
 
@@ -205,9 +205,9 @@ public record Recurrence(
      *
      * @param ran false if the run was skipped
      */
-    Recurrence counting(Instant began, boolean ran, boolean failed) {
-        int due = outOfTurn() || next.isAfter(began) ? 0 : misfire == Misfire.RUN_ALL ? 1 : passed(began);
-        int missed = ran && next.plus(LATE).isAfter(began) ? Math.max(0, due - 1) : due;
+    Recurrence withRunCounted(Instant began, boolean ran, boolean failed) {
+        int due = isManualRun() || next.isAfter(began) ? 0 : misfire == Misfire.RUN_ALL ? 1 : countPassedTimes(began);
+        int missed = ran && next.plus(MISFIRE_THRESHOLD).isAfter(began) ? Math.max(0, due - 1) : due;
         HaSchedule.Totals counted = new HaSchedule.Totals(
                 totals.runs() + (ran ? 1 : 0),
                 totals.failed() + (ran && failed ? 1 : 0),
@@ -222,14 +222,14 @@ public record Recurrence(
     }
 
     /** Counts the planned times that have passed, including {@code next}. */
-    int passed(Instant now) {
+    int countPassedTimes(Instant now) {
         // Each step evaluates all timings, and a cron expression that rarely matches is slow.
         int evaluated =
                 Math.max(timings.size(), former == null ? 0 : former.timings().size());
-        int most = evaluated > 1 ? MOST_COUNTED / (5 * evaluated) : MOST_COUNTED;
+        int most = evaluated > 1 ? MAX_COUNTED_TIMES / (5 * evaluated) : MAX_COUNTED_TIMES;
         int passed = 0;
         for (Recurrence rest = this; !rest.next.isAfter(now) && passed < most; passed++) {
-            rest = rest.advanced(rest.next, NEVER); // A delay counts from the end of a run, so it has no further times.
+            rest = rest.advance(rest.next, NEVER); // A delay counts from the end of a run, so it has no further times.
         }
         return passed;
     }
@@ -237,7 +237,7 @@ public record Recurrence(
     /** Returns whether another run may have started by this time if the current run counts as lost. */
     boolean isDueAgain(Instant now) {
         return timings.stream().anyMatch(timing -> timing.delay() != null)
-                || !(outOfTurn() ? next : advanced(next, next).next).isAfter(now);
+                || !(isManualRun() ? next : advance(next, next).next).isAfter(now);
     }
 
     /** Returns when a node may claim the next planned run. */
@@ -246,8 +246,8 @@ public record Recurrence(
     }
 
     /** Drops the times that have passed. */
-    Recurrence restarted(Instant now) {
-        return with(timings, following(timings, zone, now, now, now), declared, null);
+    Recurrence restartAt(Instant now) {
+        return with(timings, nextTime(timings, zone, now, now, now), declared, null);
     }
 
     /**
@@ -255,14 +255,15 @@ public record Recurrence(
      *
      * @param inRun whether a run is claimed, running or waiting for another attempt
      */
-    Recurrence declaredAs(List<Timing> wanted, Misfire newMisfire, String newArguments, Instant now, boolean inRun) {
+    Recurrence withDeclaredSettings(
+            List<Timing> wanted, Misfire newMisfire, String newArguments, Instant now, boolean inRun) {
         Recurrence changed =
-                declared != null ? with(timings, next, wanted, former) : changedTo(wanted, now, inRun, null);
+                declared != null ? with(timings, next, wanted, former) : changeTimings(wanted, now, inRun, null);
         return changed.with(newMisfire, newArguments);
     }
 
     /** Applies an operator's override. A cron expression without a zone gets the zone that the application declares. */
-    Recurrence ordered(Timing timing, Instant now, boolean inRun) {
+    Recurrence withOverride(Timing timing, Instant now, boolean inRun) {
         List<Timing> own = declared == null ? timings : declared;
         String cron = timing.cron();
         Timing zoned = cron == null || timing.zone() != null
@@ -273,12 +274,12 @@ public record Recurrence(
                         .findFirst()
                         .map(ownZone -> Timing.cron(cron, ownZone))
                         .orElse(timing);
-        return withoutReplacedTimes(now).changedTo(List.of(zoned), now, inRun, own);
+        return withoutReplacedTimes(now).changeTimings(List.of(zoned), now, inRun, own);
     }
 
     /** Removes an operator's override. */
-    Recurrence restored(Instant now, boolean inRun) {
-        return declared == null ? this : withoutReplacedTimes(now).changedTo(declared, now, inRun, null);
+    Recurrence withoutOverride(Instant now, boolean inRun) {
+        return declared == null ? this : withoutReplacedTimes(now).changeTimings(declared, now, inRun, null);
     }
 
     /** Drops the former times that have passed under an override. Unlike those under a canary, an operator has chosen to skip them. */
@@ -291,39 +292,41 @@ public record Recurrence(
     }
 
     /** Changes the timings. A planned time that is due or has a run stays as it is. */
-    private Recurrence changedTo(List<Timing> wanted, Instant now, boolean inRun, @Nullable List<Timing> nowDeclared) {
+    private Recurrence changeTimings(
+            List<Timing> wanted, Instant now, boolean inRun, @Nullable List<Timing> nowDeclared) {
         if (wanted.equals(timings)) {
             return with(timings, next, nowDeclared, former);
         }
         // The time alone is not enough: by this node's estimate of the store's clock, a run may start early.
-        boolean keepsNext = inRun && !outOfTurn() || !next.isAfter(now);
+        boolean keepsNext = inRun && !isManualRun() || !next.isAfter(now);
         if (former != null && former.timings().equals(wanted) && (former.hasTimesLeft() || !keepsNext)) {
             return with(wanted, former.next(), nowDeclared, null);
         }
         boolean ofFormer = former != null && former.hasTimesLeft();
         if (keepsNext || ofFormer) {
             List<Timing> timingsOfNext = former != null && ofFormer ? former.timings() : timings;
-            return with(wanted, next, nowDeclared, new Former(timingsOfNext, next, next.isAfter(now) ? next : now));
+            return with(
+                    wanted, next, nowDeclared, new FormerTimings(timingsOfNext, next, next.isAfter(now) ? next : now));
         }
         return with(
                 wanted,
-                following(wanted, zone, now, now, now),
+                nextTime(wanted, zone, now, now, now),
                 nowDeclared,
-                former == null ? new Former(timings, next, now) : former);
+                former == null ? new FormerTimings(timings, next, now) : former);
     }
 
     /** Records that the current run has failed. */
-    Recurrence failing() {
+    Recurrence withFailedRun() {
         return edit(draft -> draft.failedFor = scheduledTime());
     }
 
     /** Pauses or resumes the schedule. Times that pass during a pause are missed times. */
-    Recurrence pausing(boolean pause) {
+    Recurrence withPaused(boolean pause) {
         return edit(draft -> draft.paused = pause);
     }
 
     /** Makes the coming run an additional one for this time, or with null the next planned run. */
-    Recurrence runningFor(@Nullable Instant time) {
+    Recurrence withManualRun(@Nullable Instant time) {
         return edit(draft -> draft.manual = time);
     }
 
@@ -339,7 +342,10 @@ public record Recurrence(
     }
 
     private Recurrence with(
-            List<Timing> newTimings, Instant newNext, @Nullable List<Timing> newDeclared, @Nullable Former newFormer) {
+            List<Timing> newTimings,
+            Instant newNext,
+            @Nullable List<Timing> newDeclared,
+            @Nullable FormerTimings newFormer) {
         return edit(draft -> {
             draft.timings = newTimings;
             draft.next = newNext;
@@ -348,21 +354,21 @@ public record Recurrence(
         });
     }
 
-    private Recurrence edit(Consumer<Draft> change) {
-        Draft draft = new Draft();
+    private Recurrence edit(Consumer<RecurrenceDraft> change) {
+        RecurrenceDraft draft = new RecurrenceDraft();
         change.accept(draft);
         return draft.build();
     }
 
     /** Holds a mutable copy of the components during one change. */
-    private final class Draft {
+    private final class RecurrenceDraft {
         private List<Timing> timings = Recurrence.this.timings;
         private Misfire misfire = Recurrence.this.misfire;
         private String arguments = Recurrence.this.arguments;
         private Instant next = Recurrence.this.next;
         private @Nullable Instant manual = Recurrence.this.manual;
         private @Nullable List<Timing> declared = Recurrence.this.declared;
-        private @Nullable Former former = Recurrence.this.former;
+        private @Nullable FormerTimings former = Recurrence.this.former;
         private HaSchedule.Totals totals = Recurrence.this.totals;
         private @Nullable Instant failedFor = Recurrence.this.failedFor;
         private boolean paused = Recurrence.this.paused;
@@ -390,7 +396,7 @@ public record Recurrence(
      *
      * @param start a planned time, from which a rate counts
      */
-    private static Instant following(List<Timing> timings, ZoneId zone, Instant start, Instant seenTo, Instant ended) {
+    private static Instant nextTime(List<Timing> timings, ZoneId zone, Instant start, Instant seenTo, Instant ended) {
         return timings.stream()
                 .map(timing -> {
                     if (timing.cron() != null) {

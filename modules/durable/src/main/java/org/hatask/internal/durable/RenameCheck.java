@@ -99,8 +99,9 @@ final class RenameCheck {
      * @param schedule the schedule of the other name, or null
      */
     private boolean isNew(TaskDefinition task, String old, @Nullable TaskRecord schedule, List<Node> members) {
-        List<Node> oldNodes = members.stream().filter(node -> has(node, old)).toList();
-        if (oldNodes.stream().anyMatch(node -> task.names().stream().anyMatch(name -> has(node, name)))) {
+        List<Node> oldNodes =
+                members.stream().filter(node -> hasTask(node, old)).toList();
+        if (oldNodes.stream().anyMatch(node -> task.names().stream().anyMatch(name -> hasTask(node, name)))) {
             return false;
         }
         // Without an old node, only the store can show that both tasks have existed side by side.
@@ -111,7 +112,7 @@ final class RenameCheck {
         return task.names().stream().noneMatch(name -> wasStoredBefore(name, since));
     }
 
-    private static boolean has(Node node, String task) {
+    private static boolean hasTask(Node node, String task) {
         return node.tasks() != null && node.tasks().containsKey(task);
     }
 

@@ -21,7 +21,7 @@ public final class RequestQueue {
     /** How many callers may be in the queue, the running one included. */
     static final int CAPACITY = 32;
 
-    private static final Duration LONGEST_WAIT = Duration.ofSeconds(10);
+    private static final Duration MAX_WAIT = Duration.ofSeconds(10);
 
     private final Semaphore callers = new Semaphore(CAPACITY);
     private final Semaphore turn = new Semaphore(1, true);
@@ -39,7 +39,7 @@ public final class RequestQueue {
     @SuppressWarnings("unchecked")
     public <T> T run(Object key, Supplier<T> request) {
         if (!callers.tryAcquire()) {
-            throw refused(CAPACITY + " requests are already waiting", null);
+            throw rejection(CAPACITY + " requests are already waiting", null);
         }
         try {
             CompletableFuture<T> own = new CompletableFuture<>();
@@ -70,18 +70,18 @@ public final class RequestQueue {
 
     private void awaitTurn(Object key) {
         try {
-            if (!turn.tryAcquire(LONGEST_WAIT.toSeconds(), TimeUnit.SECONDS)) {
-                throw refused("earlier requests did not finish within " + LONGEST_WAIT.toSeconds() + "s", null);
+            if (!turn.tryAcquire(MAX_WAIT.toSeconds(), TimeUnit.SECONDS)) {
+                throw rejection("earlier requests did not finish within " + MAX_WAIT.toSeconds() + "s", null);
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw refused("the thread was interrupted", e);
+            throw rejection("the thread was interrupted", e);
         } finally {
             waiting.remove(key);
         }
     }
 
-    private static StoreUnavailableException refused(String reason, @Nullable Throwable cause) {
+    private static StoreUnavailableException rejection(String reason, @Nullable Throwable cause) {
         return new StoreUnavailableException(
                 "The request was not sent to the task store: " + reason
                         + ". A node runs one such request at a time. Try again later, or poll less often.",

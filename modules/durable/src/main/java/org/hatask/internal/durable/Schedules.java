@@ -53,11 +53,11 @@ public final class Schedules {
     private final ArgumentCodec codec;
     private final Supplier<String> ids;
     private final Duration lease;
-    private final Change change;
-    private final Consumer<ScheduleMissedEvent> missed;
+    private final TaskUpdater updater;
+    private final Consumer<ScheduleMissedEvent> onMissed;
 
     /** Changes a task, and retries on a conflict. Returns empty if there is none, or the step throws {@link IllegalTransitionException}. */
-    interface Change {
+    interface TaskUpdater {
         Optional<TaskRecord> apply(String taskId, UnaryOperator<TaskRecord> step);
     }
 
@@ -73,7 +73,7 @@ public final class Schedules {
             ArgumentCodec codec,
             Supplier<String> ids,
             Duration lease,
-            Change change,
+            TaskUpdater change,
             Consumer<ScheduleMissedEvent> missed) {
         this.store = store;
         this.registry = registry;
@@ -81,20 +81,20 @@ public final class Schedules {
         this.codec = codec;
         this.ids = ids;
         this.lease = lease;
-        this.change = change;
-        this.missed = missed;
+        this.updater = change;
+        this.onMissed = missed;
     }
 
     // ---- declared by the application
 
-    Recurrence beginning(TaskDefinition task, Instant now) {
+    Recurrence newRecurrence(TaskDefinition task, Instant now) {
         String arguments = new String(codec.writeArguments(task, new Object[0]), StandardCharsets.UTF_8);
-        return Recurrence.beginning(
+        return Recurrence.create(
                 task.timings(), ZoneId.systemDefault(), task.misfire(), arguments, now, task.initialDelay());
     }
 
     TaskRecord record(TaskDefinition task, String name, String key, Recurrence recurrence, Instant now) {
-        return Transitions.recurring(
+        return Transitions.newSchedule(
                 ids.get(),
                 name,
                 task.signature(),
@@ -106,17 +106,19 @@ public final class Schedules {
     }
 
     /** Applies the settings of the task to a stored schedule. */
-    static TaskRecord declaring(
+    static TaskRecord applySettings(
             TaskDefinition task, TaskRecord schedule, List<Timing> timings, String arguments, Instant now) {
-        return Transitions.recurringAs(
+        return Transitions.withRecurrence(
                 schedule,
-                Recurrence.of(schedule).declaredAs(timings, task.misfire(), arguments, now, TaskRuns.isInRun(schedule)),
+                Recurrence.of(schedule)
+                        .withDeclaredSettings(
+                                timings, task.misfire(), arguments, now, TaskRuns.hasRunInProgress(schedule)),
                 task.signature(),
                 task.retry().maxAttempts());
     }
 
-    /** Describes everything that {@link #declaring} writes. Nodes with equal descriptions must not overwrite each other. */
-    static String settings(TaskDefinition task) {
+    /** Describes everything that {@link #applySettings} writes. Nodes with equal descriptions must not overwrite each other. */
+    static String describeSettings(TaskDefinition task) {
         return task.timings() + " " + task.misfire() + " " + task.signature() + " "
                 + task.retry().maxAttempts();
     }
@@ -128,7 +130,7 @@ public final class Schedules {
      * @param task the task of this node whose schedule is wanted, or null
      * @param records returns the record of a name, or null
      */
-    Optional<TaskRecord> follow(
+    Optional<TaskRecord> resolve(
             @Nullable TaskDefinition task, String name, Function<String, @Nullable TaskRecord> records) {
         TaskRecord record = records.apply(name);
         for (int i = 0; record != null && i < MAX_REFERENCES; i++) {
@@ -142,27 +144,27 @@ public final class Schedules {
             TaskRecord target = records.apply(movedTo);
             String sourceId = record.id();
             record = target != null && isMoving(record, target)
-                    ? change.apply(target.id(), current -> arrived(sourceId, current))
+                    ? updater.apply(target.id(), current -> completeMove(sourceId, current))
                             .orElse(null)
                     : target;
         }
         return Optional.empty();
     }
 
-    private TaskRecord arrived(String sourceId, TaskRecord target) {
+    private TaskRecord completeMove(String sourceId, TaskRecord target) {
         return store.find(List.of(sourceId)).stream()
                 .filter(source -> isMoving(source, target))
-                .map(source -> Transitions.awake(
-                        Transitions.continuing(
+                .map(source -> Transitions.reactivate(
+                        Transitions.withStateOf(
                                 target,
-                                DeclaredSchedules.with(
+                                DeclaredSchedules.withDeclarations(
                                         source,
                                         declarations(source)
-                                                .moved(
+                                                .withMove(
                                                         null,
                                                         declarations(source).moves()))),
                         store.now()))
-                .map(this::afterLostRun)
+                .map(this::delayAfterLostRun)
                 .findFirst()
                 .orElse(target);
     }
@@ -181,24 +183,24 @@ public final class Schedules {
      * @return what becomes of the run instead; null when it is to go on, as of any task that is no schedule
      */
     @Nullable
-    UnaryOperator<TaskRecord> insteadOfRunning(TaskRecord run) {
+    UnaryOperator<TaskRecord> replacementStep(TaskRecord run) {
         Recurrence schedule = Recurrence.ofNullable(run);
         if (schedule == null) {
             boolean wasRemoved =
                     KEY.equals(run.key()) || String.valueOf(run.key()).startsWith(KEY + " ");
-            return wasRemoved ? record -> Transitions.leftOut(record, store.now()) : null;
+            return wasRemoved ? record -> Transitions.skipRun(record, store.now()) : null;
         }
         if (KEY.equals(run.key()) && !isDeclared(schedule.declarations())) {
-            return record -> Transitions.givenBack(record, store.now().plusSeconds(1)); // It is about to end.
+            return record -> Transitions.release(record, store.now().plusSeconds(1)); // It is about to end.
         }
         Instant now = store.now();
-        Instant free = freeSince(run, schedule.next());
+        Instant free = startableSince(run, schedule.next());
         if (TaskRuns.runAttempt(run) > 1
-                || schedule.outOfTurn()
-                || free.plus(Recurrence.LATE).isAfter(now)) {
+                || schedule.isManualRun()
+                || free.plus(Recurrence.MISFIRE_THRESHOLD).isAfter(now)) {
             return null;
         }
-        int times = schedule.passed(now);
+        int times = schedule.countPassedTimes(now);
         boolean skips = schedule.misfire() == Misfire.SKIP;
         log.warn(
                 "Task {}, planned for {}, could not begin for {} s. {}",
@@ -210,24 +212,24 @@ public final class Schedules {
                         : schedule.misfire() == Misfire.RUN_ONCE && times > 1
                                 ? "This run makes up for " + (times - 1) + " later times, too"
                                 : "It runs now");
-        missed.accept(new ScheduleMissedEvent(
+        onMissed.accept(new ScheduleMissedEvent(
                 registry.currentName(run.task()), idOf(run), schedule.next(), times, schedule.misfire()));
-        return skips ? record -> Transitions.leftOut(record, store.now()) : null;
+        return skips ? record -> Transitions.skipRun(record, store.now()) : null;
     }
 
     /** Returns whether a living node declares the schedule. Reads the store only if this node is not one of them. */
     private boolean isDeclared(Declarations declarations) {
         return declarations.hasNode(Set.of(cluster.view().self().incarnation()))
-                || declarations.hasNode(DeclaredSchedules.livingNodes(store));
+                || declarations.hasNode(DeclaredSchedules.readLiveIncarnations(store));
     }
 
     /** A planned time that waits for the run before it is not missed, unless that run was lost: then it waited for nobody. */
-    private static Instant freeSince(TaskRecord run, Instant planned) {
+    private static Instant startableSince(TaskRecord run, Instant planned) {
         Instant free = planned;
         boolean continues = false;
         for (TaskAttempt attempt : run.attempts()) {
             Instant end = attempt.endedAt();
-            if (continues && end != null && attempt.startedAt().isAfter(free.plus(Recurrence.LATE))) {
+            if (continues && end != null && attempt.startedAt().isAfter(free.plus(Recurrence.MISFIRE_THRESHOLD))) {
                 // No node was there to continue the interrupted run, so none could start this run either.
                 return free;
             }
@@ -248,17 +250,17 @@ public final class Schedules {
     public HaSchedule put(TaskDefinition task, String id, Timing timing, String arguments) {
         Instant now = store.now();
         Recurrence fresh =
-                Recurrence.beginning(List.of(timing), ZoneId.systemDefault(), task.misfire(), arguments, now, null);
-        List<TaskRecord> stored = stored(task.name(), id);
+                Recurrence.create(List.of(timing), ZoneId.systemDefault(), task.misfire(), arguments, now, null);
+        List<TaskRecord> stored = findStored(task.name(), id);
         // An old version that has returned does not see a schedule under the new name, and stores a second one.
-        stored.stream().skip(1).forEach(this::end);
+        stored.stream().skip(1).forEach(this::endSchedule);
         TaskRecord kept = stored.isEmpty() ? submit(task, id, fresh, now) : stored.get(0);
-        UnaryOperator<TaskRecord> step = putting(task, fresh, now);
+        UnaryOperator<TaskRecord> step = putStep(task, fresh, now);
         if (step.apply(kept).equals(kept)) {
             return view(kept);
         }
         log.info("Schedule {} is now: {}", task, fresh.timings());
-        return view(change.apply(kept.id(), step).orElse(kept));
+        return view(updater.apply(kept.id(), step).orElse(kept));
     }
 
     /**
@@ -268,13 +270,13 @@ public final class Schedules {
     HaSchedule prepare(TaskDefinition task, String id, Timing timing, String arguments) {
         Instant now = store.now();
         Recurrence fresh =
-                Recurrence.beginning(List.of(timing), ZoneId.systemDefault(), task.misfire(), arguments, now, null);
-        TaskRecord kept = stored(task.name(), id).stream()
+                Recurrence.create(List.of(timing), ZoneId.systemDefault(), task.misfire(), arguments, now, null);
+        TaskRecord kept = findStored(task.name(), id).stream()
                 .findFirst()
                 .orElseGet(() -> store.joinsTransaction()
                         ? submit(task, id, fresh, now)
                         : record(task, task.name(), key(id), fresh, now));
-        return view(putting(task, fresh, now).apply(kept));
+        return view(putStep(task, fresh, now).apply(kept));
     }
 
     private TaskRecord submit(TaskDefinition task, String id, Recurrence fresh, Instant now) {
@@ -282,14 +284,14 @@ public final class Schedules {
         return store.submit(List.of(record(task, name, key(id), fresh, now))).get(0);
     }
 
-    private static UnaryOperator<TaskRecord> putting(TaskDefinition task, Recurrence fresh, Instant now) {
+    private static UnaryOperator<TaskRecord> putStep(TaskDefinition task, Recurrence fresh, Instant now) {
         return record -> {
             // A run from before the schedule was removed is not the run of the first planned time.
             TaskRecord schedule = record.recurrence() != null
                     ? record
-                    : Transitions.recurringAs(
-                            record, record.state() == TaskState.RUNNING ? fresh.runningFor(now) : fresh);
-            return declaring(task, schedule, fresh.timings(), fresh.arguments(), now);
+                    : Transitions.withRecurrence(
+                            record, record.state() == TaskState.RUNNING ? fresh.withManualRun(now) : fresh);
+            return applySettings(task, schedule, fresh.timings(), fresh.arguments(), now);
         };
     }
 
@@ -321,12 +323,13 @@ public final class Schedules {
 
     /** Removes a schedule that {@link #put} has stored. Returns empty if there was none. */
     public Optional<HaSchedule> remove(String task, String id) {
-        List<TaskRecord> ended = stored(task, id).stream().filter(this::end).toList();
+        List<TaskRecord> ended =
+                findStored(task, id).stream().filter(this::endSchedule).toList();
         return ended.stream().findFirst().map(this::view);
     }
 
-    private boolean end(TaskRecord schedule) {
-        return change.apply(schedule.id(), found -> Transitions.recurringNoMore(found, store.now()))
+    private boolean endSchedule(TaskRecord schedule) {
+        return updater.apply(schedule.id(), found -> Transitions.endSchedule(found, store.now()))
                 .isPresent();
     }
 
@@ -344,11 +347,11 @@ public final class Schedules {
             throw new IllegalArgumentException(
                     "The time " + time + " is in the future: it is " + now + " now. Give a past time, or none.");
         }
-        Optional<HaSchedule> started = change(task, id, record -> {
-            if (time != null && TaskRuns.isInRun(record)) {
+        Optional<HaSchedule> started = updater(task, id, record -> {
+            if (time != null && TaskRuns.hasRunInProgress(record)) {
                 throw new IllegalTransitionException(record + " has a run in progress");
             }
-            return Transitions.runningFor(record, time != null ? time : now, now);
+            return Transitions.triggerRun(record, time != null ? time : now, now);
         });
         TaskRecord busy = started.isEmpty() ? record(task, id).orElse(null) : null;
         if (busy != null) {
@@ -363,41 +366,42 @@ public final class Schedules {
     }
 
     /** Overrides the timings of the application, or with null restores them. Returns empty if there is no such schedule. */
-    public Optional<HaSchedule> order(String task, String id, @Nullable Timing timing) {
-        return recur(
+    public Optional<HaSchedule> override(String task, String id, @Nullable Timing timing) {
+        return changeRecurrence(
                 task,
                 id,
                 (schedule, inRun) -> timing == null
-                        ? schedule.restored(store.now(), inRun)
-                        : schedule.ordered(timing, store.now(), inRun));
+                        ? schedule.withoutOverride(store.now(), inRun)
+                        : schedule.withOverride(timing, store.now(), inRun));
     }
 
     /** Pauses or resumes one schedule; a run in progress finishes. Returns empty if there is no such schedule. */
     public Optional<HaSchedule> pause(String task, String id, boolean pause) {
-        return recur(task, id, (schedule, inRun) -> schedule.pausing(pause));
+        return changeRecurrence(task, id, (schedule, inRun) -> schedule.withPaused(pause));
     }
 
-    private Optional<HaSchedule> recur(String task, String id, BiFunction<Recurrence, Boolean, Recurrence> step) {
-        return change(
+    private Optional<HaSchedule> changeRecurrence(
+            String task, String id, BiFunction<Recurrence, Boolean, Recurrence> step) {
+        return updater(
                 task,
                 id,
-                record -> afterLostRun(
-                        Transitions.recurringAs(record, step.apply(Recurrence.of(record), TaskRuns.isInRun(record)))));
+                record -> delayAfterLostRun(Transitions.withRecurrence(
+                        record, step.apply(Recurrence.of(record), TaskRuns.hasRunInProgress(record)))));
     }
 
     /** Other times do not shorten the wait for a node that may still be in the last run. */
-    TaskRecord afterLostRun(TaskRecord schedule) {
+    TaskRecord delayAfterLostRun(TaskRecord schedule) {
         List<TaskAttempt> attempts = schedule.attempts();
         TaskAttempt last = attempts.isEmpty() ? null : attempts.get(attempts.size() - 1);
         Instant lost = last != null && last.end() == TaskAttempt.End.LOST ? last.endedAt() : null;
         return lost != null && TaskRuns.runAttempt(schedule) == 0
-                ? Transitions.notBefore(schedule, lost.plus(lease))
+                ? Transitions.delayUntil(schedule, lost.plus(lease))
                 : schedule;
     }
 
-    private Optional<HaSchedule> change(String task, String id, UnaryOperator<TaskRecord> step) {
+    private Optional<HaSchedule> updater(String task, String id, UnaryOperator<TaskRecord> step) {
         return record(task, id)
-                .flatMap(record -> change.apply(record.id(), current -> {
+                .flatMap(record -> updater.apply(record.id(), current -> {
                     if (current.recurrence() == null || current.hasDormantSignature()) {
                         throw new IllegalTransitionException(current + " has ended");
                     }
@@ -408,17 +412,17 @@ public final class Schedules {
 
     private Optional<TaskRecord> record(String task, String id) {
         if (!id.isEmpty()) {
-            return stored(task, id).stream().findFirst();
+            return findStored(task, id).stream().findFirst();
         }
         TaskDefinition own = registry.find(task).orElse(null);
         return registry.names(task).stream()
-                .flatMap(name -> follow(own, name, any -> store.find(any, KEY).orElse(null)).stream())
+                .flatMap(name -> resolve(own, name, any -> store.find(any, KEY).orElse(null)).stream())
                 .filter(record -> !record.hasDormantSignature())
                 .findFirst();
     }
 
     /** Returns the schedules with this id under all names of the task. Those under former names come first, as more nodes see them. */
-    private List<TaskRecord> stored(String task, String id) {
+    private List<TaskRecord> findStored(String task, String id) {
         return registry.names(task).stream()
                 .flatMap(name -> store.find(name, key(id)).stream())
                 .filter(record -> record.recurrence() != null)

@@ -30,24 +30,24 @@ import org.hatask.spi.WaitingTasks;
 final class TaskIndex {
 
     /** How many expired tasks at the head of a queue a claim skips before it reads the newest tasks. */
-    private static final int SKIPPED_AT_MOST = 1000;
+    private static final int MAX_SKIPPED = 1000;
 
     private static final Comparator<Position> BY_TIME =
             Comparator.comparing(Position::submittedAt).thenComparing(Position::id);
 
-    private record Queue(String task, String signature) {}
+    private record QueueKey(String task, String signature) {}
 
-    private record Group(String task, TaskState state, boolean schedules) {}
+    private record StateKey(String task, TaskState state, boolean schedules) {}
 
     // A position serves as the key of every view: a time and an id.
-    private final Map<Queue, NavigableMap<Position, TaskRecord>> waitingByDueTime = new HashMap<>();
-    private final Map<Group, NavigableMap<Position, TaskRecord>> groupsBySubmission = new HashMap<>();
+    private final Map<QueueKey, NavigableMap<Position, TaskRecord>> waitingByDueTime = new HashMap<>();
+    private final Map<StateKey, NavigableMap<Position, TaskRecord>> groupsBySubmission = new HashMap<>();
     private final NavigableMap<Position, TaskRecord> heldByDueTime = new TreeMap<>(BY_TIME);
     private final NavigableMap<Position, TaskRecord> waitingByExpiry = new TreeMap<>(BY_TIME);
-    private final NavigableMap<Position, TaskRecord> endedByEnd = new TreeMap<>(BY_TIME);
+    private final NavigableMap<Position, TaskRecord> finishedByTime = new TreeMap<>(BY_TIME);
     private final Map<String, NavigableMap<Position, TaskRecord>> failedByName = new HashMap<>();
 
-    private interface Update {
+    private interface ViewUpdate {
         void apply(NavigableMap<Position, TaskRecord> view, Position key);
     }
 
@@ -59,9 +59,9 @@ final class TaskIndex {
         update(task, Map::remove);
     }
 
-    private void update(TaskRecord task, Update update) {
+    private void update(TaskRecord task, ViewUpdate update) {
         update.apply(
-                view(groupsBySubmission, new Group(task.task(), task.state(), task.recurrence() != null)),
+                view(groupsBySubmission, new StateKey(task.task(), task.state(), task.recurrence() != null)),
                 Position.of(task));
         if (task.failedAt() != null) {
             update.apply(view(failedByName, task.task()), new Position(task.failedAt(), task.id()));
@@ -70,12 +70,12 @@ final class TaskIndex {
         if (task.state().isHeld()) {
             update.apply(heldByDueTime, due);
         } else if (task.state().isOpen()) {
-            update.apply(view(waitingByDueTime, new Queue(task.task(), task.signature())), due);
+            update.apply(view(waitingByDueTime, new QueueKey(task.task(), task.signature())), due);
             if (task.latestStart() != null) {
                 update.apply(waitingByExpiry, new Position(task.latestStart(), task.id()));
             }
         } else if (task.endedAt() != null && task.failedAt() == null) {
-            update.apply(endedByEnd, new Position(task.endedAt(), task.id()));
+            update.apply(finishedByTime, new Position(task.endedAt(), task.id()));
         }
     }
 
@@ -93,7 +93,7 @@ final class TaskIndex {
         List<TaskRecord> found = new ArrayList<>();
         int skipped = 0;
         for (TaskRecord task : tasks) {
-            if (found.size() == atMost || skipped == SKIPPED_AT_MOST) {
+            if (found.size() == atMost || skipped == MAX_SKIPPED) {
                 break;
             } else if (wanted.test(task)) {
                 found.add(task);
@@ -112,8 +112,8 @@ final class TaskIndex {
         return first(before(waitingByExpiry, now.plusMillis(1)).values(), task -> true, atMost);
     }
 
-    List<TaskRecord> endedBefore(Instant time, int atMost) {
-        return first(before(endedByEnd, time).values(), task -> true, atMost);
+    List<TaskRecord> finishedBefore(Instant time, int atMost) {
+        return first(before(finishedByTime, time).values(), task -> true, atMost);
     }
 
     List<FailedRun> failedRuns(int atMostPerName) {
@@ -127,7 +127,7 @@ final class TaskIndex {
         Predicate<TaskRecord> claimable = task -> task.isDue(now) && request.wants(task, now);
         NavigableMap<Position, TaskRecord> found = new TreeMap<>(BY_TIME);
         request.tasks().forEach((name, wanted) -> {
-            NavigableMap<Position, TaskRecord> queue = waitingByDueTime.get(new Queue(name, wanted.signature()));
+            NavigableMap<Position, TaskRecord> queue = waitingByDueTime.get(new QueueKey(name, wanted.signature()));
             if (queue != null && !paused.contains(name)) {
                 NavigableMap<Position, TaskRecord> due = before(queue, now.plusMillis(1));
                 List<TaskRecord> some = first(due.values(), claimable, request.atMost());
@@ -175,10 +175,10 @@ final class TaskIndex {
     }
 
     List<TaskRecord> schedules(int atMost) {
-        return newest(groups(Group::schedules), task -> true, atMost);
+        return newest(groups(StateKey::schedules), task -> true, atMost);
     }
 
-    private Stream<NavigableMap<Position, TaskRecord>> groups(Predicate<Group> wanted) {
+    private Stream<NavigableMap<Position, TaskRecord>> groups(Predicate<StateKey> wanted) {
         return groupsBySubmission.entrySet().stream()
                 .filter(group -> wanted.test(group.getKey()))
                 .map(Map.Entry::getValue);

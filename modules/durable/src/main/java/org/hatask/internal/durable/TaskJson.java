@@ -32,8 +32,8 @@ public final class TaskJson {
     private static final ObjectMapper JSON = JsonMapper.builder()
             .addModule(new JavaTimeModule())
             .addModule(new SimpleModule()
-                    .addSerializer(StoredRecurrence.class, new StdDelegatingSerializer(new ParseRecurrence()))
-                    .addDeserializer(StoredRecurrence.class, new StdDelegatingDeserializer<>(new StoreRecurrence())))
+                    .addSerializer(StoredRecurrence.class, new StdDelegatingSerializer(new FromStoredRecurrence()))
+                    .addDeserializer(StoredRecurrence.class, new StdDelegatingDeserializer<>(new ToStoredRecurrence())))
             .disable(SerializationFeature.WRITE_DATES_AS_TIMESTAMPS)
             .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
             .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
@@ -48,7 +48,7 @@ public final class TaskJson {
     private static final TypeReference<Recurrence> RECURRENCE = new TypeReference<>() {};
 
     /** Makes a recurrence a nested object in the JSON of a record. */
-    private static final class ParseRecurrence extends StdConverter<StoredRecurrence, Recurrence> {
+    private static final class FromStoredRecurrence extends StdConverter<StoredRecurrence, Recurrence> {
         @Override
         public Recurrence convert(StoredRecurrence stored) {
             return readRecurrence(stored).orElseThrow();
@@ -56,10 +56,10 @@ public final class TaskJson {
     }
 
     /** Validates a recurrence when its record is read, so that a store can quarantine the record. */
-    private static final class StoreRecurrence extends StdConverter<Recurrence, StoredRecurrence> {
+    private static final class ToStoredRecurrence extends StdConverter<Recurrence, StoredRecurrence> {
         @Override
         public StoredRecurrence convert(Recurrence recurrence) {
-            return recurrence.stored();
+            return recurrence.toStored();
         }
     }
 
@@ -84,7 +84,7 @@ public final class TaskJson {
     }
 
     public static String writeAttempts(List<TaskAttempt> attempts) {
-        return text(attempts);
+        return toJson(attempts);
     }
 
     /** Empty when they cannot be understood. */
@@ -93,7 +93,7 @@ public final class TaskJson {
     }
 
     public static @Nullable String writeFailure(@Nullable TaskFailure failure) {
-        return failure == null ? null : text(failure);
+        return failure == null ? null : toJson(failure);
     }
 
     /** Empty when it cannot be understood. */
@@ -108,7 +108,7 @@ public final class TaskJson {
         // The arguments go last, so that a store can read the rest from a prefix.
         ObjectNode json = JSON.valueToTree(recurrence);
         json.set("arguments", json.remove("arguments"));
-        return text(json);
+        return toJson(json);
     }
 
     /** Turns a prefix of a written recurrence into the JSON of that recurrence with empty arguments. */
@@ -134,17 +134,17 @@ public final class TaskJson {
 
     /** Writes a recurrence without its arguments. */
     static String writeRule(Recurrence recurrence) {
-        return text(JSON.<ObjectNode>valueToTree(recurrence).without("arguments"));
+        return toJson(JSON.<ObjectNode>valueToTree(recurrence).without("arguments"));
     }
 
     static Optional<Recurrence> readRecurrence(StoredRecurrence stored) {
         String rule = stored.rule();
         return rule.startsWith("{")
-                ? readRecurrence("{\"arguments\":" + text(stored.arguments()) + "," + rule.substring(1))
+                ? readRecurrence("{\"arguments\":" + toJson(stored.arguments()) + "," + rule.substring(1))
                 : Optional.empty();
     }
 
-    private static String text(Object value) {
+    private static String toJson(Object value) {
         try {
             return JSON.writeValueAsString(value);
         } catch (JsonProcessingException e) {

@@ -40,14 +40,14 @@ import org.springframework.context.SmartLifecycle;
 public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervised {
 
     /** How often a change is tried when other nodes change the same task. */
-    private static final int TRIES = 20;
+    private static final int MAX_TRIES = 20;
 
     private final Supplier<TaskStore> stores;
     private final Supplier<WorkerSettings> workerSettings;
-    private final Parts parts;
+    private final DurableDependencies dependencies;
     private final AtomicLong lastId = new AtomicLong();
     private final RequestQueue operatorReads = new RequestQueue();
-    private final FailureWatch failures = new FailureWatch();
+    private final FailureCache failures = new FailureCache();
     private volatile Optional<DurableRuntime> runtime = Optional.empty();
 
     /**
@@ -58,7 +58,7 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
      * @param callbacks runs the application's callbacks on result futures
      * @param events publishes application events
      */
-    public record Parts(
+    public record DurableDependencies(
             ClusterState cluster,
             Mastership mastership,
             TaskExecutor executor,
@@ -72,16 +72,16 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
      * @param stores returns the same store every time; not called while there is no durable task
      * @param workerSettings called at the start, and only if there is a durable task
      */
-    public TaskManager(Supplier<TaskStore> stores, Supplier<WorkerSettings> workerSettings, Parts parts) {
+    public TaskManager(Supplier<TaskStore> stores, Supplier<WorkerSettings> workerSettings, DurableDependencies parts) {
         this.stores = stores;
         this.workerSettings = workerSettings;
-        this.parts = parts;
+        this.dependencies = parts;
     }
 
     @Override
     public void start() {
         if (runtime.isEmpty() && registry().all().stream().anyMatch(TaskDefinition::isRecorded)) {
-            DurableRuntime created = new DurableRuntime(this, parts, workerSettings.get());
+            DurableRuntime created = new DurableRuntime(this, dependencies, workerSettings.get());
             runtime = Optional.of(created);
             created.worker.start();
         }
@@ -93,7 +93,7 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
     }
 
     private TaskRegistry registry() {
-        return parts.registry().get();
+        return dependencies.registry().get();
     }
 
     /** Returns the attempts of scheduled tasks on this node, if Spring's scheduler starts them because the store is not shared. */
@@ -101,7 +101,7 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
         if (storesSchedules()) {
             return List.of();
         }
-        return parts.executor().running().stream()
+        return dependencies.executor().running().stream()
                 .filter(run -> registry()
                         .find(run.task())
                         .filter(task -> task.scheduled() && !task.isDurable())
@@ -110,7 +110,7 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
     }
 
     private boolean storesSchedules() {
-        return parts.schedules() && store().isShared();
+        return dependencies.schedules() && store().isShared();
     }
 
     /** Returns whether this node's {@code @Scheduled} declarations are stored, which takes a moment after the start; true if none are to be stored. */
@@ -131,8 +131,8 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
     }
 
     /** Stops claiming tasks and releases those that have not started. The running ones will count as lost with this node. */
-    public void engineFailed() {
-        runtime.ifPresent(current -> current.worker.engineFailed());
+    public void onEngineFailure() {
+        runtime.ifPresent(current -> current.worker.onEngineFailure());
     }
 
     @Override
@@ -162,30 +162,30 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
 
     /** Returns an id for a new task that is never repeated in the cluster. */
     String nextId() {
-        return parts.cluster().view().self().incarnation() + "-d"
+        return dependencies.cluster().view().self().incarnation() + "-d"
                 + Long.toString(lastId.incrementAndGet(), Character.MAX_RADIX);
     }
 
     /** Wakes the poller after these tasks were stored, unless all of them are paused. */
-    void submitted(List<TaskRecord> tasks) {
-        runtime.filter(current -> !tasks.stream().map(TaskRecord::task).allMatch(current.waiting::isPaused))
+    void onSubmitted(List<TaskRecord> tasks) {
+        runtime.filter(current -> !tasks.stream().map(TaskRecord::task).allMatch(current.backlog::isPaused))
                 .ifPresent(current -> current.worker.wake());
     }
 
     /** Reassigns the tasks of a process that has died, although it may still be a member. Returns at once. */
-    public void processDied(String incarnation) {
-        runtime.ifPresent(current -> current.processDied(incarnation));
+    public void onProcessDied(String incarnation) {
+        runtime.ifPresent(current -> current.onProcessDied(incarnation));
     }
 
-    /** See {@link ResultWatch#end}. */
-    CompletableFuture<TaskRecord> end(String taskId) {
-        return runtime.map(current -> current.parents.register(taskId, current.results.end(taskId)))
-                .orElseGet(() -> CompletableFuture.failedFuture(
-                        new HaException(absence() + " So this node cannot report the result of task " + taskId + ".")));
+    /** See {@link ResultPoller#register}. */
+    CompletableFuture<TaskRecord> resultFuture(String taskId) {
+        return runtime.map(current -> current.parents.register(taskId, current.results.register(taskId)))
+                .orElseGet(() -> CompletableFuture.failedFuture(new HaException(
+                        notRunningReason() + " So this node cannot report the result of task " + taskId + ".")));
     }
 
     /** Returns a sentence that explains why the manager is not running. */
-    public String absence() {
+    public String notRunningReason() {
         return hasTasks()
                 ? "The durable tasks of this node are not started yet, or stopped already."
                 : "This node has no durable tasks: ask one that has.";
@@ -209,7 +209,7 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
 
     /** @throws HaException if the manager is not running */
     public Schedules schedules() {
-        return runtime.orElseThrow(() -> new HaException(absence())).schedules;
+        return runtime.orElseThrow(() -> new HaException(notRunningReason())).schedules;
     }
 
     /**
@@ -227,7 +227,7 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
      * @return the task; empty if there is none, or it is in another state
      */
     public Optional<TaskRecord> retry(String taskId) {
-        return change(taskId, task -> Transitions.retried(task, store().now()));
+        return change(taskId, task -> Transitions.retry(task, store().now()));
     }
 
     /**
@@ -236,7 +236,7 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
      * @param changed how many tasks were changed
      * @param more whether more tasks may match, so that the command should be repeated
      */
-    public record Changed(int changed, boolean more) {}
+    public record BulkResult(int changed, boolean more) {}
 
     /**
      * Cancels unfinished tasks of this name. Skips those whose cancellation was already requested.
@@ -244,7 +244,7 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
      * @param states only those in one of these, none of which is final
      * @param atMost how many
      */
-    public Changed cancelAll(String task, Set<TaskState> states, int atMost) {
+    public BulkResult cancelAll(String task, Set<TaskState> states, int atMost) {
         return changeAll(
                 task,
                 states,
@@ -260,8 +260,8 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
      * @param states only those in one of these: FAILED, PARKED or both
      * @param atMost how many
      */
-    public Changed retryAll(String task, Set<TaskState> states, int atMost) {
-        return changeAll(task, states, atMost, record -> Optional.of(Transitions.retried(record, store().now())));
+    public BulkResult retryAll(String task, Set<TaskState> states, int atMost) {
+        return changeAll(task, states, atMost, record -> Optional.of(Transitions.retry(record, store().now())));
     }
 
     /** Returns the unresolved failures of the last refresh, without reading the store. */
@@ -274,8 +274,8 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
     }
 
     /** Notes the outcome of a run that Spring's scheduler started. An error of null resolves an earlier failure. */
-    void fired(String task, @Nullable Throwable error) {
-        failures.note(task, error);
+    void recordUnstoredRun(String task, @Nullable Throwable error) {
+        failures.recordOutcome(task, error);
     }
 
     /** Without a stored schedule, each run of a durable {@code @Scheduled} task is a task of its own. A success resolves the earlier ones. */
@@ -285,12 +285,12 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
             return;
         }
         if (failures().stream().anyMatch(failed -> failed.task().equals(ended.task()))) {
-            parts.callbacks().execute(() -> store().failedRuns(TaskFailures.CAP).stream()
+            dependencies.callbacks().execute(() -> store().failedRuns(TaskFailures.CAP).stream()
                     .filter(run ->
                             run.task().equals(ended.task()) && !run.failedAt().isAfter(TaskRuns.startedAt(ended)))
                     .filter(run ->
                             summary(run.id()).flatMap(TaskRuns::scheduledTime).isPresent())
-                    .forEach(run -> change(run.id(), Transitions::dismissed)));
+                    .forEach(run -> change(run.id(), Transitions::dismissFailure)));
         }
     }
 
@@ -300,42 +300,42 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
      * @return the task; empty if there is none, or it has no such failure
      */
     public Optional<TaskRecord> dismiss(String taskId) {
-        Optional<TaskRecord> dismissed = change(taskId, Transitions::dismissed);
+        Optional<TaskRecord> dismissed = change(taskId, Transitions::dismissFailure);
         refreshFailures();
         return dismissed;
     }
 
     /** Dismisses the oldest unresolved failures of the tasks and schedules of this name. */
-    public Changed dismissAll(String task, int atMost) {
-        int dismissed = failures.note(task, null) ? 1 : 0;
+    public BulkResult dismissAll(String task, int atMost) {
+        int dismissed = failures.recordOutcome(task, null) ? 1 : 0;
         if (!isRunning()) {
-            return new Changed(dismissed, false);
+            return new BulkResult(dismissed, false);
         }
         List<FailedRun> runs = store().failedRuns(atMost).stream()
                 .filter(run -> namesOf(task).contains(run.task()))
                 .toList();
         for (FailedRun run : runs) {
-            dismissed += change(run.id(), Transitions::dismissed).isPresent() ? 1 : 0;
+            dismissed += change(run.id(), Transitions::dismissFailure).isPresent() ? 1 : 0;
         }
         refreshFailures();
-        return new Changed(dismissed, runs.size() >= atMost);
+        return new BulkResult(dismissed, runs.size() >= atMost);
     }
 
-    private Changed changeAll(
+    private BulkResult changeAll(
             String task, Set<TaskState> states, int atMost, Function<TaskRecord, Optional<TaskRecord>> step) {
         int changed = 0;
         boolean more = false;
         for (String name : namesOf(task)) {
-            Changed some = new BulkChange(store(), step, this::changed).run(name, states, atMost - changed);
+            BulkResult some = new BulkChange(store(), step, this::onChanged).run(name, states, atMost - changed);
             changed += some.changed();
             more |= some.more();
         }
-        return new Changed(changed, more);
+        return new BulkResult(changed, more);
     }
 
     /** Returns the task with this id. */
     public Optional<TaskRecord> find(String taskId) {
-        return store().find(List.of(TaskRuns.idOf(taskId))).stream().findFirst();
+        return store().find(List.of(TaskRuns.taskIdOf(taskId))).stream().findFirst();
     }
 
     /** Returns the task of this name with this idempotency key. */
@@ -356,7 +356,7 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
 
     /** Returns the {@linkplain TaskRecord#summary summary} of the task with this id. */
     public Optional<TaskRecord> summary(String taskId) {
-        return store().summaries(List.of(TaskRuns.idOf(taskId))).stream().findFirst();
+        return store().summaries(List.of(TaskRuns.taskIdOf(taskId))).stream().findFirst();
     }
 
     /** Returns the queue through which the endpoint, the console and the metrics of this node read the store. */
@@ -384,15 +384,16 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
     }
 
     /** Returns the cached status of durable tasks; null if the manager is not running and no run has failed. */
-    public @Nullable DurableOutlook outlook() {
+    public @Nullable DurableStatus status() {
         List<TaskFailures> failed = failures();
-        return runtime.map(current -> current.outlook(failed))
-                .orElse(failed.isEmpty() ? null : new DurableOutlook(null, Map.of(), List.of(), List.of(), failed, 0));
+        return runtime.map(current -> current.status(failed))
+                .orElse(failed.isEmpty() ? null : new DurableStatus(null, Map.of(), List.of(), List.of(), failed, 0));
     }
 
     /** Returns the waiting tasks that no member of the cluster can execute, by name. */
     public List<UnrunnableTasks> unrunnable() {
-        return UnrunnableTasks.among(store().waiting(), parts.cluster().view().members());
+        return UnrunnableTasks.find(
+                store().waiting(), dependencies.cluster().view().members());
     }
 
     /** Returns the names of this node's durable tasks and of all waiting tasks. */
@@ -407,7 +408,7 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
 
     /** Returns whether a member has a task of this name or does not publish its tasks, or tasks of this name are waiting. */
     public boolean isKnown(String task) {
-        List<Node> members = parts.cluster().view().members();
+        List<Node> members = dependencies.cluster().view().members();
         return members.isEmpty()
                 || members.stream()
                         .anyMatch(node -> node.tasks() == null || node.tasks().containsKey(task))
@@ -428,7 +429,7 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
 
     /** Makes the effect of an operator command visible in the status at once. */
     private void refreshWaiting() {
-        runtime.ifPresent(current -> current.waiting.refresh());
+        runtime.ifPresent(current -> current.backlog.refresh());
     }
 
     /** Returns the paused names. A renamed task is paused under all its names. */
@@ -439,22 +440,22 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
     }
 
     /** Returns how many outcomes on this node were dropped because their claim had ended. */
-    public long superseded() {
-        return runtime.map(current -> current.worker.superseded()).orElse(0L);
+    public long supersededOutcomes() {
+        return runtime.map(current -> current.worker.supersededOutcomes()).orElse(0L);
     }
 
     /** Notifies the result waits and the poller of a stored change. */
-    private void changed(TaskRecord task) {
+    private void onChanged(TaskRecord task) {
         runtime.ifPresent(current -> {
-            current.results.tell(task);
+            current.results.notifyWaiters(task);
             current.worker.wake();
         });
     }
 
-    /** See {@link Schedules.Change}. */
+    /** See {@link Schedules.TaskUpdater}. */
     Optional<TaskRecord> change(String taskId, UnaryOperator<TaskRecord> step) {
         TaskStore store = store();
-        for (int i = 0; i < TRIES; i++) {
+        for (int i = 0; i < MAX_TRIES; i++) {
             Optional<TaskRecord> task = find(taskId);
             if (task.isEmpty()) {
                 return Optional.empty();
@@ -466,7 +467,7 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
                 return Optional.empty();
             }
             if (store.replace(List.of(changed)).get(0)) {
-                changed(changed);
+                onChanged(changed);
                 return Optional.of(changed);
             }
         }

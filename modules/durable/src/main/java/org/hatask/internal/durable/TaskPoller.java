@@ -25,9 +25,9 @@ import org.hatask.spi.TaskStore;
 final class TaskPoller {
 
     /** For how many poll intervals a task is left to other nodes after an attempt on this node. */
-    private static final int LEFT_TO_OTHERS = 4;
+    private static final int INTERVALS_LEFT_TO_OTHERS = 4;
 
-    private static final int MAX_AT_ONCE = 100;
+    private static final int MAX_CLAIM_SIZE = 100;
 
     /** How many tasks may be prefetched for each slot. */
     private static final int MAX_PREFETCH = 3;
@@ -36,7 +36,7 @@ final class TaskPoller {
     private final WorkerLease lease;
     private final ClaimedTasks claimedTasks;
     private final AttemptRunner runner;
-    private final TaskManager.Parts parts;
+    private final TaskManager.DurableDependencies dependencies;
     private final TaskRegistry registry;
     private final WorkerSettings settings;
     private final LongSupplier nanoTime;
@@ -51,7 +51,7 @@ final class TaskPoller {
             WorkerLease lease,
             ClaimedTasks claimedTasks,
             AttemptRunner runner,
-            TaskManager.Parts parts,
+            TaskManager.DurableDependencies parts,
             TaskRegistry registry,
             WorkerSettings settings,
             LongSupplier nanoTime) {
@@ -59,7 +59,7 @@ final class TaskPoller {
         this.lease = lease;
         this.claimedTasks = claimedTasks;
         this.runner = runner;
-        this.parts = parts;
+        this.dependencies = parts;
         this.registry = registry;
         this.settings = settings;
         this.nanoTime = nanoTime;
@@ -72,13 +72,13 @@ final class TaskPoller {
             return false;
         }
         hasBacklog = true; // Set first, so that a slot that becomes free during the claim wakes the poller.
-        claimedTasks.takeFreedSlots();
+        claimedTasks.resetFreedSlots();
         Map<String, ClaimRequest.Claimable> executable =
-                executable(parts.cluster().view());
+                executableTasks(dependencies.cluster().view());
         // A claim returns any mix of names, so the name with the least capacity limits it.
         // A first claim therefore serves only the names with the most capacity.
         boolean more = claim(worker, executable, true) | claim(worker, executable, false);
-        Map<String, Integer> pace = claimedTasks.takeFreedSlots();
+        Map<String, Integer> pace = claimedTasks.resetFreedSlots();
         pace.replaceAll((task, freed) -> Math.min(freed, MAX_PREFETCH * settings.concurrency()));
         prefetch = more ? pace : Map.of();
         return more;
@@ -98,24 +98,24 @@ final class TaskPoller {
             return false;
         }
         capacity.values().removeIf(slots -> onlyLargest && slots < most);
-        int atMost = Math.min(onlyLargest ? most : least, Math.min(MAX_AT_ONCE, claimedTasks.finishingCapacity()));
+        int atMost = Math.min(onlyLargest ? most : least, Math.min(MAX_CLAIM_SIZE, claimedTasks.finishingCapacity()));
         if (atMost <= 0) {
             return false;
         }
         Map<String, ClaimRequest.Claimable> wanted = new HashMap<>(executable);
         wanted.keySet().retainAll(capacity.keySet());
         boolean someWait = wanted.keySet().stream().anyMatch(task -> free.getOrDefault(task, 0) < atMost);
-        Duration leaveToOthers = settings.pollInterval().multipliedBy(LEFT_TO_OTHERS);
-        Lease holder = new Lease(worker, parts.cluster().view().self().id());
+        Duration leaveToOthers = settings.pollInterval().multipliedBy(INTERVALS_LEFT_TO_OTHERS);
+        Lease holder = new Lease(worker, dependencies.cluster().view().self().id());
         List<TaskRecord> records =
-                store.claim(new ClaimRequest(holder, underAllNames(wanted), leaveToOthers, atMost, someWait));
+                store.claim(new ClaimRequest(holder, withFormerNames(wanted), leaveToOthers, atMost, someWait));
         records.forEach(record -> accept(worker, record));
         hasBacklog = records.size() == atMost || wanted.size() < executable.size();
         return records.size() == atMost;
     }
 
     /** Adds the former names of the tasks. A renamed task is paused if any of its names is. */
-    private Map<String, ClaimRequest.Claimable> underAllNames(Map<String, ClaimRequest.Claimable> wanted) {
+    private Map<String, ClaimRequest.Claimable> withFormerNames(Map<String, ClaimRequest.Claimable> wanted) {
         if (wanted.keySet().stream().allMatch(task -> registry.names(task).size() == 1)) {
             return wanted;
         }
@@ -135,7 +135,7 @@ final class TaskPoller {
         TaskDefinition task = registry.find(record.task()).orElseThrow();
         ClaimedTask claimed = new ClaimedTask(worker, task, record, nanoTime.getAsLong());
         if (claimedTasks.add(claimed)) {
-            runner.startMore();
+            runner.startWaitingTasks();
         } else {
             runner.release(claimed);
         }
@@ -153,21 +153,24 @@ final class TaskPoller {
     }
 
     /** Returns the tasks that this node may execute now. */
-    private Map<String, ClaimRequest.Claimable> executable(ClusterView view) {
+    private Map<String, ClaimRequest.Claimable> executableTasks(ClusterView view) {
         Map<String, ClaimRequest.Claimable> executable = new HashMap<>();
         for (TaskDefinition task : registry.all()) {
             if (task.isRecorded() && hasRole(view, task) && runner.admits(task)) {
                 executable.put(
                         task.name(),
                         new ClaimRequest.Claimable(
-                                task.signature(), runner.epoch(task), others(view, task), task.onNodeLoss()));
+                                task.signature(),
+                                runner.epoch(task),
+                                otherEligibleNodes(view, task),
+                                task.onNodeLoss()));
             }
         }
         return executable;
     }
 
     private boolean hasRole(ClusterView view, TaskDefinition task) {
-        boolean master = parts.mastership().isHeld();
+        boolean master = dependencies.mastership().isHeld();
         return switch (task.role()) {
             case MASTER -> runner.epoch(task) != 0;
             case WORKER -> !master && !view.isMaster(view.self());
@@ -175,7 +178,7 @@ final class TaskPoller {
         };
     }
 
-    private static Set<String> others(ClusterView view, TaskDefinition task) {
+    private static Set<String> otherEligibleNodes(ClusterView view, TaskDefinition task) {
         Node self = view.self();
         return view.members().stream()
                 .filter(node -> !node.isSameProcessAs(self)

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 /** Describes the current run of a stored task. A schedule has one run for each planned time, and any other task has a single run. */
 public final class TaskRuns {
 
-    private static final char RUN = '@';
+    private static final char RUN_SEPARATOR = '@';
 
     private TaskRuns() {}
 
@@ -30,8 +30,8 @@ public final class TaskRuns {
             return task.id();
         }
         return task.id()
-                + RUN
-                + (Recurrence.of(task).outOfTurn()
+                + RUN_SEPARATOR
+                + (Recurrence.of(task).isManualRun()
                         ? "ordered-" + (task.attemptsBefore() + 1)
                         : Recurrence.of(task).next());
     }
@@ -41,14 +41,14 @@ public final class TaskRuns {
         if (task.recurrence() != null) {
             return Optional.of(Recurrence.of(task).scheduledTime());
         }
-        return task.key() != null && task.key().startsWith(Schedules.KEY + RUN)
+        return task.key() != null && task.key().startsWith(Schedules.KEY + RUN_SEPARATOR)
                 ? ScheduledTimes.in(task.key())
                 : Optional.empty();
     }
 
     /** The id of the task that a {@link #runId} is of. */
-    public static String idOf(String runId) {
-        int end = runId.indexOf(RUN);
+    public static String taskIdOf(String runId) {
+        int end = runId.indexOf(RUN_SEPARATOR);
         return end < 0 ? runId : runId.substring(0, end);
     }
 
@@ -70,11 +70,11 @@ public final class TaskRuns {
     }
 
     /** Returns whether a run of the schedule was claimed or started by an operator, and has not finished. */
-    static boolean isInRun(TaskRecord task) {
+    static boolean hasRunInProgress(TaskRecord task) {
         return task.recurrence() != null
                 && (task.state() != TaskState.PENDING
                         || task.attempt() > task.attemptsBefore()
-                        || Recurrence.of(task).outOfTurn());
+                        || Recurrence.of(task).isManualRun());
     }
 
     /** Returns the message of the failure or, after a retry, of the last attempt that has one; null if there is none. */

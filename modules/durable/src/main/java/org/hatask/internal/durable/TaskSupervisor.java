@@ -44,14 +44,14 @@ final class TaskSupervisor implements ClusterListener {
     /** With how many dead nodes a task is laid aside. */
     static final int DEATHS_TO_PARK = 2;
 
-    private static final int AT_ONCE = 200;
-    private static final Duration LARGEST_JUMP = Duration.ofSeconds(1);
+    private static final int BATCH_SIZE = 200;
+    private static final Duration MAX_CLOCK_JUMP = Duration.ofSeconds(1);
 
     private final TaskStore store;
     private final WorkerLease lease;
     private final LongSupplier nanoTime;
-    private final Consumer<TaskReassignedEvent> reassigned;
-    private final Runnable changed;
+    private final Consumer<TaskReassignedEvent> onReassigned;
+    private final Runnable wakePoller;
     private final Set<String> departed = ConcurrentHashMap.newKeySet();
 
     /** Incarnations whose process has died. Unlike the departed, they may still be members. */
@@ -61,10 +61,10 @@ final class TaskSupervisor implements ClusterListener {
     private final Map<String, Long> possiblyCutOff = new ConcurrentHashMap<>();
 
     /** What the store's clock said last, and when. */
-    private @Nullable Instant lastTime;
+    private @Nullable Instant lastStoreTime;
 
     private long lastTimeNanos;
-    private long steadyAgain;
+    private long expiryPausedUntilNanos;
 
     /**
      * @param reassigned told of every task that was taken from a node
@@ -79,9 +79,9 @@ final class TaskSupervisor implements ClusterListener {
         this.store = store;
         this.lease = lease;
         this.nanoTime = nanoTime;
-        this.reassigned = reassigned;
-        this.changed = changed;
-        this.steadyAgain = nanoTime.getAsLong();
+        this.onReassigned = reassigned;
+        this.wakePoller = changed;
+        this.expiryPausedUntilNanos = nanoTime.getAsLong();
     }
 
     @Override
@@ -97,7 +97,7 @@ final class TaskSupervisor implements ClusterListener {
     }
 
     /** Lets the next round take the tasks of this incarnation. Does not block. */
-    void processDied(String incarnation) {
+    void onProcessDied(String incarnation) {
         possiblyCutOff.remove(incarnation);
         dead.add(incarnation);
     }
@@ -107,48 +107,48 @@ final class TaskSupervisor implements ClusterListener {
         if (!lease.isHeld()) {
             return;
         }
-        Stages stages = new Stages();
+        IndependentSteps stages = new IndependentSteps();
         boolean anyDied = !dead.isEmpty();
-        stages.run(() -> release(dead, "has died"));
-        stages.run(() -> release(departed, "has left the cluster"));
-        stages.run(this::expire);
+        stages.run(() -> releaseWorkers(dead, "has died"));
+        stages.run(() -> releaseWorkers(departed, "has left the cluster"));
+        stages.run(this::expireLeases);
         stages.run(() -> {
             // After a death, another node may have been first to release tasks that only this node can run.
-            if (takeAbandoned() || anyDied) {
-                changed.run();
+            if (recoverAbandoned() || anyDied) {
+                wakePoller.run();
             }
         });
-        stages.end();
+        stages.throwIfFailed();
     }
 
     /** What fails keeps nothing from being done that follows; then it is told. */
-    static final class Stages {
+    static final class IndependentSteps {
 
-        private @Nullable RuntimeException first;
+        private @Nullable RuntimeException firstFailure;
 
         void run(Runnable stage) {
             try {
                 stage.run();
             } catch (RuntimeException e) {
-                if (first == null) {
-                    first = e;
+                if (firstFailure == null) {
+                    firstFailure = e;
                 } else {
-                    first.addSuppressed(e);
+                    firstFailure.addSuppressed(e);
                 }
             }
         }
 
-        void end() {
-            if (first != null) {
-                throw first;
+        void throwIfFailed() {
+            if (firstFailure != null) {
+                throw firstFailure;
             }
         }
     }
 
-    private void expire() {
+    private void expireLeases() {
         Instant time = store.now();
-        if (clockIsSteady(time) && lease.isSteady()) {
-            store.expire(time.plus(LARGEST_JUMP));
+        if (isClockStable(time) && lease.isStable()) {
+            store.expire(time.plus(MAX_CLOCK_JUMP));
         }
     }
 
@@ -195,25 +195,25 @@ final class TaskSupervisor implements ClusterListener {
      * Whether the store's clock went no faster than this node's for as long as a lease lasts. When somebody sets it ahead, all leases
      * seem to be over at once; then their holders first have the time to renew them.
      */
-    private boolean clockIsSteady(Instant time) {
+    private boolean isClockStable(Instant time) {
         long nanos = nanoTime.getAsLong();
-        Instant before = lastTime;
+        Instant before = lastStoreTime;
         if (before != null) {
             Duration jump = Duration.between(before, time).minusNanos(nanos - lastTimeNanos);
-            if (jump.compareTo(LARGEST_JUMP) > 0) {
+            if (jump.compareTo(MAX_CLOCK_JUMP) > 0) {
                 log.warn(
                         "The clock of the store of durable tasks was set ahead by {} s: no lease is ended for {} s",
                         jump.toSeconds(),
                         lease.length().toSeconds());
-                steadyAgain = nanos + lease.length().toNanos();
+                expiryPausedUntilNanos = nanos + lease.length().toNanos();
             }
         }
-        lastTime = time;
+        lastStoreTime = time;
         lastTimeNanos = nanos;
-        return nanos - steadyAgain >= 0;
+        return nanos - expiryPausedUntilNanos >= 0;
     }
 
-    private void release(Set<String> incarnations, String event) {
+    private void releaseWorkers(Set<String> incarnations, String event) {
         if (incarnations.isEmpty()) {
             return;
         }
@@ -229,7 +229,7 @@ final class TaskSupervisor implements ClusterListener {
     }
 
     /** Whether tasks can be taken by others now. */
-    private boolean takeAbandoned() {
+    private boolean recoverAbandoned() {
         // With default settings, a cut-off node interrupts its runs within this time after leaving the cluster.
         long toStop = lease.length().toNanos() * 2 / 5;
         possiblyCutOff.values().removeIf(since -> nanoTime.getAsLong() - since >= toStop);
@@ -238,17 +238,17 @@ final class TaskSupervisor implements ClusterListener {
         Set<String> tried = new HashSet<>();
         long taken;
         do {
-            List<TaskRecord> abandoned = store.abandoned(AT_ONCE).stream()
+            List<TaskRecord> abandoned = store.abandoned(BATCH_SIZE).stream()
                     .filter(task -> tried.add(task.id()) && !wouldOverlap(task))
                     .toList();
             List<TaskRecord> decided = new ArrayList<>();
             for (TaskRecord task : abandoned) {
                 decided.add(
                         task.state() == TaskState.LEASED
-                                ? Transitions.givenBack(task, store.now())
-                                : lost(task, store.now()));
+                                ? Transitions.release(task, store.now())
+                                : recoverRunning(task, store.now()));
             }
-            taken = tell(abandoned, decided, replace(store, decided));
+            taken = reportReassignments(abandoned, decided, replace(store, decided));
             any |= taken > 0;
         } while (taken > 0);
         return any;
@@ -265,28 +265,28 @@ final class TaskSupervisor implements ClusterListener {
     }
 
     /** If a scheduled run is given up, the next run waits for the end of the lease, because the node may only be frozen or cut off. */
-    private TaskRecord lost(TaskRecord task, Instant now) {
-        TaskRecord after = Transitions.lost(
+    private TaskRecord recoverRunning(TaskRecord task, Instant now) {
+        TaskRecord after = Transitions.markLost(
                 task,
                 now,
                 "Node " + nodeOf(task) + " died or was cut off while it executed it, and nobody knows how far it came.",
                 DEATHS_TO_PARK);
-        return isRunOver(task, after) ? Transitions.notBefore(after, now.plus(lease.length())) : after;
+        return hasRunFinished(task, after) ? Transitions.delayUntil(after, now.plus(lease.length())) : after;
     }
 
     /** Whether it is a schedule that now waits for another planned time. */
-    private static boolean isRunOver(TaskRecord before, TaskRecord after) {
+    private static boolean hasRunFinished(TaskRecord before, TaskRecord after) {
         return before.recurrence() != null && !Recurrence.of(before).equals(Recurrence.of(after));
     }
 
-    private long tell(List<TaskRecord> before, List<TaskRecord> after, List<Boolean> replaced) {
+    private long reportReassignments(List<TaskRecord> before, List<TaskRecord> after, List<Boolean> replaced) {
         List<TaskReassignedEvent> events = new ArrayList<>();
         for (int i = 0; i < before.size(); i++) {
             if (replaced.get(i)) {
                 TaskRecord task = before.get(i);
                 events.add(new TaskReassignedEvent(
                         task.task(), task.id(), nodeOf(task), after.get(i).state()));
-                FailureLog.changed(task, after.get(i), null);
+                FailureLog.logIfFailed(task, after.get(i), null);
             }
         }
         Map<String, Map<TaskState, Long>> byNode = events.stream()
@@ -294,7 +294,7 @@ final class TaskSupervisor implements ClusterListener {
                         TaskReassignedEvent::fromNode,
                         Collectors.groupingBy(TaskReassignedEvent::state, Collectors.counting())));
         byNode.forEach((node, states) -> log.warn("Durable tasks were taken from node {}: {}", node, states));
-        events.forEach(reassigned);
+        events.forEach(onReassigned);
         return events.size();
     }
 

@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Executes durable tasks on this node, and owns the threads for that. {@link TaskPoller} claims due tasks into {@link ClaimedTasks},
- * {@link AttemptRunner} executes them, and {@link Reconciliation} repairs differences between the store and the claimed tasks.
+ * {@link AttemptRunner} executes them, and {@link ClaimReconciler} repairs differences between the store and the claimed tasks.
  *
  * <p>The node may die at any point. A {@link TaskSupervisor} then releases its LEASED tasks. The method of a RUNNING task may have been
  * called, so the supervisor follows {@code onNodeLoss}.
@@ -35,27 +35,27 @@ final class TaskWorker {
     private static final Logger log = LoggerFactory.getLogger(TaskWorker.class);
 
     /** How often the lease and the claimed tasks are checked. */
-    private static final Duration TICK = Duration.ofMillis(250);
+    private static final Duration TICK_INTERVAL = Duration.ofMillis(250);
 
-    private static final Duration RECONCILE = Duration.ofSeconds(1);
+    private static final Duration RECONCILE_INTERVAL = Duration.ofSeconds(1);
 
     /** A prefetched task that has not started after this time is released, because other nodes may be idle. */
-    private static final Duration LONGEST_WAIT = Duration.ofMillis(500);
+    private static final Duration MAX_PREFETCH_WAIT = Duration.ofMillis(500);
 
     private final TaskStore store;
-    private final StoreWatch watch;
+    private final TaskStoreMonitor storeMonitor;
     private final WorkerSettings settings;
     private final LongSupplier nanoTime;
     private final WorkerLease lease;
     private final ClaimedTasks claimedTasks;
     private final AttemptRunner runner;
     private final TaskPoller poller;
-    private final Reconciliation reconciliation;
+    private final ClaimReconciler reconciler;
     private final ScheduledExecutorService pollerThread =
             new GuardedScheduler(1, new DaemonThreads("ha-durable-worker-"));
     private final ScheduledExecutorService tickThread = new GuardedScheduler(1, new DaemonThreads("ha-durable-tick-"));
-    private final Recurring polling;
-    private final Recurring ticking;
+    private final PeriodicJob pollJob;
+    private final PeriodicJob tickJob;
     private final AtomicBoolean finished = new AtomicBoolean();
 
     /**
@@ -65,21 +65,21 @@ final class TaskWorker {
      */
     TaskWorker(
             TaskStore store,
-            StoreWatch watch,
+            TaskStoreMonitor watch,
             WorkerSettings settings,
-            TaskManager.Parts parts,
+            TaskManager.DurableDependencies parts,
             TaskRegistry registry,
             Function<TaskRecord, @Nullable UnaryOperator<TaskRecord>> insteadOfRunning,
             LongSupplier nanoTime,
             Consumer<TaskRecord> onWritten) {
         this.store = store;
-        this.watch = watch;
+        this.storeMonitor = watch;
         this.settings = settings;
         this.nanoTime = nanoTime;
         String incarnation = parts.cluster().view().self().incarnation();
-        polling = new Recurring(this::poll, pollerThread, watch);
-        ticking = new Recurring(this::tick, tickThread, watch);
-        lease = new WorkerLease(store, watch, incarnation, settings.lease(), nanoTime, this::leaseChanged);
+        pollJob = new PeriodicJob(this::poll, pollerThread, watch);
+        tickJob = new PeriodicJob(this::tick, tickThread, watch);
+        lease = new WorkerLease(store, watch, incarnation, settings.lease(), nanoTime, this::onLeaseChanged);
         claimedTasks = new ClaimedTasks(
                 settings.concurrency(),
                 task -> registry.find(task).filter(TaskDefinition::isPlanned).isPresent(),
@@ -93,17 +93,17 @@ final class TaskWorker {
                 settings.pollInterval(),
                 nanoTime,
                 onWritten,
-                this::capacityChanged);
+                this::onCapacityChanged);
         poller = new TaskPoller(store, lease, claimedTasks, runner, parts, registry, settings, nanoTime);
-        reconciliation = new Reconciliation(store, lease, claimedTasks, runner, poller);
+        reconciler = new ClaimReconciler(store, lease, claimedTasks, runner, poller);
     }
 
     void start() {
         lease.start();
-        polling.every(settings.pollInterval());
-        new Recurring(reconciliation::reconcile, pollerThread, watch).every(RECONCILE);
-        ticking.every(TICK);
-        store.addListener(polling::soon);
+        pollJob.scheduleEvery(settings.pollInterval());
+        new PeriodicJob(reconciler::reconcile, pollerThread, storeMonitor).scheduleEvery(RECONCILE_INTERVAL);
+        tickJob.scheduleEvery(TICK_INTERVAL);
+        store.addListener(pollJob::runSoon);
     }
 
     WorkerLease lease() {
@@ -114,44 +114,44 @@ final class TaskWorker {
         return runner.errors();
     }
 
-    long superseded() {
-        return runner.superseded();
+    long supersededOutcomes() {
+        return runner.supersededOutcomes();
     }
 
-    private void leaseChanged() {
-        ticking.soon();
-        polling.soon();
+    private void onLeaseChanged() {
+        tickJob.runSoon();
+        pollJob.runSoon();
     }
 
     /** Polls soon, because tasks may be due. */
     void wake() {
-        polling.soon();
+        pollJob.runSoon();
     }
 
     private void poll() {
         if (poller.claimDue()) {
-            polling.soon();
+            pollJob.runSoon();
         }
     }
 
-    private void capacityChanged(String task) {
+    private void onCapacityChanged(String task) {
         if (poller.hasBacklog() && claimedTasks.needsMore(task)) {
-            polling.soon();
+            pollJob.runSoon();
         }
     }
 
     /** Does not access the store, so a store outage cannot delay it. */
     private void tick() {
-        watch.tick();
-        dropWithoutLease();
+        storeMonitor.tick();
+        stopTasksWithoutLease();
         long now = nanoTime.getAsLong();
         List<ClaimedTask> late =
-                claimedTasks.finishWaiting(claimed -> claimed.age(now).compareTo(LONGEST_WAIT) > 0);
+                claimedTasks.finishWaiting(claimed -> claimed.age(now).compareTo(MAX_PREFETCH_WAIT) > 0);
         if (!late.isEmpty()) {
             poller.resetPrefetch();
             late.forEach(runner::release);
         }
-        runner.startMore(); // The executor does not report threads that direct calls have freed.
+        runner.startWaitingTasks(); // The executor does not report threads that direct calls have freed.
         runner.writeProgress();
     }
 
@@ -160,9 +160,9 @@ final class TaskWorker {
      * running tasks are interrupted. A task with {@code onNodeLoss = FAIL} starts nowhere else, so it continues; a scheduled run of
      * such a task continues until its next planned time.
      */
-    private void dropWithoutLease() {
+    private void stopTasksWithoutLease() {
         claimedTasks.finishWaiting(claimed -> !lease.isHeldBy(claimed.worker())).forEach(runner::release);
-        Duration toStop = TICK.multipliedBy(4);
+        Duration toStop = TICK_INTERVAL.multipliedBy(4);
         for (ClaimedTask claimed : claimedTasks.all()) {
             // An upper bound of the store's time, which cannot be read now.
             Instant latest = TaskRuns.startedAt(claimed.record()).plus(claimed.age(nanoTime.getAsLong()));
@@ -178,9 +178,9 @@ final class TaskWorker {
         runner.recordShutdown();
     }
 
-    /** See {@link AttemptRunner#engineFailed}. */
-    void engineFailed() {
-        runner.engineFailed();
+    /** See {@link AttemptRunner#onEngineFailure}. */
+    void onEngineFailure() {
+        runner.onEngineFailure();
         drain();
     }
 
@@ -205,7 +205,7 @@ final class TaskWorker {
         try {
             // Wait for a claim in progress, so that its tasks are tracked too.
             pollerThread.submit(() -> {}).get(atMost.toNanos(), TimeUnit.NANOSECONDS);
-            claimedTasks.whenEmpty().get(end - nanoTime.getAsLong(), TimeUnit.NANOSECONDS);
+            claimedTasks.emptyFuture().get(end - nanoTime.getAsLong(), TimeUnit.NANOSECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (ExecutionException | TimeoutException e) {

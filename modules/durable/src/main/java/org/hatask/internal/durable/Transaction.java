@@ -16,7 +16,7 @@ public final class Transaction {
 
     private static final Logger log = LoggerFactory.getLogger(Transaction.class);
 
-    private static final boolean PRESENT = ClassUtils.isPresent(
+    private static final boolean SPRING_TX_PRESENT = ClassUtils.isPresent(
             "org.springframework.transaction.support.TransactionSynchronizationManager",
             Transaction.class.getClassLoader());
 
@@ -31,12 +31,12 @@ public final class Transaction {
 
     /** Returns the post-processor that adds a {@link TransactionObserver} to the application's transaction managers. */
     public static BeanPostProcessor postProcessor() {
-        return PRESENT ? TransactionObserver.postProcessor() : new BeanPostProcessor() {};
+        return SPRING_TX_PRESENT ? TransactionObserver.postProcessor() : new BeanPostProcessor() {};
     }
 
     /** Returns whether the calling thread is in a transaction that has not completed, as far as that can be determined. */
     static boolean isOpen() {
-        return PRESENT && TransactionScope.isOpen();
+        return SPRING_TX_PRESENT && TransactionScope.isOpen();
     }
 
     /** Runs the action when the open transaction completes, or now with {@code COMMITTED} if none is open. */
@@ -71,7 +71,7 @@ public final class Transaction {
                         throw e;
                     }
                 }
-                case ROLLED_BACK -> notWritten.accept(rolledBack(change));
+                case ROLLED_BACK -> notWritten.accept(rollbackException(change));
                 case UNKNOWN -> {
                     String message = "Discarded " + change + ", because the outcome of its transaction is unknown."
                             + " Check whether the transaction committed, and repeat it if so.";
@@ -87,13 +87,13 @@ public final class Transaction {
         return TransactionScope.firstWithKey(task);
     }
 
-    static RuntimeException rolledBack(String change) {
+    static RuntimeException rollbackException(String change) {
         return new HaException("Discarded " + change + ", because its transaction was rolled back.");
     }
 
     /** Logs a failed write if the calling thread is in a transaction callback whose exceptions do not reach the application. */
     static void logIfSwallowed(String change, RuntimeException failure) {
-        if (PRESENT && TransactionScope.swallowsExceptions()) {
+        if (SPRING_TX_PRESENT && TransactionScope.swallowsExceptions()) {
             log.error(
                     "Could not store {} in a transaction callback. It is not retried; repeat it when the cause is fixed.",
                     change,

@@ -43,7 +43,7 @@ final class TransactionObserver implements TransactionExecutionListener {
 
     @Override
     public void beforeBegin(TransactionExecution transaction) {
-        boundBefore.set(bound());
+        boundBefore.set(boundResources());
     }
 
     @Override
@@ -51,7 +51,7 @@ final class TransactionObserver implements TransactionExecutionListener {
         Set<Object> enclosing = boundBefore.get();
         boundBefore.remove();
         if (failure == null && enclosing != null && transaction.isNewTransaction()) {
-            Set<Object> own = bound();
+            Set<Object> own = boundResources();
             own.removeAll(enclosing);
             TransactionScope.begin(own);
         }
@@ -65,7 +65,7 @@ final class TransactionObserver implements TransactionExecutionListener {
         }
     }
 
-    private static Set<Object> bound() {
+    private static Set<Object> boundResources() {
         return new HashSet<>(TransactionSynchronizationManager.getResourceMap().keySet());
     }
 }

@@ -12,19 +12,19 @@ import org.jspecify.annotations.Nullable;
  */
 final class TransactionResult<T extends @Nullable Object> extends CompletableFuture<T> {
 
-    private final Transaction transaction;
+    private final SubmittingTransaction transaction;
 
     /** What all futures know that hang on each other. */
-    private static final class Transaction {
+    private static final class SubmittingTransaction {
 
         private final String task;
         private volatile @Nullable Thread thread = Thread.currentThread();
 
-        Transaction(String task) {
+        SubmittingTransaction(String task) {
             this.task = task;
         }
 
-        void requireEnd() {
+        void rejectWaitBeforeCommit() {
             if (thread == Thread.currentThread()) {
                 throw new IllegalStateException("Task " + task
                         + " is executed after the transaction in which it was submitted: to wait for its result before that"
@@ -35,15 +35,15 @@ final class TransactionResult<T extends @Nullable Object> extends CompletableFut
 
     /** @param task the name of the task, which the calling thread has just submitted */
     TransactionResult(String task) {
-        this(new Transaction(task));
+        this(new SubmittingTransaction(task));
     }
 
-    private TransactionResult(Transaction transaction) {
+    private TransactionResult(SubmittingTransaction transaction) {
         this.transaction = transaction;
     }
 
     /** There is no transaction, or not any more. */
-    void transactionIsOver() {
+    void markTransactionCompleted() {
         transaction.thread = null;
     }
 
@@ -54,25 +54,25 @@ final class TransactionResult<T extends @Nullable Object> extends CompletableFut
 
     @Override
     public T get() throws InterruptedException, ExecutionException {
-        requireEnd();
+        rejectWaitBeforeCommit();
         return super.get();
     }
 
     @Override
     public T get(long timeout, TimeUnit unit) throws InterruptedException, ExecutionException, TimeoutException {
-        requireEnd();
+        rejectWaitBeforeCommit();
         return super.get(timeout, unit);
     }
 
     @Override
     public T join() {
-        requireEnd();
+        rejectWaitBeforeCommit();
         return super.join();
     }
 
-    private void requireEnd() {
+    private void rejectWaitBeforeCommit() {
         if (!isDone()) {
-            transaction.requireEnd();
+            transaction.rejectWaitBeforeCommit();
         }
     }
 }

@@ -29,7 +29,7 @@ public final class TransactionScope implements TransactionSynchronization {
     private static final Set<String> AFTER_METHODS = Set.of("invokeAfterCommit", "invokeAfterCompletion");
 
     /** The methods in which Spring logs an exception of a callback instead of throwing it. */
-    private static final Set<String> SWALLOWING = Set.of("triggerBeforeCompletion", "invokeAfterCompletion");
+    private static final Set<String> SWALLOWING_METHODS = Set.of("triggerBeforeCompletion", "invokeAfterCompletion");
 
     /** The keys of the resources that this transaction has bound; null if its start was not observed. */
     private final @Nullable Set<Object> resources;
@@ -105,7 +105,7 @@ public final class TransactionScope implements TransactionSynchronization {
     }
 
     /** Records a write to the resource that is bound under this key. */
-    public static void joined(Object key) {
+    public static void recordWrite(Object key) {
         TransactionScope scope = current();
         if (scope != null && scope.resources != null && !scope.resources.contains(key)) {
             scope.joinedEnclosing = true;
@@ -146,7 +146,7 @@ public final class TransactionScope implements TransactionSynchronization {
     }
 
     static boolean swallowsExceptions() {
-        return isCalledFrom(SWALLOWING);
+        return isCalledFrom(SWALLOWING_METHODS);
     }
 
     private static boolean isCalledFrom(Set<String> methods) {

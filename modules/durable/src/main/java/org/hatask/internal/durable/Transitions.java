@@ -26,7 +26,7 @@ public final class Transitions {
     private Transitions() {}
 
     /** A schedule about to be submitted. */
-    public static TaskRecord recurring(
+    public static TaskRecord newSchedule(
             String id,
             String task,
             String signature,
@@ -37,31 +37,31 @@ public final class Transitions {
             int maxAttempts) {
         TaskRecord submitted = TaskRecord.submitted(
                 id, task, signature, recurrence.arguments(), now, submittedBy, key, Duration.ZERO, null, maxAttempts);
-        return with(submitted, change -> change.recur(recurrence));
+        return edit(submitted, change -> change.setRecurrence(recurrence));
     }
 
     /** By its worker or, when that is gone, a supervisor; the method was not called: LEASED or RUNNING → PENDING or RETRY_WAIT. */
-    public static TaskRecord givenBack(TaskRecord task, Instant dueAgain) {
-        require(task, TaskState.LEASED, TaskState.RUNNING);
-        return with(task, change -> {
-            change.forgetAttempt();
+    public static TaskRecord release(TaskRecord task, Instant dueAgain) {
+        requireState(task, TaskState.LEASED, TaskState.RUNNING);
+        return edit(task, change -> {
+            change.discardAttempt();
             // The JDBC store tells by the state whether the time to live applies.
             boolean isRetry = task.failures() > 0
                     && !change.attempts.isEmpty()
                     && !change.attempts.get(change.attempts.size() - 1).wasCutShort();
             TaskState waiting = isRetry ? TaskState.RETRY_WAIT : TaskState.PENDING;
-            change.release(task.cancelRequested() ? TaskState.CANCELLED : waiting, dueAgain);
+            change.endClaim(task.cancelRequested() ? TaskState.CANCELLED : waiting, dueAgain);
         });
     }
 
     /** By its worker: RUNNING → SUCCEEDED. */
-    public static TaskRecord succeeded(TaskRecord task, Instant now, String json) {
-        require(task, TaskState.RUNNING);
-        return with(task, change -> {
-            change.endAttempt(now, TaskAttempt.End.SUCCEEDED, null);
+    public static TaskRecord markSucceeded(TaskRecord task, Instant now, String json) {
+        requireState(task, TaskState.RUNNING);
+        return edit(task, change -> {
+            change.finishAttempt(now, TaskAttempt.End.SUCCEEDED, null);
             change.result = json;
             change.checkpoint = null; // Nobody goes on from there, and it would take the result's room.
-            change.release(TaskState.SUCCEEDED, now);
+            change.endClaim(TaskState.SUCCEEDED, now);
         });
     }
 
@@ -70,16 +70,16 @@ public final class Transitions {
      *
      * @param pause until the next attempt; null when there shall be none
      */
-    public static TaskRecord failed(TaskRecord task, Instant now, TaskFailure why, @Nullable Duration pause) {
-        require(task, TaskState.RUNNING);
+    public static TaskRecord markFailed(TaskRecord task, Instant now, TaskFailure why, @Nullable Duration pause) {
+        requireState(task, TaskState.RUNNING);
         TaskAttempt.End how =
                 why.kind() == TaskFailure.Kind.TIMED_OUT ? TaskAttempt.End.TIMED_OUT : TaskAttempt.End.FAILED;
-        return with(task, change -> {
-            change.endAttempt(now, how, why.message());
+        return edit(task, change -> {
+            change.finishAttempt(now, how, why.message());
             change.failure = why;
             change.failures = task.failures() + 1;
             boolean again = pause != null && change.failures < task.maxAttempts() && !task.cancelRequested();
-            change.release(again ? TaskState.RETRY_WAIT : TaskState.FAILED, again ? now.plus(pause) : now);
+            change.endClaim(again ? TaskState.RETRY_WAIT : TaskState.FAILED, again ? now.plus(pause) : now);
         });
     }
 
@@ -87,8 +87,8 @@ public final class Transitions {
      * By its worker, when an error of the engine has hidden the outcome: RUNNING → RETRY_WAIT or FAILED. This uses up an attempt,
      * because the same error may occur in every attempt.
      */
-    static TaskRecord outcomeUnknown(TaskRecord task, Instant now, String why) {
-        return failed(
+    static TaskRecord markOutcomeUnknown(TaskRecord task, Instant now, String why) {
+        return markFailed(
                 task,
                 now,
                 new TaskFailure(TaskFailure.Kind.OUTCOME_UNKNOWN, why, null),
@@ -96,10 +96,10 @@ public final class Transitions {
     }
 
     /** By its worker, when the engine has stopped the attempt: RUNNING → PENDING, or FAILED with {@link NodeLoss#FAIL}. */
-    public static TaskRecord interrupted(TaskRecord task, Instant now, String why) {
-        require(task, TaskState.RUNNING);
-        return with(task, change -> {
-            change.endAttempt(now, TaskAttempt.End.INTERRUPTED, why);
+    public static TaskRecord markInterrupted(TaskRecord task, Instant now, String why) {
+        requireState(task, TaskState.RUNNING);
+        return edit(task, change -> {
+            change.finishAttempt(now, TaskAttempt.End.INTERRUPTED, why);
             continueOrFail(task, change, now, why);
         });
     }
@@ -111,11 +111,11 @@ public final class Transitions {
      * @param why in words
      * @param deathsToPark with how many dead nodes a task is parked
      */
-    public static TaskRecord lost(TaskRecord task, Instant now, String why, int deathsToPark) {
-        require(task, TaskState.RUNNING);
+    public static TaskRecord markLost(TaskRecord task, Instant now, String why, int deathsToPark) {
+        requireState(task, TaskState.RUNNING);
         boolean counts = !Objects.requireNonNull(TaskRuns.lastAttempt(task)).excused();
-        return with(task, change -> {
-            change.endAttempt(now, TaskAttempt.End.LOST, why);
+        return edit(task, change -> {
+            change.finishAttempt(now, TaskAttempt.End.LOST, why);
             change.nodeDeaths = task.nodeDeaths() + (counts ? 1 : 0);
             if (counts && change.nodeDeaths >= deathsToPark && !task.cancelRequested()) {
                 change.failure = new TaskFailure(
@@ -123,24 +123,24 @@ public final class Transitions {
                         change.nodeDeaths + " nodes died while they executed it or its calls, the last one in attempt "
                                 + task.attempt() + ". Retry it when it is sure not to kill another.",
                         null);
-                change.release(TaskState.PARKED, now);
+                change.endClaim(TaskState.PARKED, now);
             } else {
                 continueOrFail(task, change, now, why);
             }
         });
     }
 
-    private static void continueOrFail(TaskRecord task, Change change, Instant now, String why) {
+    private static void continueOrFail(TaskRecord task, MutableRecord change, Instant now, String why) {
         if (task.cancelRequested()) {
-            change.release(TaskState.CANCELLED, now);
+            change.endClaim(TaskState.CANCELLED, now);
         } else if (TaskRuns.rerunsOnNodeLoss(task)) {
-            change.release(TaskState.PENDING, now);
+            change.endClaim(TaskState.PENDING, now);
         } else {
             change.failure = new TaskFailure(
                     TaskFailure.Kind.OUTCOME_UNKNOWN,
                     why + " It is not started again, because it has onNodeLoss = FAIL.",
                     null);
-            change.release(TaskState.FAILED, now);
+            change.endClaim(TaskState.FAILED, now);
         }
     }
 
@@ -150,7 +150,7 @@ public final class Transitions {
      *
      * @return this record if there is nothing to change
      */
-    static TaskRecord excused(TaskRecord task, int number) {
+    static TaskRecord excuseAttempt(TaskRecord task, int number) {
         TaskAttempt attempt = task.attempts().stream()
                 .filter(each -> each.number() == number && number > task.attemptsBefore() && !each.excused())
                 .filter(each -> each.end() == null || each.end() == TaskAttempt.End.LOST)
@@ -159,7 +159,7 @@ public final class Transitions {
         if (attempt == null || task.state().isFinal()) {
             return task;
         }
-        return with(task, change -> {
+        return edit(task, change -> {
             change.attempts.set(task.attempts().indexOf(attempt), asExcused(attempt));
             change.nodeDeaths = task.nodeDeaths() - (attempt.end() == null ? 0 : 1);
             if (task.state() == TaskState.PARKED
@@ -174,21 +174,21 @@ public final class Transitions {
     }
 
     /** Delays the attempt that continues an interrupted or lost one, if there is to be such an attempt. */
-    static TaskRecord rerunNotBefore(TaskRecord task, Instant earliest) {
-        return task.state() == TaskState.PENDING && TaskRuns.runAttempt(task) > 0 ? notBefore(task, earliest) : task;
+    static TaskRecord delayRerunUntil(TaskRecord task, Instant earliest) {
+        return task.state() == TaskState.PENDING && TaskRuns.runAttempt(task) > 0 ? delayUntil(task, earliest) : task;
     }
 
     /** The same, but nobody begins it before this time. */
-    static TaskRecord notBefore(TaskRecord task, Instant earliest) {
-        return task.dueAt().isBefore(earliest) ? with(task, change -> change.dueAt = earliest) : task;
+    static TaskRecord delayUntil(TaskRecord task, Instant earliest) {
+        return task.dueAt().isBefore(earliest) ? edit(task, change -> change.dueAt = earliest) : task;
     }
 
     /** By its worker, when a running attempt ended as it was asked to: RUNNING → CANCELLED. */
-    public static TaskRecord cancelled(TaskRecord task, Instant now) {
-        require(task, TaskState.RUNNING);
-        return with(task, change -> {
-            change.endAttempt(now, TaskAttempt.End.CANCELLED, null);
-            change.release(TaskState.CANCELLED, now);
+    public static TaskRecord markCancelled(TaskRecord task, Instant now) {
+        requireState(task, TaskState.RUNNING);
+        return edit(task, change -> {
+            change.finishAttempt(now, TaskAttempt.End.CANCELLED, null);
+            change.endClaim(TaskState.CANCELLED, now);
         });
     }
 
@@ -197,19 +197,19 @@ public final class Transitions {
         if (task.state().isFinal()) {
             throw new IllegalTransitionException("Task " + task.id() + " is " + task.state() + " already");
         }
-        return with(task, change -> {
+        return edit(task, change -> {
             if (task.state() == TaskState.RUNNING) {
                 change.cancelRequested = true;
             } else {
-                change.release(TaskState.CANCELLED, now);
+                change.endClaim(TaskState.CANCELLED, now);
             }
         });
     }
 
     /** By the {@link Housekeeper}: the time to live is over, PENDING or RETRY_WAIT → FAILED. */
-    public static TaskRecord expired(TaskRecord task, Instant now) {
-        require(task, TaskState.PENDING, TaskState.RETRY_WAIT);
-        return with(task, change -> {
+    public static TaskRecord markExpired(TaskRecord task, Instant now) {
+        requireState(task, TaskState.PENDING, TaskState.RETRY_WAIT);
+        return edit(task, change -> {
             String last = task.failure() == null
                     ? ""
                     : ", the last with: " + task.failure().message();
@@ -218,24 +218,24 @@ public final class Transitions {
                     "Its time to live was over before " + (task.attempt() == 0 ? "it began" : "its next attempt") + " ("
                             + task.attempt() + " attempts made" + last + ").",
                     null);
-            change.release(TaskState.FAILED, now);
+            change.endClaim(TaskState.FAILED, now);
         });
     }
 
     /** By its worker, which cannot make the attempt and sees that no other can: LEASED or RUNNING → PARKED. */
-    public static TaskRecord parked(TaskRecord task, Instant now, String why) {
-        require(task, TaskState.LEASED, TaskState.RUNNING);
-        return with(task, change -> {
-            change.forgetAttempt();
+    public static TaskRecord park(TaskRecord task, Instant now, String why) {
+        requireState(task, TaskState.LEASED, TaskState.RUNNING);
+        return edit(task, change -> {
+            change.discardAttempt();
             change.failure = new TaskFailure(TaskFailure.Kind.UNRUNNABLE, why, null);
-            change.release(task.cancelRequested() ? TaskState.CANCELLED : TaskState.PARKED, now);
+            change.endClaim(task.cancelRequested() ? TaskState.CANCELLED : TaskState.PARKED, now);
         });
     }
 
     /** By an operator: FAILED or PARKED → PENDING, with all its attempts anew. */
-    public static TaskRecord retried(TaskRecord task, Instant now) {
-        require(task, TaskState.FAILED, TaskState.PARKED);
-        return with(task, change -> {
+    public static TaskRecord retry(TaskRecord task, Instant now) {
+        requireState(task, TaskState.FAILED, TaskState.PARKED);
+        return edit(task, change -> {
             change.state = TaskState.PENDING;
             change.dueAt = now;
             change.expiresAt = null;
@@ -249,43 +249,43 @@ public final class Transitions {
     }
 
     /** By its worker: nobody could begin the schedule in time, and this run is left out. LEASED or RUNNING → PENDING. */
-    public static TaskRecord leftOut(TaskRecord task, Instant now) {
-        require(task, TaskState.LEASED, TaskState.RUNNING);
-        return with(task, change -> {
-            change.forgetAttempt();
-            change.release(TaskState.CANCELLED, now);
+    public static TaskRecord skipRun(TaskRecord task, Instant now) {
+        requireState(task, TaskState.LEASED, TaskState.RUNNING);
+        return edit(task, change -> {
+            change.discardAttempt();
+            change.endClaim(TaskState.CANCELLED, now);
         });
     }
 
     /** By a node whose application says so, or an operator: the schedule is another one, also when it had been ended. */
-    public static TaskRecord recurringAs(
+    public static TaskRecord withRecurrence(
             TaskRecord task, Recurrence newRecurrence, String newSignature, int newMaxAttempts) {
-        return with(task, change -> {
+        return edit(task, change -> {
             change.signature = newSignature;
             change.maxAttempts = newMaxAttempts;
-            change.recur(newRecurrence);
+            change.setRecurrence(newRecurrence);
         });
     }
 
     /** Changes the recurrence and keeps all other settings. */
-    static TaskRecord recurringAs(TaskRecord task, Recurrence newRecurrence) {
-        return with(task, change -> change.recur(newRecurrence));
+    static TaskRecord withRecurrence(TaskRecord task, Recurrence newRecurrence) {
+        return edit(task, change -> change.setRecurrence(newRecurrence));
     }
 
     /** Makes the schedule due now, for an operator. Unless a run waits for a node or another attempt, this adds a run for the time. */
-    public static TaskRecord runningFor(TaskRecord task, Instant time, Instant now) {
-        require(task, TaskState.PENDING, TaskState.RETRY_WAIT);
-        return with(task, change -> {
-            if (!TaskRuns.isInRun(task)) {
-                change.recurrence = Recurrence.of(task).runningFor(time);
+    public static TaskRecord triggerRun(TaskRecord task, Instant time, Instant now) {
+        requireState(task, TaskState.PENDING, TaskState.RETRY_WAIT);
+        return edit(task, change -> {
+            if (!TaskRuns.hasRunInProgress(task)) {
+                change.recurrence = Recurrence.of(task).withManualRun(time);
             }
             change.dueAt = now;
         });
     }
 
     /** Stops the schedule and keeps its state. */
-    static TaskRecord dormant(TaskRecord task) {
-        return with(task, change -> {
+    static TaskRecord makeDormant(TaskRecord task) {
+        return edit(task, change -> {
             change.signature =
                     task.hasDormantSignature() ? task.signature() : TaskRecord.DORMANT_PREFIX + task.signature();
             change.dueAt = Recurrence.NEVER;
@@ -293,41 +293,43 @@ public final class Transitions {
     }
 
     /** Lets a dormant schedule continue. */
-    static TaskRecord awake(TaskRecord task, Instant now) {
+    static TaskRecord reactivate(TaskRecord task, Instant now) {
         if (!task.hasDormantSignature() || task.recurrence() == null) {
             return task;
         }
-        Instant due = TaskRuns.isInRun(task) ? now : Recurrence.of(task).dueAt();
-        return with(task, change -> {
+        Instant due =
+                TaskRuns.hasRunInProgress(task) ? now : Recurrence.of(task).dueAt();
+        return edit(task, change -> {
             change.signature = task.signature().substring(TaskRecord.DORMANT_PREFIX.length());
             change.dueAt = due;
         });
     }
 
     /** Returns this record, under its own id and name, with the state of another one. */
-    static TaskRecord continuing(TaskRecord task, TaskRecord other) {
-        Change change = new Change(other);
+    static TaskRecord withStateOf(TaskRecord task, TaskRecord other) {
+        MutableRecord change = new MutableRecord(other);
         change.version = task.version();
-        return change.record(task);
+        return change.toRecord(task);
     }
 
     /** By whoever no longer wants the schedule; a run in hand may end. PENDING, PARKED or RETRY_WAIT → CANCELLED. */
-    public static TaskRecord recurringNoMore(TaskRecord task, Instant now) {
+    public static TaskRecord endSchedule(TaskRecord task, Instant now) {
         if (task.state().isFinal()) {
             throw new IllegalTransitionException("Task " + task + " is over already");
         }
-        return with(task, change -> {
+        return edit(task, change -> {
             change.recurrence = null;
             if (!task.state().isHeld()) {
-                change.release(TaskState.CANCELLED, now);
+                change.endClaim(TaskState.CANCELLED, now);
             }
         });
     }
 
     /** By its worker: what the running attempt says of itself. */
-    public static TaskRecord reported(TaskRecord task, @Nullable String newProgress, @Nullable String newCheckpoint) {
-        require(task, TaskState.RUNNING);
-        return with(task, change -> {
+    public static TaskRecord withProgress(
+            TaskRecord task, @Nullable String newProgress, @Nullable String newCheckpoint) {
+        requireState(task, TaskState.RUNNING);
+        return edit(task, change -> {
             change.progress = newProgress != null && newProgress.length() > TaskRecord.MAX_PROGRESS
                     ? newProgress.substring(0, TaskRecord.MAX_PROGRESS)
                     : newProgress;
@@ -336,11 +338,11 @@ public final class Transitions {
     }
 
     /** Resolves the failure on an operator's command. The state and the error stay. */
-    public static TaskRecord dismissed(TaskRecord task) {
+    public static TaskRecord dismissFailure(TaskRecord task) {
         if (task.failedAt() == null) {
             throw new IllegalTransitionException("Task " + task + " has no unresolved failure");
         }
-        return with(task, change -> change.failedAt = null);
+        return edit(task, change -> change.failedAt = null);
     }
 
     private static TaskAttempt asExcused(TaskAttempt attempt) {
@@ -356,7 +358,7 @@ public final class Transitions {
                 true);
     }
 
-    private static void require(TaskRecord task, TaskState first, TaskState... others) {
+    private static void requireState(TaskRecord task, TaskState first, TaskState... others) {
         EnumSet<TaskState> allowed = EnumSet.of(first, others);
         if (!allowed.contains(task.state())) {
             throw new IllegalTransitionException(
@@ -364,14 +366,14 @@ public final class Transitions {
         }
     }
 
-    private static TaskRecord with(TaskRecord task, Consumer<Change> edit) {
-        Change change = new Change(task);
+    private static TaskRecord edit(TaskRecord task, Consumer<MutableRecord> edit) {
+        MutableRecord change = new MutableRecord(task);
         edit.accept(change);
-        return change.record(task);
+        return change.toRecord(task);
     }
 
     /** What may change of a record; lives as long as one change takes. */
-    private static final class Change {
+    private static final class MutableRecord {
 
         private long version;
         private String signature;
@@ -393,7 +395,7 @@ public final class Transitions {
         private @Nullable Instant failedAt;
         private @Nullable Recurrence recurrence;
 
-        Change(TaskRecord before) {
+        MutableRecord(TaskRecord before) {
             version = before.version();
             signature = before.signature();
             maxAttempts = before.maxAttempts();
@@ -415,26 +417,26 @@ public final class Transitions {
             recurrence = Recurrence.ofNullable(before);
         }
 
-        void endAttempt(Instant now, TaskAttempt.End how, @Nullable String words) {
+        void finishAttempt(Instant now, TaskAttempt.End how, @Nullable String words) {
             int last = attempts.size() - 1;
             attempts.set(last, attempts.get(last).ended(now, how, words));
         }
 
         /** The one under way, if there is one, was not made. */
-        void forgetAttempt() {
+        void discardAttempt() {
             if (state == TaskState.RUNNING) {
                 attempts.remove(attempts.size() - 1);
             }
         }
 
         /** Nobody has it in hand any more. */
-        void release(TaskState next, Instant at) {
+        void endClaim(TaskState next, Instant at) {
             lease = null;
             boolean coversFailure = failedAt == null || recurrence == null || recurrence.coversFailedRun();
             if (next == TaskState.FAILED || next == TaskState.PARKED) {
                 failedAt = at;
                 if (recurrence != null && coversFailure) {
-                    recurrence = recurrence.failing();
+                    recurrence = recurrence.withFailedRun();
                 }
             } else if (next == TaskState.SUCCEEDED && coversFailure
                     || next == TaskState.CANCELLED && recurrence == null) {
@@ -463,9 +465,9 @@ public final class Transitions {
                     .map(TaskAttempt::startedAt)
                     .orElse(at);
             boolean failed = end == TaskState.FAILED || end == TaskState.PARKED;
-            recurrence =
-                    now.counting(began, lastAttempt() > attemptsBefore, failed).after(began, at);
-            attemptsBefore = lastAttempt();
+            recurrence = now.withRunCounted(began, lastAttemptNumber() > attemptsBefore, failed)
+                    .afterRun(began, at);
+            attemptsBefore = lastAttemptNumber();
             failures = 0;
             nodeDeaths = 0;
             cancelRequested = false;
@@ -477,30 +479,30 @@ public final class Transitions {
             dueAt = recurrence.dueAt();
         }
 
-        private int lastAttempt() {
+        private int lastAttemptNumber() {
             return attempts.isEmpty() ? 0 : attempts.get(attempts.size() - 1).number();
         }
 
         /** Whoever has it in hand, or tries it again, first ends what he does. */
-        void recur(Recurrence next) {
+        void setRecurrence(Recurrence next) {
             boolean isDueElsewhen =
                     recurrence == null || state.isFinal() || !next.dueAt().equals(recurrence.dueAt());
             recurrence = next;
             if (state.isFinal()) {
                 state = TaskState.PENDING;
-                attemptsBefore = lastAttempt();
+                attemptsBefore = lastAttemptNumber();
                 failures = 0;
                 nodeDeaths = 0;
                 result = null;
                 failure = null;
                 endedAt = null;
             }
-            if (state == TaskState.PENDING && isDueElsewhen && !next.outOfTurn()) {
+            if (state == TaskState.PENDING && isDueElsewhen && !next.isManualRun()) {
                 dueAt = next.dueAt();
             }
         }
 
-        TaskRecord record(TaskRecord before) {
+        TaskRecord toRecord(TaskRecord before) {
             return new TaskRecord(
                     before.id(),
                     version,
@@ -526,7 +528,7 @@ public final class Transitions {
                     failure,
                     endedAt,
                     failedAt,
-                    recurrence == null ? null : recurrence.stored());
+                    recurrence == null ? null : recurrence.toStored());
         }
     }
 }

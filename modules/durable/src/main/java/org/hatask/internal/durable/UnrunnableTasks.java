@@ -19,7 +19,7 @@ import org.hatask.spi.WaitingTasks;
 public record UnrunnableTasks(String task, String signature, long waiting, String why) {
 
     /** @param members of the cluster; where there are none, nothing is known of any task */
-    static List<UnrunnableTasks> among(List<WaitingTasks> waiting, List<Node> members) {
+    static List<UnrunnableTasks> find(List<WaitingTasks> waiting, List<Node> members) {
         return waiting.stream()
                 .filter(kind -> !TaskRuns.isDormantSignature(kind.signature()))
                 .filter(kind -> !members.isEmpty() && members.stream().allMatch(lacks(kind)))

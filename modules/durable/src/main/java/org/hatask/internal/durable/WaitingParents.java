@@ -35,11 +35,11 @@ final class WaitingParents {
 
     private static final int MAX_LOOKUPS = 500;
 
-    private record Wait(TaskContext parent, String childId) {}
+    private record ChildWait(TaskContext parent, String childId) {}
 
-    private final Map<CompletableFuture<?>, Wait> waits = new ConcurrentHashMap<>();
+    private final Map<CompletableFuture<?>, ChildWait> waits = new ConcurrentHashMap<>();
     private final TaskStore store;
-    private final TaskManager.Parts parts;
+    private final TaskManager.DurableDependencies dependencies;
     private final TaskExecutor executor;
     private final Executor callbacks;
     private final Predicate<String> hasSlot;
@@ -48,9 +48,10 @@ final class WaitingParents {
     private long stalledSince;
 
     /** @param hasSlot whether a task of this name could start on this node now */
-    WaitingParents(TaskStore store, TaskManager.Parts parts, Predicate<String> hasSlot, LongSupplier nanoTime) {
+    WaitingParents(
+            TaskStore store, TaskManager.DurableDependencies parts, Predicate<String> hasSlot, LongSupplier nanoTime) {
         this.store = store;
-        this.parts = parts;
+        this.dependencies = parts;
         this.executor = parts.executor();
         this.callbacks = parts.callbacks();
         this.hasSlot = hasSlot;
@@ -60,7 +61,7 @@ final class WaitingParents {
     /** Registers the future of a durable task's result if the current thread runs a task, and returns the future. */
     <T> CompletableFuture<T> register(String childId, CompletableFuture<T> result) {
         TaskContext.find().ifPresent(parent -> {
-            waits.put(result, new Wait(parent, childId));
+            waits.put(result, new ChildWait(parent, childId));
             result.whenComplete((value, error) -> waits.remove(result));
         });
         return result;
@@ -72,15 +73,15 @@ final class WaitingParents {
      * @param wake wakes the poller
      */
     void admitChildren(Runnable wake) {
-        ClusterView view = parts.cluster().view();
+        ClusterView view = dependencies.cluster().view();
         boolean draining = executor.drains().isActive() || view.self().state() == NodeState.DRAINED;
         Set<String> names = Set.of();
         if (draining && !waits.isEmpty()) {
             List<String> ids = waits.values().stream()
-                    .map(Wait::childId)
+                    .map(ChildWait::childId)
                     .limit(MAX_LOOKUPS)
                     .toList();
-            TaskRegistry registry = parts.registry().get();
+            TaskRegistry registry = dependencies.registry().get();
             names = store.summaries(ids).stream()
                     .filter(child -> !child.state().isFinal())
                     .flatMap(child -> registry.find(child.task()).stream())
@@ -95,7 +96,8 @@ final class WaitingParents {
     }
 
     void check() {
-        Set<TaskContext> parents = waits.values().stream().map(Wait::parent).collect(Collectors.toSet());
+        Set<TaskContext> parents =
+                waits.values().stream().map(ChildWait::parent).collect(Collectors.toSet());
         Set<TaskContext> waiting = parents.isEmpty() ? Set.of() : executor.durableAttemptsIfAllWait(parents);
         long now = nanoTime.getAsLong();
         if (waiting.isEmpty() || !waiting.equals(stalled)) {
@@ -110,7 +112,7 @@ final class WaitingParents {
     private void failBlockedWaits() {
         List<String> ids = waits.values().stream()
                 .filter(wait -> stalled.contains(wait.parent()))
-                .map(Wait::childId)
+                .map(ChildWait::childId)
                 .distinct()
                 .limit(MAX_LOOKUPS)
                 .toList();
@@ -122,12 +124,12 @@ final class WaitingParents {
                 .collect(Collectors.toSet());
         waits.forEach((result, wait) -> {
             if (stalled.contains(wait.parent()) && blocked.contains(wait.childId())) {
-                callbacks.execute(() -> result.completeExceptionally(deadlock(wait)));
+                callbacks.execute(() -> result.completeExceptionally(deadlockException(wait)));
             }
         });
     }
 
-    private static TaskRejectedException deadlock(Wait wait) {
+    private static TaskRejectedException deadlockException(ChildWait wait) {
         return new TaskRejectedException("Task " + wait.parent().taskName() + " cannot wait for durable task "
                 + wait.childId() + ": all slots of this node are held by durable tasks that wait for other durable"
                 + " tasks, which is a deadlock. The awaited task stays stored and runs later. Submit it without"

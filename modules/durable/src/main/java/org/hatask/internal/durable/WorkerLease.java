@@ -23,17 +23,17 @@ import org.slf4j.LoggerFactory;
 final class WorkerLease {
 
     private static final Logger log = LoggerFactory.getLogger(WorkerLease.class);
-    private static final int RENEWALS = 5;
+    private static final int RENEWALS_PER_LEASE = 5;
 
     /** A failed renewal is repeated this many times as often, so that a short store outage interrupts no task. */
     private static final int TICKS_PER_RENEWAL = 6;
 
     private final TaskStore store;
-    private final StoreWatch watch;
+    private final TaskStoreMonitor storeMonitor;
     private final String incarnation;
     private final Duration length;
     private final LongSupplier nanoTime;
-    private final Runnable changed;
+    private final Runnable onChanged;
     private final ScheduledExecutorService thread = new GuardedScheduler(1, new DaemonThreads("ha-durable-lease-"));
     private int registrations;
     private int ticksUntilRenewal;
@@ -42,9 +42,9 @@ final class WorkerLease {
     /**
      * @param worker the registration
      * @param sentNanos when the last successful renewal was sent
-     * @param steadySinceNanos since when the lease has been held without a gap
+     * @param heldSinceNanos since when the lease has been held without a gap
      */
-    private record Renewal(String worker, long sentNanos, long steadySinceNanos) {}
+    private record Renewal(String worker, long sentNanos, long heldSinceNanos) {}
 
     /**
      * @param watch receives the result of each renewal
@@ -52,17 +52,17 @@ final class WorkerLease {
      */
     WorkerLease(
             TaskStore store,
-            StoreWatch watch,
+            TaskStoreMonitor watch,
             String incarnation,
             Duration length,
             LongSupplier nanoTime,
             Runnable changed) {
         this.store = store;
-        this.watch = watch;
+        this.storeMonitor = watch;
         this.incarnation = incarnation;
         this.length = length;
         this.nanoTime = nanoTime;
-        this.changed = changed;
+        this.onChanged = changed;
     }
 
     /** Returns the incarnation that has registered as this worker. */
@@ -72,7 +72,7 @@ final class WorkerLease {
     }
 
     void start() {
-        long tick = length.toNanos() / RENEWALS / TICKS_PER_RENEWAL;
+        long tick = length.toNanos() / RENEWALS_PER_LEASE / TICKS_PER_RENEWAL;
         thread.scheduleWithFixedDelay(this::tick, 0, tick, TimeUnit.NANOSECONDS);
     }
 
@@ -84,21 +84,21 @@ final class WorkerLease {
 
     void renew() {
         try {
-            watch.asked();
+            storeMonitor.onRequestSent();
             Renewal before = lastRenewal;
             long sent = nanoTime.getAsLong();
             boolean held = false;
             if (before != null && store.renew(before.worker(), length)) {
                 // Checked after the response, because the renewals of other nodes may have been as slow.
                 held = isHeld();
-                lastRenewal = new Renewal(before.worker(), sent, held ? before.steadySinceNanos() : sent);
+                lastRenewal = new Renewal(before.worker(), sent, held ? before.heldSinceNanos() : sent);
             } else {
                 if (before != null) {
                     log.info(
                             "The lease of worker {} has ended, and other nodes may have claimed its durable tasks; registering again",
                             before.worker());
                     lastRenewal = null;
-                    changed.run(); // Another node may already be executing the tasks that run here.
+                    onChanged.run(); // Another node may already be executing the tasks that run here.
                 }
                 String worker = incarnation + "." + ++registrations;
                 sent = nanoTime.getAsLong();
@@ -106,16 +106,16 @@ final class WorkerLease {
                 lastRenewal = new Renewal(worker, sent, sent);
             }
             ticksUntilRenewal = TICKS_PER_RENEWAL;
-            watch.answered();
+            storeMonitor.onResponse();
             if (!held) {
-                changed.run();
+                onChanged.run();
             }
         } catch (RuntimeException | Error e) {
             if (e instanceof Error) {
                 GuardedScheduler.logFailure(e);
             }
             // The next renewal may succeed, and no task starts without one.
-            watch.failed(String.valueOf(e.getMessage()));
+            storeMonitor.onFailure(String.valueOf(e.getMessage()));
         }
     }
 
@@ -142,9 +142,9 @@ final class WorkerLease {
     }
 
     /** Returns whether the store has responded without a gap for a whole lease length, so that other nodes could renew too. */
-    boolean isSteady() {
+    boolean isStable() {
         Renewal current = lastRenewal;
-        return current != null && isHeld() && nanoTime.getAsLong() - current.steadySinceNanos() >= length.toNanos();
+        return current != null && isHeld() && nanoTime.getAsLong() - current.heldSinceNanos() >= length.toNanos();
     }
 
     /** Stops renewing, and then removes the registration. */

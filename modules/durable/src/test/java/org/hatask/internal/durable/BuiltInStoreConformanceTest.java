@@ -52,8 +52,8 @@ public abstract class BuiltInStoreConformanceTest extends TaskStoreConformanceTe
         register("w.1");
         TaskRecord leased = change(kept.leasedTo(new Lease("w.1", "n1")));
         TaskRecord running = change(leased.started(storeUnderTest().now(), 42, NodeLoss.RERUN));
-        TaskRecord reported = change(Transitions.reported(running, "half ü€😀 \u0001 done", "{\"page\":\"ü€😀\"}"));
-        TaskRecord failed = change(Transitions.failed(
+        TaskRecord reported = change(Transitions.withProgress(running, "half ü€😀 \u0001 done", "{\"page\":\"ü€😀\"}"));
+        TaskRecord failed = change(Transitions.markFailed(
                 reported,
                 storeUnderTest().now(),
                 new TaskFailure(TaskFailure.Kind.THREW, "no ü€😀", "{\"types\":[\"x\"]}"),
@@ -63,7 +63,8 @@ public abstract class BuiltInStoreConformanceTest extends TaskStoreConformanceTe
                 .started(storeUnderTest().now(), 43, NodeLoss.RERUN));
         TaskRecord asked = change(Transitions.cancel(again, storeUnderTest().now()));
         assertThat(asked.cancelRequested()).isTrue();
-        TaskRecord done = change(Transitions.succeeded(asked, storeUnderTest().now(), "\"ü€😀\""));
+        TaskRecord done =
+                change(Transitions.markSucceeded(asked, storeUnderTest().now(), "\"ü€😀\""));
         assertThat(done.attempts()).hasSize(2);
         assertThat(done.endedAt()).isNotNull();
     }
@@ -72,20 +73,21 @@ public abstract class BuiltInStoreConformanceTest extends TaskStoreConformanceTe
     void aScheduleWaitsForItsNextTimeInsteadOfEnding() {
         register("w.1");
         Instant now = storeUnderTest().now();
-        Recurrence hourly = Recurrence.beginning(
+        Recurrence hourly = Recurrence.create(
                 List.of(Timing.atRate(Duration.ofHours(1)), Timing.cron("0 0 2 1 1 *", ZoneId.of("Europe/Berlin"))),
                 ZoneOffset.UTC,
                 Misfire.SKIP,
                 "[\"ü\"]",
                 now,
                 Duration.ZERO);
-        TaskRecord schedule = submit(Transitions.recurring(
+        TaskRecord schedule = submit(Transitions.newSchedule(
                 UUID.randomUUID().toString(), "mail", SIGNATURE, hourly, now, "n1", Schedules.KEY, 1));
 
         TaskRecord ran =
-                change(change(change(Transitions.runningFor(schedule, now, now)).leasedTo(new Lease("w.1", "n1")))
+                change(change(change(Transitions.triggerRun(schedule, now, now)).leasedTo(new Lease("w.1", "n1")))
                         .started(storeUnderTest().now(), 0, NodeLoss.RERUN));
-        TaskRecord waits = change(Transitions.succeeded(ran, storeUnderTest().now(), "null"));
+        TaskRecord waits =
+                change(Transitions.markSucceeded(ran, storeUnderTest().now(), "null"));
 
         assertThat(waits.state()).isEqualTo(TaskState.PENDING);
         assertThat(waits.dueAt())
@@ -96,9 +98,9 @@ public abstract class BuiltInStoreConformanceTest extends TaskStoreConformanceTe
                 .as("no work that waits for a node")
                 .containsEntry(TaskState.PENDING, 0L);
         TaskRecord ended =
-                change(Transitions.recurringNoMore(waits, storeUnderTest().now()));
+                change(Transitions.endSchedule(waits, storeUnderTest().now()));
         assertThat(ended.state()).isEqualTo(TaskState.CANCELLED);
-        TaskRecord revived = change(Transitions.recurringAs(ended, hourly, "()void", 3));
+        TaskRecord revived = change(Transitions.withRecurrence(ended, hourly, "()void", 3));
         assertThat(revived.state()).isEqualTo(TaskState.PENDING);
         assertThat(revived.maxAttempts()).isEqualTo(3);
     }

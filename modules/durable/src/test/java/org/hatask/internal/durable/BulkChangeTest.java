@@ -29,7 +29,7 @@ class BulkChangeTest {
                 .toList());
     }
 
-    private TaskManager.Changed change(
+    private TaskManager.BulkResult change(
             Set<TaskState> states, int atMost, Function<TaskRecord, Optional<TaskRecord>> step) {
         return new BulkChange(store, step, task -> told.add(task.id())).run("mail", states, atMost);
     }
@@ -51,7 +51,7 @@ class BulkChangeTest {
         submit("bill", 10);
 
         assertThat(change(Set.of(TaskState.PENDING), 1000, this::cancelled))
-                .isEqualTo(new TaskManager.Changed(250, false));
+                .isEqualTo(new TaskManager.BulkResult(250, false));
         assertThat(told).hasSize(250).doesNotHaveDuplicates();
         assertThat(store.counts().byState().get(TaskState.PENDING)).isEqualTo(10);
     }
@@ -61,8 +61,9 @@ class BulkChangeTest {
         submit("mail", 250);
 
         assertThat(change(Set.of(TaskState.PENDING), 249, this::cancelled))
-                .isEqualTo(new TaskManager.Changed(249, true));
-        assertThat(change(Set.of(TaskState.PENDING), 1, this::cancelled)).isEqualTo(new TaskManager.Changed(1, false));
+                .isEqualTo(new TaskManager.BulkResult(249, true));
+        assertThat(change(Set.of(TaskState.PENDING), 1, this::cancelled))
+                .isEqualTo(new TaskManager.BulkResult(1, false));
     }
 
     @Test
@@ -76,7 +77,7 @@ class BulkChangeTest {
                         Set.of(TaskState.PENDING),
                         50,
                         task -> newest.contains(task.id()) ? Optional.empty() : cancelled(task)))
-                .isEqualTo(new TaskManager.Changed(50, false));
+                .isEqualTo(new TaskManager.BulkResult(50, false));
     }
 
     @Test
@@ -84,7 +85,7 @@ class BulkChangeTest {
         submit("mail", 3);
 
         assertThat(change(Set.of(TaskState.PENDING, TaskState.LEASED), 10, this::leasedMeanwhile))
-                .isEqualTo(new TaskManager.Changed(3, false));
+                .isEqualTo(new TaskManager.BulkResult(3, false));
         assertThat(store.counts().byState().get(TaskState.CANCELLED)).isEqualTo(3);
     }
 
@@ -93,7 +94,7 @@ class BulkChangeTest {
         submit("mail", 3);
 
         assertThat(change(Set.of(TaskState.PENDING), 10, this::leasedMeanwhile))
-                .isEqualTo(new TaskManager.Changed(0, false));
+                .isEqualTo(new TaskManager.BulkResult(0, false));
         assertThat(told).isEmpty();
         assertThat(store.counts().byState().get(TaskState.LEASED)).isEqualTo(3);
     }

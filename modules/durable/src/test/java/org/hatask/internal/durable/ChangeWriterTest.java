@@ -15,8 +15,8 @@ import java.util.concurrent.TimeUnit;
 import org.hatask.NodeLoss;
 import org.hatask.TaskState;
 import org.hatask.TaskStoreException;
-import org.hatask.internal.durable.ChangeWriter.Result;
-import org.hatask.internal.durable.FlakyStore.Line;
+import org.hatask.internal.durable.ChangeWriter.WriteResult;
+import org.hatask.internal.durable.FlakyStore.NetworkState;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.spi.Lease;
 import org.hatask.spi.StoreUnavailableException;
@@ -61,31 +61,31 @@ class ChangeWriterTest {
         return store.find(List.of(id)).get(0);
     }
 
-    private CompletableFuture<Result> start(ClaimedTask claimed) {
+    private CompletableFuture<WriteResult> start(ClaimedTask claimed) {
         return writer.change(claimed, record -> record.started(store.now(), 0, NodeLoss.RERUN));
     }
 
-    private CompletableFuture<Result> succeed(ClaimedTask claimed) {
-        return writer.change(claimed, record -> Transitions.succeeded(record, store.now(), "1"));
+    private CompletableFuture<WriteResult> succeed(ClaimedTask claimed) {
+        return writer.change(claimed, record -> Transitions.markSucceeded(record, store.now(), "1"));
     }
 
-    private static Result get(CompletableFuture<Result> written) throws Exception {
+    private static WriteResult get(CompletableFuture<WriteResult> written) throws Exception {
         return written.get(20, TimeUnit.SECONDS);
     }
 
     @Test
     void changesOfOneTaskFollowEachOther() throws Exception {
         ClaimedTask claimed = claimed("a");
-        List<CompletableFuture<Result>> all = new ArrayList<>();
+        List<CompletableFuture<WriteResult>> all = new ArrayList<>();
         all.add(start(claimed));
         for (int i = 0; i < 20; i++) {
             String text = "step " + i;
-            all.add(writer.change(claimed, record -> Transitions.reported(record, text, null)));
+            all.add(writer.change(claimed, record -> Transitions.withProgress(record, text, null)));
         }
         all.add(succeed(claimed));
 
-        for (CompletableFuture<Result> one : all) {
-            assertThat(get(one)).isEqualTo(Result.WRITTEN);
+        for (CompletableFuture<WriteResult> one : all) {
+            assertThat(get(one)).isEqualTo(WriteResult.WRITTEN);
         }
         assertThat(kept("a").state()).isEqualTo(TaskState.SUCCEEDED);
         assertThat(kept("a").progress()).isEqualTo("step 19");
@@ -95,16 +95,16 @@ class ChangeWriterTest {
     @Test
     void writeWhoseAnswerGotLostIsRecognizedAndNotMadeTwice() throws Exception {
         ClaimedTask claimed = claimed("a");
-        flaky.set(Line.ANSWERS_LOST, "replace"::equals);
-        CompletableFuture<Result> started = start(claimed);
+        flaky.set(NetworkState.RESPONSES_LOST, "replace"::equals);
+        CompletableFuture<WriteResult> started = start(claimed);
         await().until(() -> kept("a").state() == TaskState.RUNNING);
         assertThat(started).isNotDone();
 
-        flaky.set(Line.WHOLE);
+        flaky.set(NetworkState.CONNECTED);
 
-        assertThat(get(started)).isEqualTo(Result.WRITTEN);
+        assertThat(get(started)).isEqualTo(WriteResult.WRITTEN);
         assertThat(kept("a").attempts()).hasSize(1);
-        assertThat(get(succeed(claimed))).isEqualTo(Result.WRITTEN);
+        assertThat(get(succeed(claimed))).isEqualTo(WriteResult.WRITTEN);
         assertThat(kept("a").attempts()).hasSize(1);
     }
 
@@ -113,15 +113,15 @@ class ChangeWriterTest {
         ClaimedTask claimed = claimed("a");
         ClaimedTask other = claimed("b");
         get(start(claimed));
-        flaky.set(Line.CUT);
-        CompletableFuture<Result> ended = succeed(claimed);
-        CompletableFuture<Result> begun = start(other);
+        flaky.set(NetworkState.DISCONNECTED);
+        CompletableFuture<WriteResult> ended = succeed(claimed);
+        CompletableFuture<WriteResult> begun = start(other);
         await().during(Duration.ofMillis(300)).until(() -> !ended.isDone() && !begun.isDone());
 
-        flaky.set(Line.WHOLE);
+        flaky.set(NetworkState.CONNECTED);
 
-        assertThat(get(ended)).isEqualTo(Result.WRITTEN);
-        assertThat(get(begun)).isEqualTo(Result.WRITTEN);
+        assertThat(get(ended)).isEqualTo(WriteResult.WRITTEN);
+        assertThat(get(begun)).isEqualTo(WriteResult.WRITTEN);
         assertThat(kept("a").state()).isEqualTo(TaskState.SUCCEEDED);
         assertThat(kept("b").state()).isEqualTo(TaskState.RUNNING);
     }
@@ -135,9 +135,9 @@ class ChangeWriterTest {
         assertThat(get(writer.change(
                         claimed,
                         record -> record.cancelRequested()
-                                ? Transitions.cancelled(record, store.now())
-                                : Transitions.succeeded(record, store.now(), "1"))))
-                .isEqualTo(Result.WRITTEN);
+                                ? Transitions.markCancelled(record, store.now())
+                                : Transitions.markSucceeded(record, store.now(), "1"))))
+                .isEqualTo(WriteResult.WRITTEN);
         assertThat(kept("a").state()).isEqualTo(TaskState.CANCELLED);
     }
 
@@ -145,11 +145,11 @@ class ChangeWriterTest {
     void changeOfATaskInOtherHandsComesTooLate() throws Exception {
         ClaimedTask claimed = claimed("a");
         get(start(claimed));
-        store.replace(List.of(Transitions.lost(kept("a"), store.now(), "it died", 2)));
+        store.replace(List.of(Transitions.markLost(kept("a"), store.now(), "it died", 2)));
         store.replace(List.of(kept("a").leasedTo(new Lease("other.1", "n2"))));
         TaskRecord others = kept("a");
 
-        assertThat(get(succeed(claimed))).isEqualTo(Result.TOO_LATE);
+        assertThat(get(succeed(claimed))).isEqualTo(WriteResult.TOO_LATE);
         assertThat(kept("a")).isEqualTo(others);
     }
 
@@ -157,11 +157,11 @@ class ChangeWriterTest {
     void changeOfATaskThatTheSameWorkerHoldsInALaterAttemptComesTooLate() throws Exception {
         ClaimedTask claimed = claimed("a");
         get(start(claimed));
-        store.replace(List.of(Transitions.lost(kept("a"), store.now(), "it died", 2)));
+        store.replace(List.of(Transitions.markLost(kept("a"), store.now(), "it died", 2)));
         store.replace(List.of(kept("a").leasedTo(LEASE)));
         store.replace(List.of(kept("a").started(store.now(), 0, NodeLoss.RERUN)));
 
-        assertThat(get(succeed(claimed))).isEqualTo(Result.TOO_LATE);
+        assertThat(get(succeed(claimed))).isEqualTo(WriteResult.TOO_LATE);
         assertThat(kept("a").state()).isEqualTo(TaskState.RUNNING);
     }
 
@@ -169,10 +169,10 @@ class ChangeWriterTest {
     void changeOfATaskThatTheSameWorkerHasClaimedAgainComesTooLate() throws Exception {
         ClaimedTask claimed = claimed("a");
         get(start(claimed));
-        store.replace(List.of(Transitions.lost(kept("a"), store.now(), "it died", 2)));
+        store.replace(List.of(Transitions.markLost(kept("a"), store.now(), "it died", 2)));
         store.replace(List.of(kept("a").leasedTo(LEASE)));
 
-        assertThat(get(succeed(claimed))).isEqualTo(Result.TOO_LATE);
+        assertThat(get(succeed(claimed))).isEqualTo(WriteResult.TOO_LATE);
         assertThat(kept("a").state()).isEqualTo(TaskState.LEASED);
     }
 
@@ -182,8 +182,8 @@ class ChangeWriterTest {
         start(claimed);
         succeed(claimed);
 
-        assertThat(get(writer.change(claimed, record -> Transitions.reported(record, "late", null))))
-                .isEqualTo(Result.TOO_LATE);
+        assertThat(get(writer.change(claimed, record -> Transitions.withProgress(record, "late", null))))
+                .isEqualTo(WriteResult.TOO_LATE);
     }
 
     @Test
@@ -221,65 +221,65 @@ class ChangeWriterTest {
         ClaimedTask good = claimed("b");
         get(start(bad));
         get(start(good));
-        flaky.set(Line.CUT);
-        CompletableFuture<Result> refused = writer.change(bad, record -> {
+        flaky.set(NetworkState.DISCONNECTED);
+        CompletableFuture<WriteResult> refused = writer.change(bad, record -> {
             throw new TaskStoreException("too large", null);
         });
-        CompletableFuture<Result> written = succeed(good);
-        flaky.set(Line.WHOLE);
+        CompletableFuture<WriteResult> written = succeed(good);
+        flaky.set(NetworkState.CONNECTED);
 
         assertThatThrownBy(() -> get(refused)).isInstanceOf(ExecutionException.class);
-        assertThat(get(written)).isEqualTo(Result.WRITTEN);
+        assertThat(get(written)).isEqualTo(WriteResult.WRITTEN);
     }
 
     /** As where somebody keeps its row locked. */
     @Test
     void whatCannotBeWrittenForNowDoesNotHoldUpTheOthers() throws Exception {
         flaky.lock("a");
-        flaky.set(Line.CUT);
-        List<CompletableFuture<Result>> others = new ArrayList<>();
-        CompletableFuture<Result> never = start(claimed("a"));
+        flaky.set(NetworkState.DISCONNECTED);
+        List<CompletableFuture<WriteResult>> others = new ArrayList<>();
+        CompletableFuture<WriteResult> never = start(claimed("a"));
         for (String id : List.of("b", "c", "d")) {
             others.add(start(claimed(id)));
         }
-        flaky.set(Line.WHOLE);
+        flaky.set(NetworkState.CONNECTED);
 
-        for (CompletableFuture<Result> one : others) {
-            assertThat(get(one)).isEqualTo(Result.WRITTEN);
+        for (CompletableFuture<WriteResult> one : others) {
+            assertThat(get(one)).isEqualTo(WriteResult.WRITTEN);
         }
-        assertThat(get(start(claimed("e")))).isEqualTo(Result.WRITTEN);
+        assertThat(get(start(claimed("e")))).isEqualTo(WriteResult.WRITTEN);
         assertThat(never).isNotDone();
 
         flaky.unlock();
         assertThat(writer.close(Duration.ofSeconds(20))).isTrue();
-        assertThat(get(never)).isEqualTo(Result.WRITTEN);
+        assertThat(get(never)).isEqualTo(WriteResult.WRITTEN);
     }
 
     @Test
     void closingWritesWhatIsLeftAndThenNothingMore() throws Exception {
         ClaimedTask claimed = claimed("a");
         get(start(claimed));
-        flaky.set(Line.CUT);
-        CompletableFuture<Result> ended = succeed(claimed);
+        flaky.set(NetworkState.DISCONNECTED);
+        CompletableFuture<WriteResult> ended = succeed(claimed);
         await().until(() -> kept("a").state() == TaskState.RUNNING);
-        flaky.set(Line.WHOLE);
+        flaky.set(NetworkState.CONNECTED);
 
         assertThat(writer.close(Duration.ofSeconds(20))).isTrue();
 
-        assertThat(get(ended)).isEqualTo(Result.WRITTEN);
-        assertThat(get(start(claimed))).isEqualTo(Result.TOO_LATE);
+        assertThat(get(ended)).isEqualTo(WriteResult.WRITTEN);
+        assertThat(get(start(claimed))).isEqualTo(WriteResult.TOO_LATE);
     }
 
     @Test
     void closingDoesNotWaitForEverForAStoreThatIsGone() throws Exception {
         ClaimedTask claimed = claimed("a");
         get(start(claimed));
-        flaky.set(Line.CUT);
-        CompletableFuture<Result> ended = succeed(claimed);
+        flaky.set(NetworkState.DISCONNECTED);
+        CompletableFuture<WriteResult> ended = succeed(claimed);
 
         assertThat(writer.close(Duration.ofMillis(200))).isFalse();
 
-        assertThat(get(ended)).isEqualTo(Result.TOO_LATE);
+        assertThat(get(ended)).isEqualTo(WriteResult.TOO_LATE);
     }
 
     @Test
@@ -293,7 +293,7 @@ class ChangeWriterTest {
 
         try (ChangeWriter interrupted = new ChangeWriter(gone, "interrupted")) {
             assertThat(get(interrupted.change(claimed, record -> record.started(store.now(), 0, NodeLoss.RERUN))))
-                    .isEqualTo(Result.TOO_LATE);
+                    .isEqualTo(WriteResult.TOO_LATE);
         }
     }
 }

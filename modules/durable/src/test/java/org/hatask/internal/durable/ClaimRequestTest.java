@@ -42,8 +42,8 @@ class ClaimRequestTest {
     void everyTaskHasOneNodeThatIsFirstAndAnotherTurnForEachOther() {
         for (int i = 0; i < 100; i++) {
             TaskRecord task = task(i);
-            assertThat(NODES.stream().map(node -> ClaimTurns.turn(by(node), task)))
-                    .containsExactlyInAnyOrder(DUE, DUE.plusMillis(150), DUE.plus(ClaimTurns.LAST_TURN));
+            assertThat(NODES.stream().map(node -> ClaimTurns.earliestClaimTime(by(node), task)))
+                    .containsExactlyInAnyOrder(DUE, DUE.plusMillis(150), DUE.plus(ClaimTurns.MAX_DELAY));
         }
     }
 
@@ -52,7 +52,8 @@ class ClaimRequestTest {
         for (String node : NODES) {
             assertThat(IntStream.range(0, 3000)
                             .mapToObj(ClaimRequestTest::task)
-                            .filter(task -> ClaimTurns.turn(by(node), task).equals(DUE)))
+                            .filter(task ->
+                                    ClaimTurns.earliestClaimTime(by(node), task).equals(DUE)))
                     .hasSizeBetween(850, 1150);
         }
     }
@@ -61,13 +62,14 @@ class ClaimRequestTest {
     void nobodyWaitsForTheNodeOfTheLastAttempt() {
         List<String> first = new ArrayList<>();
         for (int i = 0; i < 100; i++) {
-            TaskRecord failed = Transitions.failed(
+            TaskRecord failed = Transitions.markFailed(
                     task(i).leasedTo(new Lease("n1.1", "n1")).started(DUE, 0, NodeLoss.RERUN),
                     DUE,
                     new TaskFailure(TaskFailure.Kind.THREW, "no", null),
                     Duration.ZERO);
             List.of("n2", "n3").stream()
-                    .filter(node -> ClaimTurns.turn(by(node), failed).equals(DUE))
+                    .filter(node ->
+                            ClaimTurns.earliestClaimTime(by(node), failed).equals(DUE))
                     .forEach(first::add);
         }
         assertThat(first).hasSize(100).contains("n2", "n3");

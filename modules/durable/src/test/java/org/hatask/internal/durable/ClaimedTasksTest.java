@@ -55,7 +55,7 @@ class ClaimedTasksTest {
 
         assertThat(tasks.all()).containsExactly(second);
         assertThat(tasks.unrecorded()).containsExactly(first);
-        tasks.reconciled(first);
+        tasks.markReconciled(first);
         assertThat(tasks.unrecorded()).isEmpty();
     }
 
@@ -66,8 +66,8 @@ class ClaimedTasksTest {
 
         tasks.remove(second, true);
         tasks.finish(first);
-        assertThat(tasks.whenEmpty()).isNotDone();
+        assertThat(tasks.emptyFuture()).isNotDone();
         tasks.remove(first, true);
-        assertThat(tasks.whenEmpty()).isDone();
+        assertThat(tasks.emptyFuture()).isDone();
     }
 }

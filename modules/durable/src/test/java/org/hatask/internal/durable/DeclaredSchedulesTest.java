@@ -145,7 +145,7 @@ class DeclaredSchedulesTest {
                 event -> {},
                 Stream.of(methods).map(DeclaredSchedulesTest::task).toArray(TaskDefinition[]::new));
         living.add(node);
-        node.declared.watch(Set.of("a", "b", "c"));
+        node.declared.track(Set.of("a", "b", "c"));
         return node.start();
     }
 
@@ -176,7 +176,7 @@ class DeclaredSchedulesTest {
             ClaimRequest request = new ClaimRequest(new Lease(node.worker, "n"), wanted, Duration.ZERO, 1, false);
             for (List<TaskRecord> due = store.claim(request); !due.isEmpty(); due = store.claim(request)) {
                 runs.add(TaskRuns.scheduledTime(due.get(0)).orElseThrow());
-                store.replace(List.of(Transitions.succeeded(due.get(0), now, "null")));
+                store.replace(List.of(Transitions.markSucceeded(due.get(0), now, "null")));
             }
         }
     }
@@ -234,7 +234,7 @@ class DeclaredSchedulesTest {
         assertTimesOf("three");
 
         stop(old);
-        now = now.plus(Declarations.REMEMBERED);
+        now = now.plus(Declarations.RETENTION);
         start((String) null, "two"); // A later release has the first times again.
         assertTimesOf("two");
     }
@@ -261,13 +261,13 @@ class DeclaredSchedulesTest {
     void aScheduleEndsWithItsLastNodeAndReturnsWithItsOverride() {
         SchedulingNode declaring = start("1", "two");
         Timing override = task("three").timings().get(0);
-        declaring.schedules.order("a", "", override);
+        declaring.schedules.override("a", "", override);
         SchedulingNode without = start("2");
         pass(3);
 
         stop(declaring);
         assertThat(without.schedules.list(10)).isEmpty();
-        assertThat(UnrunnableTasks.among(store.waiting(), List.of(member("2").withTasks(Map.of()))))
+        assertThat(UnrunnableTasks.find(store.waiting(), List.of(member("2").withTasks(Map.of()))))
                 .isEmpty();
         pass(6);
 
@@ -277,7 +277,7 @@ class DeclaredSchedulesTest {
         stop(sameTimes, without);
         SchedulingNode back = start("1", "two");
         assertTimesOf("three");
-        back.schedules.order("a", "", null);
+        back.schedules.override("a", "", null);
         assertTimesOf("two");
     }
 
@@ -286,7 +286,7 @@ class DeclaredSchedulesTest {
         SchedulingNode declaring = start("1", "two");
         start("2");
         stop(declaring);
-        now = now.plus(DeclaredSchedules.KEPT);
+        now = now.plus(DeclaredSchedules.RESUMABLE_FOR);
         pass(1);
         assertThat(store.waiting()).isEmpty();
 
@@ -311,7 +311,7 @@ class DeclaredSchedulesTest {
     @Test
     void aChainOfRenamesAndItsRollbackKeepOneSchedule() {
         SchedulingNode previous = start("1", "two");
-        previous.schedules.order("a", "", task("three").timings().get(0));
+        previous.schedules.override("a", "", task("three").timings().get(0));
         int version = 1;
         for (String method : List.of("renamed", "withoutFormerName", "renamedAgain", "renamed", "two")) {
             SchedulingNode next = start(String.valueOf(++version), method);

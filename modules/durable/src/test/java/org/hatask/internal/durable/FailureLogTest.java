@@ -28,9 +28,9 @@ class FailureLogTest {
                 .leasedTo(new Lease("w.1", "n1"))
                 .started(now, 0, NodeLoss.RERUN);
         TaskRecord failed =
-                Transitions.failed(running, now, new TaskFailure(TaskFailure.Kind.THREW, "no mailbox", null), null);
+                Transitions.markFailed(running, now, new TaskFailure(TaskFailure.Kind.THREW, "no mailbox", null), null);
 
-        FailureLog.changed(running, failed, chain);
+        FailureLog.logIfFailed(running, failed, chain);
 
         assertThat(output).containsOnlyOnce("Durable task mail t1 is FAILED");
     }

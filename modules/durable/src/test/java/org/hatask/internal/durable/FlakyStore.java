@@ -14,42 +14,42 @@ import org.jspecify.annotations.Nullable;
 public final class FlakyStore {
 
     /** What happens to a call. */
-    public enum Line {
-        WHOLE,
+    public enum NetworkState {
+        CONNECTED,
         /** The store does not hear of it. */
-        CUT,
+        DISCONNECTED,
         /** The store does it, and the answer is lost. */
-        ANSWERS_LOST
+        RESPONSES_LOST
     }
 
     private final TaskStore target;
-    private volatile boolean tells = true;
-    private volatile boolean begins = true;
+    private volatile boolean notifiesListeners = true;
+    private volatile boolean startsOnClaim = true;
     private volatile @Nullable String lockedId;
-    private volatile Line line = Line.WHOLE;
-    private volatile Predicate<String> which = method -> true;
+    private volatile NetworkState networkState = NetworkState.CONNECTED;
+    private volatile Predicate<String> affectedMethods = method -> true;
 
     public FlakyStore(TaskStore target) {
         this.target = target;
     }
 
     /** As a database, it does not tell when something may have changed. */
-    public FlakyStore withoutNews() {
-        tells = false;
+    public FlakyStore withoutNotifications() {
+        notifiesListeners = false;
         return this;
     }
 
     /** Of tasks without retry it only gives: whoever takes one writes himself that it begins. */
-    public FlakyStore withoutBeginning() {
-        begins = false;
+    public FlakyStore withoutStartOnClaim() {
+        startsOnClaim = false;
         return this;
     }
 
-    private static ClaimRequest inAdvance(ClaimRequest request) {
+    private static ClaimRequest asPrefetch(ClaimRequest request) {
         return new ClaimRequest(request.holder(), request.tasks(), request.leaveToOthers(), request.atMost(), true);
     }
 
-    public void set(Line newLine) {
+    public void set(NetworkState newLine) {
         set(newLine, method -> true);
     }
 
@@ -70,28 +70,28 @@ public final class FlakyStore {
     }
 
     /** @param methods names of those it is true of */
-    public void set(Line newLine, Predicate<String> methods) {
-        which = methods;
-        line = newLine;
+    public void set(NetworkState newLine, Predicate<String> methods) {
+        affectedMethods = methods;
+        networkState = newLine;
     }
 
     public TaskStore store() {
         return (TaskStore) Proxy.newProxyInstance(
                 TaskStore.class.getClassLoader(), new Class<?>[] {TaskStore.class}, (proxy, method, arguments) -> {
-                    Line now = which.test(method.getName()) ? line : Line.WHOLE;
+                    NetworkState now = affectedMethods.test(method.getName()) ? networkState : NetworkState.CONNECTED;
                     boolean local =
                             method.getName().equals("addListener") || method.getDeclaringClass() == Object.class;
-                    if (method.getName().equals("addListener") && !tells) {
+                    if (method.getName().equals("addListener") && !notifiesListeners) {
                         return null;
                     }
                     if (isLocked(method.getName(), arguments)) {
                         throw new StoreUnavailableException("locked", null);
                     }
-                    if (now == Line.CUT && !local) {
+                    if (now == NetworkState.DISCONNECTED && !local) {
                         throw new StoreUnavailableException("cut off", null);
                     }
-                    if (method.getName().equals("claim") && !begins) {
-                        arguments[0] = inAdvance((ClaimRequest) arguments[0]);
+                    if (method.getName().equals("claim") && !startsOnClaim) {
+                        arguments[0] = asPrefetch((ClaimRequest) arguments[0]);
                     }
                     Object result;
                     try {
@@ -99,7 +99,7 @@ public final class FlakyStore {
                     } catch (InvocationTargetException e) {
                         throw e.getTargetException();
                     }
-                    if (now == Line.ANSWERS_LOST && !local) {
+                    if (now == NetworkState.RESPONSES_LOST && !local) {
                         throw new StoreUnavailableException("the answer got lost", null);
                     }
                     return result;

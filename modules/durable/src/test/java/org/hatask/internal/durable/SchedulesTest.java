@@ -151,13 +151,13 @@ class SchedulesTest {
         TaskRecord record = only(task);
         assertThat(record.isDue(time.now)).as("%s is due", record).isTrue();
         change(record.id(), found -> found.leasedTo(new Lease("w.1", "n1")).started(time.now, 0, onNodeLoss));
-        return node.insteadOfRunning(only(task));
+        return node.replacementStep(only(task));
     }
 
     private void run(Schedules node, String task, Duration takes) {
         assertThat(begin(node, task)).isNull();
         time.now = time.now.plus(takes);
-        change(only(task).id(), found -> Transitions.succeeded(found, time.now, "null"));
+        change(only(task).id(), found -> Transitions.markSucceeded(found, time.now, "null"));
     }
 
     private static Instant at(String text) {
@@ -198,7 +198,7 @@ class SchedulesTest {
         run(node, "nightly", Duration.ofMinutes(1));
         time.now = at("05T02:00");
         begin(node, "nightly", NodeLoss.FAIL);
-        change(only("nightly").id(), found -> Transitions.lost(found, time.now, "dead", 3));
+        change(only("nightly").id(), found -> Transitions.markLost(found, time.now, "dead", 3));
         node.run("nightly", "", null);
         run(node, "nightly", Duration.ofMinutes(1));
 
@@ -247,7 +247,7 @@ class SchedulesTest {
         assertThat(TaskRuns.mayRunElsewhere(only("nightly"), at("03T01:59"))).isFalse();
         assertThat(TaskRuns.mayRunElsewhere(only("nightly"), at("03T02:00"))).isTrue();
         assertThat(TaskRuns.mayRunElsewhere(only("delay"), time.now)).isTrue();
-        change(only("nightly").id(), found -> Transitions.givenBack(found, time.now));
+        change(only("nightly").id(), found -> Transitions.release(found, time.now));
         begin(node, "nightly");
         assertThat(TaskRuns.mayRunElsewhere(only("nightly"), time.now))
                 .as("with RERUN")
@@ -293,24 +293,24 @@ class SchedulesTest {
     @Test
     void operatorsChangeItForTheWholeClusterAndTakeThatBack() {
         Schedules node = node(Tasks.of(Jobs.class, "nightly"));
-        node.order("nightly", "", Timing.cron("0 0 5 * * *", ZoneOffset.UTC));
+        node.override("nightly", "", Timing.cron("0 0 5 * * *", ZoneOffset.UTC));
         node(Tasks.of(LaterJobs.class, "nightly"));
         assertThat(only("nightly").dueAt()).as("whoever starts meanwhile").isEqualTo(at("02T05:00"));
 
-        HaSchedule restored = node.order("nightly", "", null).orElseThrow();
+        HaSchedule restored = node.override("nightly", "", null).orElseThrow();
 
         assertThat(restored.next()).isEqualTo(at("02T04:00"));
         assertThat(restored.declared()).isNull();
-        assertThat(node.order("nothing", "", null)).isEmpty();
+        assertThat(node.override("nothing", "", null)).isEmpty();
     }
 
     @Test
     void restoreDoesNotMakeUpForTheTimesThatTheOverrideSkipped() {
         Schedules node = node(Tasks.of(Jobs.class, "nightly"));
-        node.order("nightly", "", Timing.cron("0 0 0 1 1 *", ZoneOffset.UTC));
+        node.override("nightly", "", Timing.cron("0 0 0 1 1 *", ZoneOffset.UTC));
         time.now = at("05T09:00");
 
-        node.order("nightly", "", null);
+        node.override("nightly", "", null);
 
         assertThat(only("nightly").dueAt()).isEqualTo(at("06T02:00"));
     }
@@ -339,19 +339,19 @@ class SchedulesTest {
 
         assertThat(ids)
                 .doesNotHaveDuplicates()
-                .map(TaskRuns::idOf)
+                .map(TaskRuns::taskIdOf)
                 .containsOnly(only("nightly").id());
     }
 
     @Test
     void aChangeThatIsTakenBackDuringItsRunLosesNoPlannedTime() {
         Schedules node = node(Tasks.of(Jobs.class, "nightly"));
-        node.order("nightly", "", Timing.cron("0 0 15 * * *", ZoneOffset.UTC));
+        node.override("nightly", "", Timing.cron("0 0 15 * * *", ZoneOffset.UTC));
         time.now = at("01T15:00");
         begin(node, "nightly");
 
-        node.order("nightly", "", null);
-        change(only("nightly").id(), found -> Transitions.succeeded(found, time.now, "null"));
+        node.override("nightly", "", null);
+        change(only("nightly").id(), found -> Transitions.markSucceeded(found, time.now, "null"));
 
         assertThat(only("nightly").dueAt()).isEqualTo(at("02T02:00"));
     }
@@ -362,7 +362,7 @@ class SchedulesTest {
         time.now = at("02T02:00");
         begin(node, "nightly", NodeLoss.FAIL);
         time.now = at("04T09:00");
-        change(only("nightly").id(), found -> Transitions.lost(found, time.now, "dead", 3));
+        change(only("nightly").id(), found -> Transitions.markLost(found, time.now, "dead", 3));
 
         run(node, "nightly", Duration.ofMinutes(1));
 
@@ -375,7 +375,7 @@ class SchedulesTest {
         time.now = at("02T02:00");
         begin(node, "nightly");
         String runId = TaskRuns.runId(only("nightly"));
-        change(only("nightly").id(), found -> Transitions.interrupted(found, time.now, "scaled to zero"));
+        change(only("nightly").id(), found -> Transitions.markInterrupted(found, time.now, "scaled to zero"));
         time.now = at("04T09:00");
 
         assertThat(TaskRuns.runId(only("nightly"))).isEqualTo(runId);
@@ -408,7 +408,7 @@ class SchedulesTest {
         time.now = at("01T12:05");
         begin(node, "nightly", NodeLoss.FAIL);
         node.pause("nightly", "anna", true);
-        change(only("nightly").id(), found -> Transitions.lost(found, time.now, "frozen", 3));
+        change(only("nightly").id(), found -> Transitions.markLost(found, time.now, "frozen", 3));
 
         assertThat(node.pause("nightly", "anna", false).orElseThrow().dueAt()).isEqualTo(time.now.plus(LEASE));
     }
@@ -423,7 +423,7 @@ class SchedulesTest {
 
         node.remove("nightly", "anna");
         node.put(task, "anna", Timing.atRate(Duration.ofMinutes(9)), "[]");
-        change(only("nightly").id(), found -> Transitions.succeeded(found, time.now, "null"));
+        change(only("nightly").id(), found -> Transitions.markSucceeded(found, time.now, "null"));
 
         assertThat(only("nightly").dueAt()).isEqualTo(at("01T12:14"));
     }
@@ -435,7 +435,7 @@ class SchedulesTest {
         time.now = at("01T12:05");
         begin(node, "nightly");
         node.remove("nightly", "anna");
-        change(only("nightly").id(), found -> Transitions.lost(found, time.now, "dead", 3));
+        change(only("nightly").id(), found -> Transitions.markLost(found, time.now, "dead", 3));
 
         change(only("nightly").id(), begin(node, "nightly"));
 
@@ -449,11 +449,11 @@ class SchedulesTest {
         change(only("nightly").id(), found -> found.leasedTo(new Lease("w.1", "n1"))
                 .started(time.now, 0, NodeLoss.RERUN));
 
-        node.order("nightly", "", Timing.cron("0 0 0 29 2 *", ZoneOffset.UTC));
+        node.override("nightly", "", Timing.cron("0 0 0 29 2 *", ZoneOffset.UTC));
 
         assertThat(TaskRuns.scheduledTime(only("nightly"))).contains(at("02T02:00"));
         time.now = at("02T02:01");
-        change(only("nightly").id(), found -> Transitions.succeeded(found, time.now, "null"));
+        change(only("nightly").id(), found -> Transitions.markSucceeded(found, time.now, "null"));
         assertThat(only("nightly").dueAt()).isEqualTo("2028-02-29T00:00:00Z");
     }
 
@@ -465,7 +465,7 @@ class SchedulesTest {
         time.now = at("01T13:00");
         begin(node, "nightly");
         TaskFailure failure = new TaskFailure(TaskFailure.Kind.THREW, "no", null);
-        change(only("nightly").id(), found -> Transitions.failed(found, time.now, failure, Duration.ofMinutes(40)));
+        change(only("nightly").id(), found -> Transitions.markFailed(found, time.now, failure, Duration.ofMinutes(40)));
 
         time.now = at("01T13:20");
         node.put(task, "anna", Timing.cron("0 10,30 13 * * *", ZoneOffset.UTC), "[]");
@@ -481,7 +481,7 @@ class SchedulesTest {
         Schedules node = node(Tasks.of(Often.class, "each"));
         Instant start = time.now;
         time.now = start.plusSeconds(3);
-        node.order("each", "", Timing.cron("*/2 * * * * *", ZoneOffset.UTC));
+        node.override("each", "", Timing.cron("*/2 * * * * *", ZoneOffset.UTC));
         time.now = start.plusSeconds(8);
 
         List<Long> seconds = new ArrayList<>();
@@ -522,9 +522,9 @@ class SchedulesTest {
     void aChangeWithoutAZoneKeepsTheDeclaredZone() {
         Schedules node = node();
         node.put(Tasks.of(Jobs.class, "nightly"), "a", Timing.cron("0 0 2 * * *", ZoneId.of("Europe/Berlin")), "[]");
-        node.order("nightly", "a", Timing.cron("0 0 3 * * *", ZoneId.of("Asia/Tokyo")));
+        node.override("nightly", "a", Timing.cron("0 0 3 * * *", ZoneId.of("Asia/Tokyo")));
 
-        node.order("nightly", "a", new Timing("0 0 4 * * *", null, null, null));
+        node.override("nightly", "a", new Timing("0 0 4 * * *", null, null, null));
 
         assertThat(only("nightly").dueAt()).isEqualTo(at("02T02:00"));
     }
@@ -537,8 +537,8 @@ class SchedulesTest {
             node.run("nightly", "", at(failed));
             begin(node, "nightly");
             TaskRecord running = only("nightly");
-            change(running.id(), found -> Transitions.failed(found, time.now, failure, null));
-            FailureLog.changed(running, only("nightly"), null);
+            change(running.id(), found -> Transitions.markFailed(found, time.now, failure, null));
+            FailureLog.logIfFailed(running, only("nightly"), null);
         }
         assertThat(output).contains("planned for 2026-06-01T05:00:00Z, failed");
 
@@ -591,7 +591,7 @@ class SchedulesTest {
     @Test
     void itIsTheSameWhenItWasWrittenAndRead() {
         node(Tasks.of(Often.class, "delay"), Tasks.of(Jobs.class, "nightly"))
-                .order("nightly", "", Timing.cron("0 0 5 * * *", ZoneId.of("Europe/Berlin")));
+                .override("nightly", "", Timing.cron("0 0 5 * * *", ZoneId.of("Europe/Berlin")));
         for (String task : List.of("delay", "nightly")) {
             TaskRecord record = only(task);
             assertThat(TaskJson.read(TaskJson.write(record), record.version())).contains(record);
@@ -645,18 +645,18 @@ class SchedulesTest {
             while (!over) {
                 record = record.leasedTo(new Lease("w.1", "n1")).started(began, 0, NodeLoss.RERUN);
                 first = first == null ? began : first;
-                assertThat(node.insteadOfRunning(record)).isNull();
+                assertThat(node.replacementStep(record)).isNull();
                 clock.now = clock.now.plusMillis(random.nextInt(3000));
                 String what =
                         List.of("succeeded", "failed", "lost", "given back").get(random.nextInt(4));
                 seen.merge(what, 1, Integer::sum);
                 TaskFailure failure = new TaskFailure(TaskFailure.Kind.THREW, "no", null);
                 record = switch (what) {
-                    case "succeeded" -> Transitions.succeeded(record, clock.now, "null");
+                    case "succeeded" -> Transitions.markSucceeded(record, clock.now, "null");
                     case "failed" ->
-                        Transitions.failed(record, clock.now, failure, random.nextBoolean() ? Duration.ZERO : null);
-                    case "lost" -> Transitions.lost(record, clock.now, "dead", 2);
-                    default -> Transitions.givenBack(record, clock.now);
+                        Transitions.markFailed(record, clock.now, failure, random.nextBoolean() ? Duration.ZERO : null);
+                    case "lost" -> Transitions.markLost(record, clock.now, "dead", 2);
+                    default -> Transitions.release(record, clock.now);
                 };
                 first = what.equals("given back") && TaskRuns.runAttempt(record) == 0 ? null : first;
                 over = !Recurrence.of(record).next().equals(expected);

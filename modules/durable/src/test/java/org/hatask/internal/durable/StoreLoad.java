@@ -16,19 +16,19 @@ public final class StoreLoad {
     private StoreLoad() {}
 
     /** Something to be measured. */
-    public interface Step {
+    public interface MeasuredAction {
         void run() throws Exception;
     }
 
     /** How many tasks a second it was, when the step is about so many. */
-    public static double perSecond(int tasks, Step step) throws Exception {
+    public static double perSecond(int tasks, MeasuredAction step) throws Exception {
         long start = System.nanoTime();
         step.run();
         return tasks * 1e9 / (System.nanoTime() - start);
     }
 
     /** Changes them all, as nobody else does. */
-    public static List<TaskRecord> changed(TaskStore store, List<TaskRecord> changed) {
+    public static List<TaskRecord> replaceAll(TaskStore store, List<TaskRecord> changed) {
         if (store.replace(changed).contains(false)) {
             throw new IllegalStateException("somebody else changed it");
         }
@@ -38,7 +38,7 @@ public final class StoreLoad {
     }
 
     /** Does the work in so many threads, which are numbered from 0, and waits for all. */
-    public static void inThreads(int threads, IntFunction<Callable<?>> work) throws Exception {
+    public static void runInThreads(int threads, IntFunction<Callable<?>> work) throws Exception {
         ExecutorService pool = Executors.newFixedThreadPool(threads);
         try {
             List<Future<?>> all = new ArrayList<>();

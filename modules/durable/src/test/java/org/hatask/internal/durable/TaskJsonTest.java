@@ -25,8 +25,8 @@ class TaskJsonTest {
 
     private static final Instant NOW = Instant.parse("2026-01-01T00:00:00.123Z");
     private static final TaskFailure FAILURE = new TaskFailure(TaskFailure.Kind.THREW, "no \"ü€😀\"", "{\"types\":[]}");
-    private static final TaskRecord RUNNING = Transitions.reported(
-            Transitions.failed(
+    private static final TaskRecord RUNNING = Transitions.withProgress(
+            Transitions.markFailed(
                             TaskRecord.submitted(
                                             "id",
                                             "mail",
@@ -51,7 +51,7 @@ class TaskJsonTest {
     @Test
     void aRecordIsReadAsItWasWritten() {
         assertThat(TaskJson.read(TaskJson.write(RUNNING), 5)).contains(RUNNING.withVersion(5));
-        TaskRecord done = Transitions.succeeded(RUNNING, NOW, "\"x\"");
+        TaskRecord done = Transitions.markSucceeded(RUNNING, NOW, "\"x\"");
         assertThat(TaskJson.read(TaskJson.write(done), 6)).contains(done.withVersion(6));
     }
 
@@ -102,7 +102,7 @@ class TaskJsonTest {
                 .isEmpty();
         assertThat(read(json.replaceFirst("\"startedAt\":\"2026", "\"startedAt\":\"-2026")))
                 .isEmpty();
-        String done = new String(TaskJson.write(Transitions.succeeded(RUNNING, NOW, "1")), StandardCharsets.UTF_8);
+        String done = new String(TaskJson.write(Transitions.markSucceeded(RUNNING, NOW, "1")), StandardCharsets.UTF_8);
         assertThat(read(done)).isPresent();
         assertThat(read(done.replace("SUCCEEDED\",\"submittedAt", "PENDING\",\"submittedAt")))
                 .isEmpty();
@@ -115,7 +115,7 @@ class TaskJsonTest {
     @Test
     void declarationsThatNoNodeCouldReconcileAreUnreadable() {
         Declaration ended = new Declaration(List.of("mail"), null, "", List.of(), NOW);
-        String json = TaskJson.writeRecurrence(Recurrence.beginning(
+        String json = TaskJson.writeRecurrence(Recurrence.create(
                         List.of(Timing.atRate(Duration.ofDays(1))), ZoneOffset.UTC, Misfire.RUN_ONCE, "[]", NOW, null)
                 .with(new Declarations(List.of(ended), null, 0)));
 
@@ -133,10 +133,10 @@ class TaskJsonTest {
 
     @Test
     void aRecurrenceIsReadBackFromItsStoredForm() {
-        Recurrence hourly = Recurrence.beginning(
+        Recurrence hourly = Recurrence.create(
                 List.of(Timing.atRate(Duration.ofHours(1))), ZoneOffset.UTC, Misfire.SKIP, "[\"ü\"]", NOW, null);
 
-        assertThat(TaskJson.readRecurrence(hourly.stored())).contains(hourly);
+        assertThat(TaskJson.readRecurrence(hourly.toStored())).contains(hourly);
         assertThat(TaskJson.readRecurrence(new StoredRecurrence("{}", "[]"))).isEmpty();
     }
 }

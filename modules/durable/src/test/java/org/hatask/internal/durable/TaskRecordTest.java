@@ -48,11 +48,11 @@ class TaskRecordTest {
         records.put(TaskState.PENDING, pending(2));
         records.put(TaskState.LEASED, pending(2).leasedTo(LEASE));
         records.put(TaskState.RUNNING, running(2));
-        records.put(TaskState.RETRY_WAIT, Transitions.failed(running(2), NOW, THREW, Duration.ofSeconds(1)));
-        records.put(TaskState.SUCCEEDED, Transitions.succeeded(running(2), NOW, "1"));
-        records.put(TaskState.FAILED, Transitions.failed(running(1), NOW, THREW, Duration.ofSeconds(1)));
+        records.put(TaskState.RETRY_WAIT, Transitions.markFailed(running(2), NOW, THREW, Duration.ofSeconds(1)));
+        records.put(TaskState.SUCCEEDED, Transitions.markSucceeded(running(2), NOW, "1"));
+        records.put(TaskState.FAILED, Transitions.markFailed(running(1), NOW, THREW, Duration.ofSeconds(1)));
         records.put(TaskState.CANCELLED, Transitions.cancel(pending(2), NOW));
-        records.put(TaskState.PARKED, Transitions.parked(pending(2).leasedTo(LEASE), NOW, "unreadable"));
+        records.put(TaskState.PARKED, Transitions.park(pending(2).leasedTo(LEASE), NOW, "unreadable"));
         return records;
     }
 
@@ -68,18 +68,18 @@ class TaskRecordTest {
         Map<String, UnaryOperator<TaskRecord>> steps = new LinkedHashMap<>();
         steps.put("leasedTo", task -> task.leasedTo(LEASE));
         steps.put("started", task -> task.started(NOW, 0, NodeLoss.RERUN));
-        steps.put("givenBack", task -> Transitions.givenBack(task, NOW));
-        steps.put("succeeded", task -> Transitions.succeeded(task, NOW, "1"));
-        steps.put("failed", task -> Transitions.failed(task, NOW, THREW, null));
-        steps.put("failed for now", task -> Transitions.failed(task, NOW, THREW, Duration.ZERO));
-        steps.put("lost", task -> Transitions.lost(task, NOW, "gone", 2));
-        steps.put("interrupted", task -> Transitions.interrupted(task, NOW, "stopped"));
-        steps.put("cancelled", task -> Transitions.cancelled(task, NOW));
+        steps.put("givenBack", task -> Transitions.release(task, NOW));
+        steps.put("succeeded", task -> Transitions.markSucceeded(task, NOW, "1"));
+        steps.put("failed", task -> Transitions.markFailed(task, NOW, THREW, null));
+        steps.put("failed for now", task -> Transitions.markFailed(task, NOW, THREW, Duration.ZERO));
+        steps.put("lost", task -> Transitions.markLost(task, NOW, "gone", 2));
+        steps.put("interrupted", task -> Transitions.markInterrupted(task, NOW, "stopped"));
+        steps.put("cancelled", task -> Transitions.markCancelled(task, NOW));
         steps.put("cancel", task -> Transitions.cancel(task, NOW));
-        steps.put("expired", task -> Transitions.expired(task, NOW));
-        steps.put("parked", task -> Transitions.parked(task, NOW, "unreadable"));
-        steps.put("retried", task -> Transitions.retried(task, NOW));
-        steps.put("reported", task -> Transitions.reported(task, "half", null));
+        steps.put("expired", task -> Transitions.markExpired(task, NOW));
+        steps.put("parked", task -> Transitions.park(task, NOW, "unreadable"));
+        steps.put("retried", task -> Transitions.retry(task, NOW));
+        steps.put("reported", task -> Transitions.withProgress(task, "half", null));
         Map<String, Map<TaskState, TaskState>> allowed = Map.ofEntries(
                 Map.entry(
                         "leasedTo",
@@ -142,7 +142,7 @@ class TaskRecordTest {
 
     @Test
     void aFailedAttemptWithoutRetryIsTheEnd() {
-        TaskRecord failed = Transitions.failed(running(1), LATER, THREW, Duration.ZERO);
+        TaskRecord failed = Transitions.markFailed(running(1), LATER, THREW, Duration.ZERO);
         assertThat(failed.state()).isEqualTo(TaskState.FAILED);
         assertThat(failed.failure()).isEqualTo(THREW);
         assertThat(failed.endedAt()).isEqualTo(LATER);
@@ -151,19 +151,19 @@ class TaskRecordTest {
 
     @Test
     void aFailedAttemptWithRetryWaitsForItsPause() {
-        TaskRecord waiting = Transitions.failed(running(2), LATER, THREW, Duration.ofSeconds(5));
+        TaskRecord waiting = Transitions.markFailed(running(2), LATER, THREW, Duration.ofSeconds(5));
         assertThat(waiting.dueAt()).isEqualTo(LATER.plusSeconds(5));
         assertThat(waiting.isDue(LATER.plusMillis(4999))).isFalse();
         assertThat(waiting.isDue(LATER.plusSeconds(5))).isTrue();
         TaskRecord second = waiting.leasedTo(LEASE).started(LATER, 0, NodeLoss.RERUN);
         assertThat(second.attempt()).isEqualTo(2);
-        assertThat(Transitions.failed(second, LATER, THREW, Duration.ZERO).state())
+        assertThat(Transitions.markFailed(second, LATER, THREW, Duration.ZERO).state())
                 .isEqualTo(TaskState.FAILED);
     }
 
     @Test
     void whatWasNotStartedIsNoAttempt() {
-        TaskRecord back = Transitions.givenBack(running(1), LATER);
+        TaskRecord back = Transitions.release(running(1), LATER);
         assertThat(back.attempts()).isEmpty();
         assertThat(back.leasedTo(LEASE).started(LATER, 0, NodeLoss.RERUN).attempt())
                 .isEqualTo(1);
@@ -172,10 +172,11 @@ class TaskRecordTest {
     @Test
     void withFailALostOrInterruptedAttemptIsAFailureOfUnknownOutcomeEvenWithRetry() {
         TaskRecord running = pending(5).leasedTo(LEASE).started(NOW, 0, NodeLoss.FAIL);
-        assertThat(Transitions.interrupted(running, LATER, "stopped").state()).isEqualTo(TaskState.FAILED);
-        assertThat(Transitions.failed(running, LATER, THREW, Duration.ZERO).state())
+        assertThat(Transitions.markInterrupted(running, LATER, "stopped").state())
+                .isEqualTo(TaskState.FAILED);
+        assertThat(Transitions.markFailed(running, LATER, THREW, Duration.ZERO).state())
                 .isEqualTo(TaskState.RETRY_WAIT);
-        TaskRecord lost = Transitions.lost(running, LATER, "node n1 has left", 2);
+        TaskRecord lost = Transitions.markLost(running, LATER, "node n1 has left", 2);
         assertThat(lost.state()).isEqualTo(TaskState.FAILED);
         assertThat(lost.failure().kind()).isEqualTo(TaskFailure.Kind.OUTCOME_UNKNOWN);
         assertThat(lost.attempts().get(0).end()).isEqualTo(TaskAttempt.End.LOST);
@@ -183,21 +184,21 @@ class TaskRecordTest {
 
     @Test
     void aLostAttemptIsFollowedByAnotherAndTheSecondDeathIsTheLast() {
-        TaskRecord lost = Transitions.lost(running(1), LATER, "node n1 has left", 2);
+        TaskRecord lost = Transitions.markLost(running(1), LATER, "node n1 has left", 2);
         assertThat(lost.state()).isEqualTo(TaskState.PENDING);
         assertThat(lost.isDue(LATER)).isTrue();
-        TaskRecord parked =
-                Transitions.lost(lost.leasedTo(LEASE).started(LATER, 0, NodeLoss.RERUN), LATER, "node n2 has left", 2);
+        TaskRecord parked = Transitions.markLost(
+                lost.leasedTo(LEASE).started(LATER, 0, NodeLoss.RERUN), LATER, "node n2 has left", 2);
         assertThat(parked.state()).isEqualTo(TaskState.PARKED);
         assertThat(parked.failure().kind()).isEqualTo(TaskFailure.Kind.POISON);
     }
 
     @Test
     void theStopOfANodeIsNoDeath() {
-        TaskRecord lost =
-                Transitions.lost(Transitions.excused(running(5), 1), LATER, "node n1 was killed while it drained", 2);
+        TaskRecord lost = Transitions.markLost(
+                Transitions.excuseAttempt(running(5), 1), LATER, "node n1 was killed while it drained", 2);
         assertThat(lost.nodeDeaths()).isZero();
-        assertThat(Transitions.lost(lost.leasedTo(LEASE).started(LATER, 0, NodeLoss.RERUN), LATER, "died", 2)
+        assertThat(Transitions.markLost(lost.leasedTo(LEASE).started(LATER, 0, NodeLoss.RERUN), LATER, "died", 2)
                         .state())
                 .isEqualTo(TaskState.PENDING);
     }
@@ -206,23 +207,23 @@ class TaskRecordTest {
     void aCancelledTaskIsNotTriedAgainButASuccessStands() {
         TaskRecord asked = Transitions.cancel(running(5), LATER);
         assertThat(asked.cancelRequested()).isTrue();
-        assertThat(Transitions.lost(asked, LATER, "died", 2).state()).isEqualTo(TaskState.CANCELLED);
-        assertThat(Transitions.givenBack(asked, LATER).state()).isEqualTo(TaskState.CANCELLED);
-        assertThat(Transitions.failed(asked, LATER, THREW, Duration.ZERO).state())
+        assertThat(Transitions.markLost(asked, LATER, "died", 2).state()).isEqualTo(TaskState.CANCELLED);
+        assertThat(Transitions.release(asked, LATER).state()).isEqualTo(TaskState.CANCELLED);
+        assertThat(Transitions.markFailed(asked, LATER, THREW, Duration.ZERO).state())
                 .isEqualTo(TaskState.FAILED);
-        assertThat(Transitions.cancelled(asked, LATER).state()).isEqualTo(TaskState.CANCELLED);
-        assertThat(Transitions.succeeded(asked, LATER, "1").state()).isEqualTo(TaskState.SUCCEEDED);
+        assertThat(Transitions.markCancelled(asked, LATER).state()).isEqualTo(TaskState.CANCELLED);
+        assertThat(Transitions.markSucceeded(asked, LATER, "1").state()).isEqualTo(TaskState.SUCCEEDED);
     }
 
     @Test
     void anOperatorsRetryBeginsAnew() {
-        TaskRecord failed = Transitions.failed(running(1), NOW, THREW, null);
-        TaskRecord again = Transitions.retried(failed, LATER);
+        TaskRecord failed = Transitions.markFailed(running(1), NOW, THREW, null);
+        TaskRecord again = Transitions.retry(failed, LATER);
         assertThat(again.isDue(LATER)).isTrue();
         assertThat(again.failure()).isNull();
         TaskRecord second = again.leasedTo(LEASE).started(LATER, 0, NodeLoss.RERUN);
         assertThat(second.attempt()).isEqualTo(2);
-        assertThat(Transitions.succeeded(second, LATER, "1").state()).isEqualTo(TaskState.SUCCEEDED);
+        assertThat(Transitions.markSucceeded(second, LATER, "1").state()).isEqualTo(TaskState.SUCCEEDED);
         assertThat(second.failures()).isZero();
     }
 
@@ -233,14 +234,15 @@ class TaskRecordTest {
         assertThat(task.isOutdated(NOW.plusSeconds(60))).isTrue();
         assertThat(task.isDue(NOW.plusSeconds(60))).isFalse();
         assertThat(running(1).isOutdated(NOW.plusSeconds(60))).isFalse();
-        assertThat(Transitions.expired(task, LATER).failure().kind()).isEqualTo(TaskFailure.Kind.EXPIRED);
+        assertThat(Transitions.markExpired(task, LATER).failure().kind()).isEqualTo(TaskFailure.Kind.EXPIRED);
     }
 
     @Test
     void onlyTheFirstAndTheNewestAttemptsAreKept() {
         TaskRecord task = pending(1000);
         for (int i = 1; i <= 100; i++) {
-            task = Transitions.failed(task.leasedTo(LEASE).started(NOW, i, NodeLoss.RERUN), NOW, THREW, Duration.ZERO);
+            task = Transitions.markFailed(
+                    task.leasedTo(LEASE).started(NOW, i, NodeLoss.RERUN), NOW, THREW, Duration.ZERO);
             assertThat(task.attempt()).isEqualTo(i);
         }
         assertThat(task.attempts()).hasSize(TaskRecord.MAX_ATTEMPTS_KEPT);
@@ -251,8 +253,8 @@ class TaskRecordTest {
 
     @Test
     void aCheckpointIsHandedToTheNextAttempt() {
-        TaskRecord task =
-                Transitions.failed(Transitions.reported(running(2), "half", "{\"page\":7}"), NOW, THREW, Duration.ZERO);
+        TaskRecord task = Transitions.markFailed(
+                Transitions.withProgress(running(2), "half", "{\"page\":7}"), NOW, THREW, Duration.ZERO);
         TaskRecord next = task.leasedTo(LEASE).started(LATER, 0, NodeLoss.RERUN);
         assertThat(next.checkpoint()).isEqualTo("{\"page\":7}");
     }
@@ -264,7 +266,7 @@ class TaskRecordTest {
                 "id", "mail", "()void", "[]", precise, "n1", null, Duration.ZERO, Duration.ofNanos(1), 1);
         assertThat(List.of(task.submittedAt(), task.dueAt(), task.expiresAt())).containsOnly(NOW);
         TaskRecord ended =
-                Transitions.succeeded(task.leasedTo(LEASE).started(precise, 0, NodeLoss.RERUN), precise, "1");
+                Transitions.markSucceeded(task.leasedTo(LEASE).started(precise, 0, NodeLoss.RERUN), precise, "1");
         assertThat(ended.endedAt()).isEqualTo(NOW);
         assertThat(ended.attempts().get(0).startedAt()).isEqualTo(NOW);
         assertThat(ended.attempts().get(0).endedAt()).isEqualTo(NOW);
@@ -272,52 +274,52 @@ class TaskRecordTest {
 
     @Test
     void interruptionsUseUpNoAttemptAndKeepTheCheckpoint() {
-        TaskRecord task = Transitions.reported(running(2), null, "7");
+        TaskRecord task = Transitions.withProgress(running(2), null, "7");
         for (int i = 0; i < 2 * TaskRecord.MAX_ATTEMPTS_KEPT; i++) {
-            task = Transitions.interrupted(task, LATER, "stopped");
+            task = Transitions.markInterrupted(task, LATER, "stopped");
             assertThat(task.isDue(LATER)).isTrue();
             task = restarted(task);
         }
         assertThat(task.checkpoint()).isEqualTo("7");
 
-        task = Transitions.failed(task, LATER, THREW, Duration.ZERO);
+        task = Transitions.markFailed(task, LATER, THREW, Duration.ZERO);
         assertThat(task.state()).isEqualTo(TaskState.RETRY_WAIT);
-        task = restarted(Transitions.lost(restarted(task), LATER, "died", 2));
-        assertThat(Transitions.failed(task, LATER, THREW, Duration.ZERO).state())
+        task = restarted(Transitions.markLost(restarted(task), LATER, "died", 2));
+        assertThat(Transitions.markFailed(task, LATER, THREW, Duration.ZERO).state())
                 .isEqualTo(TaskState.FAILED);
     }
 
     @Test
     void aNodeThatHasSurvivedTakesItsDeathBackOnce() {
         TaskRecord parked =
-                Transitions.lost(restarted(Transitions.lost(running(1), LATER, "frozen", 2)), LATER, "died", 2);
+                Transitions.markLost(restarted(Transitions.markLost(running(1), LATER, "frozen", 2)), LATER, "died", 2);
 
-        TaskRecord excused = Transitions.excused(parked, 1);
+        TaskRecord excused = Transitions.excuseAttempt(parked, 1);
 
         assertThat(excused.isDue(LATER)).isTrue();
         assertThat(excused.nodeDeaths()).isOne();
-        assertThat(Transitions.excused(excused, 1)).isSameAs(excused);
-        assertThat(Transitions.lost(restarted(excused), LATER, "died", 2).state())
+        assertThat(Transitions.excuseAttempt(excused, 1)).isSameAs(excused);
+        assertThat(Transitions.markLost(restarted(excused), LATER, "died", 2).state())
                 .isEqualTo(TaskState.PARKED);
     }
 
     @Test
     void theTimeToLiveLetsAnInterruptedAttemptContinueAndStillEndsRetries() {
         Instant tooLate = NOW.plusSeconds(60);
-        TaskRecord interrupted = Transitions.interrupted(running(3), LATER, "stopped");
+        TaskRecord interrupted = Transitions.markInterrupted(running(3), LATER, "stopped");
         assertThat(interrupted.isDue(tooLate)).isTrue();
-        assertThat(Transitions.givenBack(restarted(interrupted), LATER).isDue(tooLate))
+        assertThat(Transitions.release(restarted(interrupted), LATER).isDue(tooLate))
                 .isTrue();
 
-        TaskRecord failed = Transitions.failed(restarted(interrupted), LATER, THREW, Duration.ZERO);
+        TaskRecord failed = Transitions.markFailed(restarted(interrupted), LATER, THREW, Duration.ZERO);
         assertThat(failed.isOutdated(tooLate)).isTrue();
-        assertThat(Transitions.givenBack(restarted(failed), LATER).state()).isEqualTo(TaskState.RETRY_WAIT);
+        assertThat(Transitions.release(restarted(failed), LATER).state()).isEqualTo(TaskState.RETRY_WAIT);
     }
 
     @Test
     void errorsOfTheEngineUseUpAttempts() {
-        TaskRecord again = Transitions.outcomeUnknown(running(2), LATER, "not stored");
-        assertThat(Transitions.outcomeUnknown(restarted(again), LATER, "not stored")
+        TaskRecord again = Transitions.markOutcomeUnknown(running(2), LATER, "not stored");
+        assertThat(Transitions.markOutcomeUnknown(restarted(again), LATER, "not stored")
                         .state())
                 .isEqualTo(TaskState.FAILED);
     }

@@ -48,7 +48,7 @@ class TaskSupervisorTest {
     private final MemoryTaskStore store = spy(new MemoryTaskStore(clock, 1000));
     private final WorkerLease lease = new WorkerLease(
             store,
-            new StoreWatch(Clock.systemUTC()),
+            new TaskStoreMonitor(Clock.systemUTC()),
             SELF.incarnation(),
             Duration.ofMinutes(1),
             System::nanoTime,
@@ -154,7 +154,7 @@ class TaskSupervisorTest {
         startSchedules();
         die(OTHER);
 
-        supervisor.processDied(OTHER.incarnation());
+        supervisor.onProcessDied(OTHER.incarnation());
         supervisor.supervise();
 
         assertThat(task("RERUN").isDue(store.now())).isTrue();
@@ -163,7 +163,7 @@ class TaskSupervisorTest {
     private void startSchedules() {
         store.register(workerOf(OTHER), Duration.ofMinutes(1));
         for (NodeLoss onNodeLoss : NodeLoss.values()) {
-            Recurrence always = Recurrence.beginning(
+            Recurrence always = Recurrence.create(
                     List.of(Timing.atRate(Duration.ofSeconds(1))),
                     ZoneOffset.UTC,
                     Misfire.RUN_ONCE,
@@ -171,7 +171,7 @@ class TaskSupervisorTest {
                     store.now(),
                     Duration.ZERO);
             String id = onNodeLoss.name();
-            store.submit(List.of(Transitions.recurring(id, "task", "()void", always, store.now(), "a", id, 1)));
+            store.submit(List.of(Transitions.newSchedule(id, "task", "()void", always, store.now(), "a", id, 1)));
             change(task(id).leasedTo(new Lease(workerOf(OTHER), "b")));
             change(task(id).started(store.now(), 0, onNodeLoss));
         }
@@ -179,7 +179,7 @@ class TaskSupervisorTest {
 
     @Test
     void taskWhoseEndWasWrittenIsLeftAlone() {
-        TaskRecord done = change(Transitions.succeeded(running("t", 2), store.now(), "1"));
+        TaskRecord done = change(Transitions.markSucceeded(running("t", 2), store.now(), "1"));
 
         die(OTHER);
 
@@ -189,7 +189,7 @@ class TaskSupervisorTest {
 
     @Test
     void taskWithWhichASecondNodeDiesIsLaidAside() {
-        change(Transitions.lost(running("t", 9), store.now(), "another died", 2));
+        change(Transitions.markLost(running("t", 9), store.now(), "another died", 2));
         change(task("t").leasedTo(new Lease(workerOf(OTHER), "b")));
         change(task("t").started(store.now(), 0, NodeLoss.RERUN));
 
@@ -262,7 +262,7 @@ class TaskSupervisorTest {
     @Test
     void leasesAreNotOverSinceTheClockOfTheStoreWasSetAhead() {
         WorkerLease shorter =
-                new WorkerLease(store, new StoreWatch(clock), "c", Duration.ofSeconds(3), nanos::get, () -> {});
+                new WorkerLease(store, new TaskStoreMonitor(clock), "c", Duration.ofSeconds(3), nanos::get, () -> {});
         TaskSupervisor watching = new TaskSupervisor(store, shorter, nanos::get, events::add, changed::incrementAndGet);
         shorter.renew();
         renewForOneLength(shorter);
@@ -285,7 +285,7 @@ class TaskSupervisorTest {
             clock.ahead = clock.ahead.plusSeconds(1);
             renewed.renew();
         }
-        assertThat(renewed.isSteady()).isTrue();
+        assertThat(renewed.isStable()).isTrue();
     }
 
     /** Tasks that are over for so long. */

@@ -27,7 +27,7 @@ class TransactionResultTest {
         CompletableFuture<String> waiting = CompletableFuture.supplyAsync(result::join);
         CompletableFuture<String> more = result.thenApply(text -> text + "!");
 
-        result.transactionIsOver();
+        result.markTransactionCompleted();
         result.completeOnTimeout("done", 10, TimeUnit.MILLISECONDS);
 
         assertThat(more.join()).isEqualTo("done!");

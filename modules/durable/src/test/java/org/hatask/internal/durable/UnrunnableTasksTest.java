@@ -25,7 +25,7 @@ class UnrunnableTasksTest {
 
     @Test
     void whatNoNodeHasAsItWasIsTold() {
-        List<UnrunnableTasks> found = UnrunnableTasks.among(
+        List<UnrunnableTasks> found = UnrunnableTasks.find(
                 WAITING,
                 List.of(
                         node("n1", Map.of("mail", "(long)void")),
@@ -44,7 +44,7 @@ class UnrunnableTasksTest {
 
     @Test
     void whatOneNodeHasIsRunnable() {
-        assertThat(UnrunnableTasks.among(
+        assertThat(UnrunnableTasks.find(
                         WAITING,
                         List.of(node("n1", Map.of("mail", "(int)void")), node("n2", Map.of("bill", "()void")))))
                 .isEmpty();
@@ -52,8 +52,8 @@ class UnrunnableTasksTest {
 
     @Test
     void nothingIsToldAsLongAsANodeDoesNotSayWhatItHasOrNoneIsKnown() {
-        assertThat(UnrunnableTasks.among(WAITING, List.of(node("n1", Map.of()), node("n2", null))))
+        assertThat(UnrunnableTasks.find(WAITING, List.of(node("n1", Map.of()), node("n2", null))))
                 .isEmpty();
-        assertThat(UnrunnableTasks.among(WAITING, List.of())).isEmpty();
+        assertThat(UnrunnableTasks.find(WAITING, List.of())).isEmpty();
     }
 }

@@ -11,7 +11,7 @@ import java.time.InstantSource;
 import java.time.ZoneOffset;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
-import org.hatask.internal.durable.FlakyStore.Line;
+import org.hatask.internal.durable.FlakyStore.NetworkState;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -28,7 +28,7 @@ class WorkerLeaseTest {
     private final MemoryTaskStore store = spy(new MemoryTaskStore(time.withZone(ZoneOffset.UTC), 1000));
     private final FlakyStore flaky = new FlakyStore(store);
     private final AtomicInteger told = new AtomicInteger();
-    private final StoreWatch watch = new StoreWatch(time.withZone(ZoneOffset.UTC));
+    private final TaskStoreMonitor watch = new TaskStoreMonitor(time.withZone(ZoneOffset.UTC));
     private final WorkerLease lease =
             new WorkerLease(flaky.store(), watch, "abc", LENGTH, nanos::get, told::incrementAndGet);
 
@@ -53,11 +53,11 @@ class WorkerLeaseTest {
     void nodeRegistersAndRenews() {
         assertThat(lease.worker()).isEqualTo("abc.1");
         assertThat(store.workers()).containsExactly("abc.1");
-        assertThat(lease.isSteady()).isFalse();
+        assertThat(lease.isStable()).isFalse();
 
         renewForOneLength();
 
-        assertThat(lease.isSteady()).isTrue();
+        assertThat(lease.isStable()).isTrue();
         assertThat(lease.worker()).isEqualTo("abc.1");
         assertThat(told).hasPositiveValue();
     }
@@ -65,11 +65,11 @@ class WorkerLeaseTest {
     @Test
     void itsThreadGoesOnRenewingAfterAFailure() {
         nanos.set(LENGTH.toNanos());
-        flaky.set(Line.CUT);
+        flaky.set(NetworkState.DISCONNECTED);
         lease.start();
-        await().until(() -> watch.silence() != null);
+        await().until(() -> watch.outage() != null);
 
-        flaky.set(Line.WHOLE);
+        flaky.set(NetworkState.CONNECTED);
 
         await().until(lease::isHeld);
     }
@@ -93,20 +93,20 @@ class WorkerLeaseTest {
     @Test
     void leaseThatNobodyEndedGoesOnButIsNotSteadyForAWhile() {
         renewForOneLength();
-        flaky.set(Line.CUT);
+        flaky.set(NetworkState.DISCONNECTED);
         renewForOneLength();
         assertThat(lease.isHeld()).isFalse();
-        assertThat(watch.silence())
+        assertThat(watch.outage())
                 .isNotNull()
-                .extracting(StoreSilence::problem)
+                .extracting(TaskStoreOutage::problem)
                 .isEqualTo("cut off");
 
-        flaky.set(Line.WHOLE);
+        flaky.set(NetworkState.CONNECTED);
         lease.renew();
 
         assertThat(lease.worker()).isEqualTo("abc.1");
-        assertThat(lease.isSteady()).isFalse();
-        assertThat(watch.silence()).isNull();
+        assertThat(lease.isStable()).isFalse();
+        assertThat(watch.outage()).isNull();
     }
 
     /** Others may have waited for their renewals as long. */
@@ -124,7 +124,7 @@ class WorkerLeaseTest {
         lease.renew();
 
         assertThat(lease.isHeld()).isTrue();
-        assertThat(lease.isSteady()).isFalse();
+        assertThat(lease.isStable()).isFalse();
     }
 
     @Test
@@ -151,12 +151,12 @@ class WorkerLeaseTest {
     @Test
     void registrationWhoseAnswerGotLostHoldsNothingUp() {
         store.release("abc.1");
-        flaky.set(Line.ANSWERS_LOST, "register"::equals);
+        flaky.set(NetworkState.RESPONSES_LOST, "register"::equals);
         renewForOneLength();
         assertThat(lease.isHeld()).isFalse();
         assertThat(store.workers()).hasSizeGreaterThan(1);
 
-        flaky.set(Line.WHOLE);
+        flaky.set(NetworkState.CONNECTED);
         lease.renew();
 
         assertThat(lease.isHeld()).isTrue();
@@ -173,12 +173,12 @@ class WorkerLeaseTest {
 
     @Test
     void aFailedRenewalIsRepeatedBeforeTheNextRegularOne() {
-        flaky.set(Line.CUT);
+        flaky.set(NetworkState.DISCONNECTED);
         for (int tick = 1; tick <= 19; tick++) {
             nanos.addAndGet(LENGTH.toNanos() / 30);
             lease.tick();
         }
-        flaky.set(Line.WHOLE);
+        flaky.set(NetworkState.CONNECTED);
 
         lease.tick();
         nanos.addAndGet(LENGTH.toNanos() / 5);

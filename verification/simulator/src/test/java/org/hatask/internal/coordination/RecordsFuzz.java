@@ -75,26 +75,26 @@ class RecordsFuzz {
             case PENDING, RETRY_WAIT ->
                 List.of(
                         task -> task.leasedTo(LEASE),
-                        task -> Transitions.expired(task, NOW),
+                        task -> Transitions.markExpired(task, NOW),
                         task -> Transitions.cancel(task, NOW));
             case LEASED ->
                 List.of(
                         task -> task.started(NOW, 1, NodeLoss.RERUN),
-                        task -> Transitions.givenBack(task, NOW),
+                        task -> Transitions.release(task, NOW),
                         task -> Transitions.cancel(task, NOW));
             case RUNNING ->
                 List.of(
-                        task -> Transitions.lost(task, NOW, "gone", 2),
-                        task -> Transitions.interrupted(task, NOW, "stopped"),
-                        task -> Transitions.givenBack(task, NOW),
-                        task -> Transitions.failed(task, NOW, FAILURE, Duration.ofSeconds(1)),
-                        task -> Transitions.succeeded(task, NOW, "1"),
-                        task -> Transitions.parked(task, NOW, "unreadable"),
-                        task -> Transitions.reported(task, "half", "{}"),
-                        task -> Transitions.cancelled(task, NOW),
+                        task -> Transitions.markLost(task, NOW, "gone", 2),
+                        task -> Transitions.markInterrupted(task, NOW, "stopped"),
+                        task -> Transitions.release(task, NOW),
+                        task -> Transitions.markFailed(task, NOW, FAILURE, Duration.ofSeconds(1)),
+                        task -> Transitions.markSucceeded(task, NOW, "1"),
+                        task -> Transitions.park(task, NOW, "unreadable"),
+                        task -> Transitions.withProgress(task, "half", "{}"),
+                        task -> Transitions.markCancelled(task, NOW),
                         task -> Transitions.cancel(task, NOW));
-            case FAILED -> List.of(task -> Transitions.retried(task, NOW));
-            case PARKED -> List.of(task -> Transitions.retried(task, NOW), task -> Transitions.cancel(task, NOW));
+            case FAILED -> List.of(task -> Transitions.retry(task, NOW));
+            case PARKED -> List.of(task -> Transitions.retry(task, NOW), task -> Transitions.cancel(task, NOW));
             case SUCCEEDED, CANCELLED -> List.of();
         };
     }

@@ -18,7 +18,7 @@ import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeState;
 import org.hatask.internal.coordination.SimulatedProcess;
 import org.hatask.internal.coordination.Simulation;
-import org.hatask.internal.durable.FlakyStore.Line;
+import org.hatask.internal.durable.FlakyStore.NetworkState;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.Tasks;
 import org.hatask.spi.ClaimRequest;
@@ -104,7 +104,7 @@ public final class SimulatedSchedule {
     public void cutOff(SimulatedProcess process, boolean now) {
         workers.stream()
                 .filter(worker -> worker.process == process)
-                .forEach(worker -> worker.line.set(now ? Line.CUT : Line.WHOLE));
+                .forEach(worker -> worker.line.set(now ? NetworkState.DISCONNECTED : NetworkState.CONNECTED));
     }
 
     /** What is wrong after a time without troubles, or null. */
@@ -158,7 +158,12 @@ public final class SimulatedSchedule {
             Node self = cluster.view().self();
             TaskStore its = line.store();
             lease = new WorkerLease(
-                    its, new StoreWatch(process.clock()), self.incarnation(), LEASE, process::nanoTime, this::look);
+                    its,
+                    new TaskStoreMonitor(process.clock()),
+                    self.incarnation(),
+                    LEASE,
+                    process::nanoTime,
+                    this::look);
             supervisor = new TaskSupervisor(its, lease, process::nanoTime, event -> {}, () -> {});
             job = VERSIONS.get(started++ % VERSIONS.size());
             declared = new SchedulingNode(its, cluster, event -> {}, job).declared;
@@ -253,8 +258,8 @@ public final class SimulatedSchedule {
                 List<Boolean> written = its.replace(its.find(List.of(ended.id())).stream()
                         .filter(kept -> kept.isHeldBy(ended.lease().worker()) && kept.attempt() == ended.attempt())
                         .map(kept -> succeeded
-                                ? Transitions.succeeded(kept, store.now(), "null")
-                                : Transitions.interrupted(kept, store.now(), "lease expired"))
+                                ? Transitions.markSucceeded(kept, store.now(), "null")
+                                : Transitions.markInterrupted(kept, store.now(), "lease expired"))
                         .toList());
                 if (succeeded && written.contains(true)) {
                     unfinished = null;

@@ -111,7 +111,7 @@ final class ApplicationTransaction {
                     requirePolled(task, session);
                 }
                 T result = work.run(session);
-                TransactionScope.joined(key);
+                TransactionScope.recordWrite(key);
                 return result;
             } catch (SQLException e) {
                 RuntimeException failure = connections.translate(e);

@@ -17,7 +17,7 @@ import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.hatask.TaskStoreException;
 import org.hatask.internal.durable.PayloadLimit;
-import org.hatask.internal.durable.ReservedAccess;
+import org.hatask.internal.durable.ReservedConnections;
 import org.hatask.internal.jdbc.ConnectionPool;
 import org.hatask.internal.jdbc.ConnectionPool.Kind;
 import org.hatask.internal.jdbc.ConnectionSource;
@@ -43,7 +43,7 @@ import org.springframework.beans.factory.InitializingBean;
  * because {@link #tidy} moves finished tasks to a history table. All times are from the database's clock, in milliseconds since 1970,
  * and do not depend on a time zone.
  */
-public final class JdbcTaskStore implements TaskStore, ReservedAccess, InitializingBean {
+public final class JdbcTaskStore implements TaskStore, ReservedConnections, InitializingBean {
 
     private static final Logger log = LoggerFactory.getLogger(JdbcTaskStore.class);
 
@@ -199,7 +199,7 @@ public final class JdbcTaskStore implements TaskStore, ReservedAccess, Initializ
         if (tasks.isEmpty()) {
             return List.of();
         }
-        limit.require(tasks);
+        limit.requireAllowed(tasks);
         for (TaskRecord task : tasks) {
             if (task.key() != null && task.key().indexOf('\0') >= 0) {
                 throw new TaskStoreException(

@@ -167,7 +167,8 @@ final class TaskRows {
                 time(row, "failed_at"),
                 recurrence == null
                         ? null
-                        : require(TaskJson.readRecurrence(recurrence).map(Recurrence::stored), "when it is due again"));
+                        : require(
+                                TaskJson.readRecurrence(recurrence).map(Recurrence::toStored), "when it is due again"));
     }
 
     private static List<TaskAttempt> attempts(String json) {

@@ -22,7 +22,7 @@ import org.hatask.NodeLoss;
 import org.hatask.TaskState;
 import org.hatask.Timing;
 import org.hatask.internal.durable.BuiltInStoreConformanceTest;
-import org.hatask.internal.durable.EngineParts;
+import org.hatask.internal.durable.EngineInternals;
 import org.hatask.internal.durable.Recurrence;
 import org.hatask.internal.durable.TaskJson;
 import org.hatask.internal.durable.Transitions;
@@ -110,10 +110,10 @@ abstract class BoundedWorkConformanceTest {
             store.register("w.2", Duration.ofHours(1));
             store.pause("bill");
             Instant longAgo = Instant.ofEpochMilli(1);
-            Recurrence never = Recurrence.beginning(
+            Recurrence never = Recurrence.create(
                     List.of(Timing.atRate(Duration.ofDays(1))), ZoneOffset.UTC, Misfire.SKIP, "[]", store.now(), null);
-            store.submit(List.of(
-                    Transitions.recurring("s", "mail", SIGNATURE, never, longAgo, "n1", EngineParts.SCHEDULE_KEY, 1)));
+            store.submit(List.of(Transitions.newSchedule(
+                    "s", "mail", SIGNATURE, never, longAgo, "n1", EngineInternals.SCHEDULE_KEY, 1)));
         });
         if (statistics == Statistics.WHILE_SMALL) {
             analyze();

@@ -12,7 +12,7 @@ import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
 import org.hatask.NodeLoss;
 import org.hatask.TaskState;
-import org.hatask.internal.durable.EngineParts;
+import org.hatask.internal.durable.EngineInternals;
 import org.hatask.internal.durable.Transitions;
 import org.hatask.internal.jdbc.ConnectionPool;
 import org.hatask.internal.jdbc.ConnectionSource;
@@ -94,8 +94,8 @@ abstract class DatabaseServerTaskStoreTest extends JdbcTaskStoreConformanceTest 
             JdbcTaskStore store = open(lossy, settings());
             assertThat(store.find(List.of(task.id()))).containsExactly(running);
             CompletableFuture<Void> lost = relay.loseAnswerTo(lastRequestOfAChange(task));
-            held = EngineParts.writeAsWorker(
-                    store, running, record -> Transitions.succeeded(record, newest.now(), "1"));
+            held = EngineInternals.writeAsWorker(
+                    store, running, record -> Transitions.markSucceeded(record, newest.now(), "1"));
             lost.get(30, TimeUnit.SECONDS);
         }
         TaskRecord kept = find(task.id());

@@ -22,7 +22,7 @@ import org.hatask.Misfire;
 import org.hatask.NodeLoss;
 import org.hatask.Timing;
 import org.hatask.internal.durable.BuiltInStoreConformanceTest;
-import org.hatask.internal.durable.EngineParts;
+import org.hatask.internal.durable.EngineInternals;
 import org.hatask.internal.durable.Recurrence;
 import org.hatask.internal.durable.TaskJson;
 import org.hatask.internal.durable.Transitions;
@@ -121,16 +121,16 @@ abstract class EncryptedStoreConformanceTest extends BuiltInStoreConformanceTest
         Instant now = to.now();
         TaskFailure failure = new TaskFailure(TaskFailure.Kind.THREW, SECRET + "€".repeat(500), SECRET.repeat(2000));
         List<TaskRecord> changed = List.of(
-                Transitions.succeeded(running.get(0), now, "\"" + SECRET + "\""),
-                Transitions.failed(running.get(1), now, failure, null),
-                Transitions.reported(running.get(2), "at " + SECRET, "\"" + SECRET + "\""));
+                Transitions.markSucceeded(running.get(0), now, "\"" + SECRET + "\""),
+                Transitions.markFailed(running.get(1), now, failure, null),
+                Transitions.withProgress(running.get(2), "at " + SECRET, "\"" + SECRET + "\""));
         assertThat(to.replace(changed)).containsOnly(true);
         to.tidy();
-        Recurrence monthly = Recurrence.beginning(
+        Recurrence monthly = Recurrence.create(
                 List.of(Timing.atRate(Duration.ofDays(30))), ZoneOffset.UTC, Misfire.RUN_ONCE, ARGUMENTS, now, null);
         List<TaskRecord> all = new ArrayList<>(to.submit(List.of(
-                Transitions.recurring("s1", "bill", SIGNATURE, monthly, now, "n1", "one", 1),
-                Transitions.recurring("s2", "bill", SIGNATURE, monthly, now, "n1", "two", 1))));
+                Transitions.newSchedule("s1", "bill", SIGNATURE, monthly, now, "n1", "one", 1),
+                Transitions.newSchedule("s2", "bill", SIGNATURE, monthly, now, "n1", "two", 1))));
         all.addAll(to.submit(List.of(
                 task("bill").arguments(ARGUMENTS).delay(Duration.ofDays(30)).build(to))));
         changed.forEach(task -> all.add(task.withVersion(task.version() + 1)));
@@ -234,7 +234,7 @@ abstract class EncryptedStoreConformanceTest extends BuiltInStoreConformanceTest
         TaskRecord task = change(Transitions.cancel(submitSecret(store), store.now()));
         store.tidy();
         jdbc.update("UPDATE ha_task_history SET result = 'planted'");
-        EngineParts.Results results = new EngineParts.Results(store);
+        EngineInternals.Results results = new EngineInternals.Results(store);
 
         assertThat(results.pollAfter(Duration.ZERO, task.id())).isCompletedExceptionally();
 
@@ -298,7 +298,7 @@ abstract class EncryptedStoreConformanceTest extends BuiltInStoreConformanceTest
         for (JdbcTaskStore other : List.of(open(Mode.OFF, KEY), store)) {
             for (List<JdbcTaskStore> pair : List.of(List.of(accepting, other), List.of(other, accepting))) {
                 TaskRecord task = submitSecret(pair.get(0));
-                TaskRecord ended = Transitions.succeeded(claim(pair.get(1)).get(0), store.now(), "42");
+                TaskRecord ended = Transitions.markSucceeded(claim(pair.get(1)).get(0), store.now(), "42");
                 assertThat(pair.get(1).replace(List.of(ended))).containsExactly(true);
                 assertThat(pair.get(0).find(List.of(task.id())))
                         .containsExactly(ended.withVersion(ended.version() + 1));

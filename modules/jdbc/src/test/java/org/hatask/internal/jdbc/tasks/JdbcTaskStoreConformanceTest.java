@@ -31,7 +31,7 @@ import org.hatask.NodeLoss;
 import org.hatask.TaskState;
 import org.hatask.TaskStoreException;
 import org.hatask.internal.durable.BuiltInStoreConformanceTest;
-import org.hatask.internal.durable.EngineParts;
+import org.hatask.internal.durable.EngineInternals;
 import org.hatask.internal.durable.Transitions;
 import org.hatask.internal.jdbc.Database;
 import org.hatask.spi.ClaimRequest;
@@ -174,7 +174,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
         store.outdated(size);
         store.failedRuns(size);
         store.replace(claimed.stream()
-                .map(task -> Transitions.succeeded(task, store.now(), "1"))
+                .map(task -> Transitions.markSucceeded(task, store.now(), "1"))
                 .toList());
         store.tidy();
         assertThat(store.prune(store.now().plusSeconds(60), size)).isEqualTo(size);
@@ -252,7 +252,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
         assertThat(other.submit(List.of(sameKey))).extracting(TaskRecord::id).containsExactly(sameKey.id());
         List<TaskRecord> claimed = other.claim(request("w.2", ALL, 10));
         assertThat(claimed).extracting(TaskRecord::id).containsExactly(sameKey.id());
-        other.replace(List.of(Transitions.cancel(Transitions.givenBack(claimed.get(0), other.now()), other.now())));
+        other.replace(List.of(Transitions.cancel(Transitions.release(claimed.get(0), other.now()), other.now())));
         other.tidy();
         Instant later = other.now().plusSeconds(60);
         assertThat(other.prune(later, 10)).isOne();
@@ -283,7 +283,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
             jdbc.update("INSERT INTO application VALUES (1)");
             assertThat(newest.joinsTransaction()).isTrue();
             TaskRecord kept = submit(task);
-            EngineParts.onCompletion(heard::add);
+            EngineInternals.onCompletion(heard::add);
             assertThat(kept.version()).isEqualTo(1);
             assertThat(newest.find(List.of(task.id()))).isEmpty();
             assertThat(pending(newest)).isEmpty();
@@ -299,7 +299,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
         transaction.executeWithoutResult(status -> {
             submit(task("mail").key("k").build(newest));
             newest.submit(List.of(task("mail").build(newest), task("mail").build(newest)));
-            EngineParts.onCompletion(heard::add);
+            EngineInternals.onCompletion(heard::add);
             status.setRollbackOnly();
         });
         assertThat(heard).containsExactly("ROLLED_BACK");
@@ -312,7 +312,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
     void outsideOfATransactionWhatFollowsItIsDoneAtOnce() {
         AtomicBoolean done = new AtomicBoolean();
         assertThat(newest.joinsTransaction()).isFalse();
-        EngineParts.onCompletion(completion -> done.set(true));
+        EngineInternals.onCompletion(completion -> done.set(true));
         assertThat(done).isTrue();
     }
 
@@ -483,7 +483,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
             List<TaskRecord> claimed = store.claim(request("w.1", ALL, 10));
             assertThat(claimed).hasSize(3);
             assertThat(store.replace(claimed.stream()
-                            .map(task -> Transitions.succeeded(task, store.now(), "1"))
+                            .map(task -> Transitions.markSucceeded(task, store.now(), "1"))
                             .toList()))
                     .containsExactly(true, true, true);
             store.tidy();
@@ -534,7 +534,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
         register("w.1");
         TaskRecord running = change(change(submit(task("mail").build(newest)).leasedTo(new Lease("w.1", "n1")))
                 .started(newest.now(), 0, NodeLoss.RERUN));
-        assertThat(newest.replace(List.of(Transitions.reported(running, "half\0way", null))))
+        assertThat(newest.replace(List.of(Transitions.withProgress(running, "half\0way", null))))
                 .containsExactly(true);
         assertThat(find(running.id()).progress()).isEqualTo("half way");
         assertThat(newest.find(List.of("\0"))).isEmpty();
@@ -612,11 +612,11 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
         register("w.1");
         TaskRecord running = change(change(submit(task("mail").build(newest)).leasedTo(new Lease("w.1", "n1")))
                 .started(newest.now(), 0, NodeLoss.RERUN));
-        TaskRecord failed = change(
-                Transitions.failed(running, newest.now(), new TaskFailure(TaskFailure.Kind.THREW, "no", null), null));
+        TaskRecord failed = change(Transitions.markFailed(
+                running, newest.now(), new TaskFailure(TaskFailure.Kind.THREW, "no", null), null));
         newest.tidy();
         assertThat(ids("ha_task_history")).containsExactly(failed.id());
-        TaskRecord retried = change(Transitions.retried(failed, newest.now()));
+        TaskRecord retried = change(Transitions.retry(failed, newest.now()));
         assertThat(ids("ha_task_history")).isEmpty();
         assertThat(newest.claim(request("w.1", ALL, 10)))
                 .singleElement()
@@ -704,7 +704,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
                 List<TaskRecord> claimed = newest.claim(request("w.1", ALL, 3));
                 assertThat(claimed).hasSize(3);
                 assertThat(newest.replace(claimed.stream()
-                                .map(task -> Transitions.succeeded(task, newest.now(), "1"))
+                                .map(task -> Transitions.markSucceeded(task, newest.now(), "1"))
                                 .toList()))
                         .containsOnly(true);
                 newest.tidy();
@@ -767,7 +767,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
                 List<TaskRecord> running = store.claim(new ClaimRequest(me, ALL, Duration.ZERO, 7, false));
                 running.forEach(task -> assertThat(started.add(task.id())).isTrue());
                 List<TaskRecord> done = running.stream()
-                        .map(task -> Transitions.succeeded(task, store.now(), "1"))
+                        .map(task -> Transitions.markSucceeded(task, store.now(), "1"))
                         .toList();
                 assertThat(store.replace(done)).doesNotContain(false);
                 completed.addAndGet(done.size());
@@ -923,12 +923,12 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
         Instant now = newest.now();
         assertThat(newest.replace(newest.abandoned(200).stream()
                         .map(task -> task.state() == TaskState.LEASED
-                                ? Transitions.givenBack(task, now)
-                                : Transitions.lost(task, now, "lost", 3))
+                                ? Transitions.release(task, now)
+                                : Transitions.markLost(task, now, "lost", 3))
                         .toList()))
                 .containsOnly(true);
         newest.replace(newest.outdated(200).stream()
-                .map(task -> Transitions.expired(task, now))
+                .map(task -> Transitions.markExpired(task, now))
                 .toList());
         newest.tidy();
         assertThat(newest.prune(now.minusSeconds(60), 200)).isPositive();
@@ -1024,7 +1024,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
                         store.reserved().claim(request("w.1", ALL, 1)).get(0);
 
                 assertThat(store.renew("w.1", LEASE)).isTrue();
-                assertThat(store.reserved().replace(List.of(Transitions.succeeded(claimed, store.now(), "1"))))
+                assertThat(store.reserved().replace(List.of(Transitions.markSucceeded(claimed, store.now(), "1"))))
                         .containsExactly(true);
                 assertThat(taken.isValid(10)).isTrue();
             }

@@ -65,7 +65,7 @@ final class JdbcTaskStoreLoad {
     private String run(int batch) throws Exception {
         double submitted = StoreLoad.perSecond(tasks, () -> {
             AtomicInteger left = new AtomicInteger(tasks / batch);
-            StoreLoad.inThreads(threads, number -> () -> {
+            StoreLoad.runInThreads(threads, number -> () -> {
                 while (left.getAndDecrement() > 0) {
                     store.submit(IntStream.range(0, batch)
                             .mapToObj(i ->
@@ -76,7 +76,7 @@ final class JdbcTaskStoreLoad {
             });
         });
         double completed = StoreLoad.perSecond(
-                tasks, () -> StoreLoad.inThreads(threads, number -> () -> work("w." + batch + "." + number, batch)));
+                tasks, () -> StoreLoad.runInThreads(threads, number -> () -> work("w." + batch + "." + number, batch)));
         double moved = StoreLoad.perSecond(tasks, () -> {
             while (store.tidy()) {
                 // Each call moves one batch.
@@ -101,10 +101,10 @@ final class JdbcTaskStoreLoad {
         int done = 0;
         List<TaskRecord> running = store.claim(request);
         while (!running.isEmpty()) {
-            StoreLoad.changed(
+            StoreLoad.replaceAll(
                     store,
                     running.stream()
-                            .map(task -> Transitions.succeeded(task, store.now(), "\"done\""))
+                            .map(task -> Transitions.markSucceeded(task, store.now(), "\"done\""))
                             .toList());
             done += running.size();
             running = store.claim(request);

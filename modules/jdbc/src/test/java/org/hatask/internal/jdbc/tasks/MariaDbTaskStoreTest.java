@@ -75,7 +75,7 @@ class MariaDbTaskStoreTest extends DatabaseServerTaskStoreTest {
                     List.of(task("mail").key("k").build(store), task("mail").build(store)));
 
             List<TaskRecord> ended = store.claim(request("w.1", ALL, 10)).stream()
-                    .map(task -> Transitions.succeeded(task, store.now(), "1"))
+                    .map(task -> Transitions.markSucceeded(task, store.now(), "1"))
                     .toList();
 
             assertThat(store.replace(ended)).containsExactly(true, true);

@@ -85,7 +85,7 @@ class PgBouncerTest {
         AtomicInteger completed = new AtomicInteger();
         await().atMost(PATIENCE).pollInterval(Duration.ofMillis(1)).until(() -> {
             List<TaskRecord> ended = store.claim(request("w.1", ALL, 10)).stream()
-                    .map(task -> Transitions.succeeded(task, store.now(), "1"))
+                    .map(task -> Transitions.markSucceeded(task, store.now(), "1"))
                     .toList();
             assertThat(store.replace(ended)).doesNotContain(false);
             store.tidy();

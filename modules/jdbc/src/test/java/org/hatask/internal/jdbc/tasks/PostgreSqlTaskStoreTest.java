@@ -209,7 +209,7 @@ class PostgreSqlTaskStoreTest extends DatabaseServerTaskStoreTest {
                         TaskRecord claimed =
                                 reserved.claim(request("w.1", ALL, 1)).get(0);
                         return newest.renew("w.1", LEASE)
-                                && reserved.replace(List.of(Transitions.succeeded(claimed, reserved.now(), "1")))
+                                && reserved.replace(List.of(Transitions.markSucceeded(claimed, reserved.now(), "1")))
                                         .get(0);
                     }))
                     .isTrue();

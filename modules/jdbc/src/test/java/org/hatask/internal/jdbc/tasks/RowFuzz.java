@@ -22,7 +22,7 @@ import org.hatask.NodeLoss;
 import org.hatask.TaskResultException;
 import org.hatask.TaskState;
 import org.hatask.internal.durable.BuiltInStoreConformanceTest;
-import org.hatask.internal.durable.EngineParts;
+import org.hatask.internal.durable.EngineInternals;
 import org.hatask.internal.durable.Transitions;
 import org.hatask.internal.execute.CodecException;
 import org.hatask.internal.execute.TaskDefinition;
@@ -142,14 +142,14 @@ class RowFuzz {
     private static void run(TaskRecord claimed) {
         Instant now = store.now();
         TaskRecord running = claimed.state() == TaskState.RUNNING ? claimed : claimed.started(now, 0, NodeLoss.RERUN);
-        store.replace(List.of(Transitions.succeeded(running, now, "[1]")));
+        store.replace(List.of(Transitions.markSucceeded(running, now, "[1]")));
     }
 
     private static void decode(TaskRecord task) {
         task.view();
-        CONTEXT.restore(EngineParts.contextOf(task));
+        CONTEXT.restore(EngineInternals.contextOf(task));
         CONTEXT.clear();
-        decode(EngineParts.argumentsOf(task), json -> Tasks.CODEC.readArguments(TASK, json)[0]);
+        decode(EngineInternals.argumentsOf(task), json -> Tasks.CODEC.readArguments(TASK, json)[0]);
         decode(task.result(), json -> Tasks.CODEC.readResult(TASK, json));
         decode(task.checkpoint(), json -> Tasks.CODEC.readCheckpoint(TASK, json, Object.class));
         decode(

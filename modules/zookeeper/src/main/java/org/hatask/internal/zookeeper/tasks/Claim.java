@@ -13,7 +13,7 @@ import org.hatask.spi.TaskRecord;
 
 /**
  * Gives tasks to one worker, in one transaction. That is done only if the worker is registered, nothing was paused of which this node has
- * not heard, and nobody else has changed any of the tasks. Since workers come in {@linkplain ClaimTurns#turn turns} that is seldom; then
+ * not heard, and nobody else has changed any of the tasks. Since workers come in {@linkplain ClaimTurns#earliestClaimTime turns} that is seldom; then
  * this node soon knows what the other one took, and chooses anew. Belongs to its caller.
  */
 final class Claim {
@@ -99,7 +99,7 @@ final class Claim {
     private List<TaskRecord> choose() {
         Instant now = clock.now();
         List<Turn> next = mirror.wanted(request, now, LOOKED_AT).stream()
-                .map(task -> new Turn(task, ClaimTurns.turn(request, task)))
+                .map(task -> new Turn(task, ClaimTurns.earliestClaimTime(request, task)))
                 .sorted(Comparator.comparing(Turn::from))
                 .limit(request.atMost())
                 .toList();

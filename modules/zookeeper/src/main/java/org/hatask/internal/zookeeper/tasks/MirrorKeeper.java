@@ -49,7 +49,7 @@ final class MirrorKeeper implements AutoCloseable {
     /** For a worker that does not say how long its lease is. */
     private static final Duration UNKNOWN_LEASE = Duration.ofMinutes(1);
 
-    private static final Duration SOON = ClaimTurns.LAST_TURN.dividedBy(3);
+    private static final Duration SOON = ClaimTurns.MAX_DELAY.dividedBy(3);
 
     private static final byte[] NOTHING = new byte[0];
 

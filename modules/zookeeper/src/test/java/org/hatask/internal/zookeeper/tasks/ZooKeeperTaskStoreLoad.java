@@ -55,7 +55,7 @@ final class ZooKeeperTaskStoreLoad {
         TaskStore node = nodes.get(0);
         double submitted = StoreLoad.perSecond(tasks, () -> {
             AtomicInteger toSubmit = new AtomicInteger(tasks);
-            StoreLoad.inThreads(threads, number -> () -> {
+            StoreLoad.runInThreads(threads, number -> () -> {
                 for (int size = take(toSubmit, batch); size > 0; size = take(toSubmit, batch)) {
                     node.submit(IntStream.range(0, size).mapToObj(i -> task()).toList());
                 }
@@ -64,7 +64,7 @@ final class ZooKeeperTaskStoreLoad {
         });
         AtomicInteger left = new AtomicInteger(tasks);
         double completed = StoreLoad.perSecond(
-                tasks, () -> StoreLoad.inThreads(nodes.size(), number -> () -> work(number, batch, left)));
+                tasks, () -> StoreLoad.runInThreads(nodes.size(), number -> () -> work(number, batch, left)));
         double forgotten = StoreLoad.perSecond(tasks, () -> {
             int kept = tasks;
             while (kept > 0) {
@@ -90,10 +90,10 @@ final class ZooKeeperTaskStoreLoad {
         while (left.get() > 0) {
             List<TaskRecord> running = node.claim(request);
             if (!running.isEmpty()) {
-                StoreLoad.changed(
+                StoreLoad.replaceAll(
                         node,
                         running.stream()
-                                .map(task -> Transitions.succeeded(task, node.now(), "\"done\""))
+                                .map(task -> Transitions.markSucceeded(task, node.now(), "\"done\""))
                                 .toList());
                 left.addAndGet(-running.size());
             }

@@ -205,8 +205,7 @@ class ZooKeeperTaskStoreTest {
         assertThat(next.workers()).containsExactly(W1.worker());
         assertThat(next.paused()).containsExactly("bill");
         assertThat(submit(next, "mail", "k")).isEqualTo(due);
-        assertThat(changed(next, Transitions.givenBack(lost, next.now())).state())
-                .isEqualTo(TaskState.PENDING);
+        assertThat(changed(next, Transitions.release(lost, next.now())).state()).isEqualTo(TaskState.PENDING);
     }
 
     // ZooKeeper comes and goes
@@ -532,7 +531,8 @@ class ZooKeeperTaskStoreTest {
                 store,
                 changed(store, store.submit(List.of(largest)).get(0).leasedTo(W1))
                         .started(store.now(), 0, NodeLoss.RERUN));
-        TaskRecord done = Transitions.succeeded(Transitions.reported(running, "€".repeat(200), null), store.now(), "");
+        TaskRecord done =
+                Transitions.markSucceeded(Transitions.withProgress(running, "€".repeat(200), null), store.now(), "");
 
         assertThat(store.fits(done)).isTrue();
         assertThat(changed(store, done).state()).isEqualTo(TaskState.SUCCEEDED);
@@ -680,7 +680,7 @@ class ZooKeeperTaskStoreTest {
         for (int i = 0; i < 30; i++) {
             current = changed(store, current.leasedTo(W1));
             current = changed(store, current.started(store.now(), 0, NodeLoss.RERUN));
-            current = changed(store, Transitions.interrupted(current, store.now(), "ü".repeat(500)));
+            current = changed(store, Transitions.markInterrupted(current, store.now(), "ü".repeat(500)));
         }
         assertThat(current.attempts()).hasSize(TaskRecord.MAX_ATTEMPTS_KEPT);
     }

@@ -14,11 +14,11 @@ import org.hatask.spi.TaskRecord;
 import org.hatask.spi.TaskStore;
 
 /** Lets the tests of a store use package-private parts of the engine. */
-public final class EngineParts {
+public final class EngineInternals {
 
     public static final String SCHEDULE_KEY = Schedules.KEY;
 
-    private EngineParts() {}
+    private EngineInternals() {}
 
     public static String contextOf(TaskRecord task) {
         return RecordedCall.of(task).context();
@@ -39,7 +39,7 @@ public final class EngineParts {
         ClaimedTask claimed = new ClaimedTask(running.lease().worker(), mock(TaskDefinition.class), running, 0);
         try (ChangeWriter writer = new ChangeWriter(store, "ha-durable-writer")) {
             assertThat(writer.change(claimed, change::apply).get(30, TimeUnit.SECONDS))
-                    .isEqualTo(ChangeWriter.Result.WRITTEN);
+                    .isEqualTo(ChangeWriter.WriteResult.WRITTEN);
         }
         return claimed.record();
     }
@@ -47,17 +47,17 @@ public final class EngineParts {
     /** Waits for the results of tasks, with a clock that the test advances. */
     public static final class Results {
         private final AtomicLong nanos = new AtomicLong();
-        private final ResultWatch watch;
+        private final ResultPoller poller;
 
         public Results(TaskStore store) {
-            watch = new ResultWatch(store, Runnable::run, nanos::get);
+            poller = new ResultPoller(store, Runnable::run, nanos::get);
         }
 
         /** Starts to wait for a task, and polls the store once after the given time. */
         public CompletableFuture<TaskRecord> pollAfter(Duration time, String taskId) {
-            CompletableFuture<TaskRecord> result = watch.end(taskId);
+            CompletableFuture<TaskRecord> result = poller.register(taskId);
             nanos.addAndGet(time.toNanos());
-            watch.poll();
+            poller.poll();
             return result;
         }
     }

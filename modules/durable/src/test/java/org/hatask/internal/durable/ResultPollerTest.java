@@ -12,12 +12,12 @@ import org.hatask.HaException;
 import org.hatask.spi.TaskRecord;
 import org.junit.jupiter.api.Test;
 
-class ResultWatchTest {
+class ResultPollerTest {
 
     private final MemoryTaskStore store = new MemoryTaskStore(Clock.systemUTC(), 1000);
     private final List<Runnable> callbacks = new ArrayList<>();
     private final AtomicLong nanos = new AtomicLong();
-    private final ResultWatch watch = new ResultWatch(store, callbacks::add, nanos::get);
+    private final ResultPoller watch = new ResultPoller(store, callbacks::add, nanos::get);
 
     private TaskRecord submit(String id) {
         return store.submit(List.of(TaskRecord.submitted(
@@ -28,8 +28,8 @@ class ResultWatchTest {
     @Test
     void endIsHandedOverOnceHoweverLongTheCallbacksTake() {
         TaskRecord task = submit("t");
-        CompletableFuture<TaskRecord> first = watch.end("t");
-        CompletableFuture<TaskRecord> second = watch.end("t");
+        CompletableFuture<TaskRecord> first = watch.register("t");
+        CompletableFuture<TaskRecord> second = watch.register("t");
         store.replace(List.of(Transitions.cancel(task, store.now())));
 
         for (int i = 0; i < 10; i++) {
@@ -45,7 +45,7 @@ class ResultWatchTest {
 
     @Test
     void unknownTaskIsToldOnceAfterAMoment() {
-        CompletableFuture<TaskRecord> end = watch.end("nobody");
+        CompletableFuture<TaskRecord> end = watch.register("nobody");
         watch.poll();
         assertThat(callbacks).isEmpty();
 
@@ -63,14 +63,14 @@ class ResultWatchTest {
     @Test
     void whoStillWaitsAtTheEndIsTold() {
         TaskRecord task = submit("t");
-        CompletableFuture<TaskRecord> end = watch.end("t");
+        CompletableFuture<TaskRecord> end = watch.register("t");
         store.replace(List.of(Transitions.cancel(task, store.now())));
         watch.poll();
 
         watch.close();
 
         assertThat(end).isCompletedExceptionally();
-        assertThat(watch.end("t"))
+        assertThat(watch.register("t"))
                 .failsWithin(Duration.ofSeconds(1))
                 .withThrowableThat()
                 .havingCause()

@@ -18,7 +18,7 @@ import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 
 @ExtendWith(OutputCaptureExtension.class)
-class ReconciliationTest {
+class ClaimReconcilerTest {
 
     @Test
     void aTaskThatFailsBecauseItsOutcomeWasNotStoredIsLoggedAsFailed(CapturedOutput output) {
@@ -36,7 +36,7 @@ class ReconciliationTest {
         ClaimedTasks claimedTasks = mock();
         when(claimedTasks.unrecorded()).thenReturn(List.of(unrecorded));
 
-        new Reconciliation(store, lease, claimedTasks, mock(), mock()).reconcile();
+        new ClaimReconciler(store, lease, claimedTasks, mock(), mock()).reconcile();
 
         assertThat(output).contains("Durable task mail d1 is FAILED");
     }

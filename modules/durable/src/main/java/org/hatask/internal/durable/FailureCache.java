@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * Caches the unresolved failures for the status and the metrics, which must not wait for the store. Also keeps the failures of
  * scheduled runs that have no record, because Spring's scheduler starts them. The monitor lets one thread refresh at a time.
  */
-final class FailureWatch {
+final class FailureCache {
 
     private final Map<String, TaskFailures> unrecorded = new ConcurrentHashMap<>();
     private volatile List<TaskFailures> stored = List.of();
@@ -59,7 +59,7 @@ final class FailureWatch {
      * @param error null resolves an earlier failure
      * @return whether the task had such a failure before
      */
-    boolean note(String task, @Nullable Throwable error) {
+    boolean recordOutcome(String task, @Nullable Throwable error) {
         return (error == null
                         ? unrecorded.remove(task)
                         : unrecorded.put(task, new TaskFailures(task, 1, Instant.now(), error.toString())))

@@ -23,7 +23,7 @@ import org.hatask.spi.TaskRecord;
 import org.hatask.spi.TaskStore;
 import org.junit.jupiter.api.Test;
 
-class LongRunsTest {
+class LongRunDetectorTest {
 
     static class Jobs {
 
@@ -38,7 +38,7 @@ class LongRunsTest {
     private final InstantSource time = () -> now;
     private final TaskStore store = new MemoryTaskStore(time.withZone(ZoneOffset.UTC), 1000);
     private final List<TaskExecutor.Running> unstored = new ArrayList<>();
-    private final LongRuns longRuns = new LongRuns(
+    private final LongRunDetector longRuns = new LongRunDetector(
             store,
             new TaskRegistry(List.of(Tasks.of(Jobs.class, "export"), Tasks.of(Jobs.class, "mail"))),
             () -> unstored);
@@ -58,13 +58,13 @@ class LongRunsTest {
 
     private void succeedAfter(long seconds, String id) {
         now = now.plusSeconds(seconds);
-        change(id, task -> Transitions.succeeded(task, now, "null"));
+        change(id, task -> Transitions.markSucceeded(task, now, "null"));
     }
 
     private List<String> foundAfter(long seconds) {
         now = now.plusSeconds(seconds);
         longRuns.check("n1");
-        return longRuns.found().stream()
+        return longRuns.longRuns().stream()
                 .map(run -> run.id() + " on " + run.node())
                 .toList();
     }
@@ -113,7 +113,7 @@ class LongRunsTest {
     @Test
     void aRunThatContinuedFromACheckpointIsNoMeasure() {
         submitAndStart("bean.export", "a");
-        change("a", task -> Transitions.interrupted(task, now, "stopped"));
+        change("a", task -> Transitions.markInterrupted(task, now, "stopped"));
         start("a");
         succeedAfter(1, "a");
         submitAndStart("bean.export", "b");
@@ -123,9 +123,9 @@ class LongRunsTest {
 
     @Test
     void aScheduleIsComparedWithItsOwnRuns() {
-        Recurrence hourly = Recurrence.beginning(
+        Recurrence hourly = Recurrence.create(
                 List.of(Timing.atRate(Duration.ofHours(1))), ZoneOffset.UTC, Misfire.RUN_ONCE, "[]", now, null);
-        store.submit(List.of(Transitions.recurring("s", "bean.export", "()void", hourly, now, "n1", "key", 1)));
+        store.submit(List.of(Transitions.newSchedule("s", "bean.export", "()void", hourly, now, "n1", "key", 1)));
         start("s");
         succeedAfter(1, "s");
         start("s");

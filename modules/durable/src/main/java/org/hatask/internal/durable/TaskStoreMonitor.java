@@ -10,56 +10,56 @@ import org.slf4j.LoggerFactory;
  * Knows whether the store of durable tasks answers this node, and tells operators when that changes. It goes by the renewals of the lease:
  * these are always made, while all others who find no fault may have had nothing to ask. Its monitor guards all.
  */
-final class StoreWatch {
+final class TaskStoreMonitor {
 
-    private static final Logger log = LoggerFactory.getLogger(StoreWatch.class);
+    private static final Logger log = LoggerFactory.getLogger(TaskStoreMonitor.class);
 
     /** Ticks without an answer. A pause of this process has none, and so is not taken for one of the store. */
-    private static final int PATIENCE = 12;
+    private static final int TICKS_UNTIL_OUTAGE = 12;
 
     private final Clock clock;
-    private boolean asking;
+    private boolean requestPending;
     private int ticks;
-    private int answers;
-    private @Nullable StoreSilence silence;
+    private int responses;
+    private @Nullable TaskStoreOutage outage;
 
-    StoreWatch(Clock clock) {
+    TaskStoreMonitor(Clock clock) {
         this.clock = clock;
     }
 
     /** A renewal is on its way. */
-    synchronized void asked() {
-        asking = true;
+    synchronized void onRequestSent() {
+        requestPending = true;
         ticks = 0;
     }
 
-    synchronized void answered() {
-        asking = false;
-        answers++;
-        StoreSilence over = silence;
+    synchronized void onResponse() {
+        requestPending = false;
+        responses++;
+        TaskStoreOutage over = outage;
         if (over != null) {
-            silence = null;
+            outage = null;
             log.info(
                     "The store of durable tasks answers this node again, after {} s",
                     Duration.between(over.since(), clock.instant()).toSeconds());
         }
     }
 
-    synchronized void failed(String problem) {
-        asking = false;
-        silent(problem);
+    synchronized void onFailure(String problem) {
+        requestPending = false;
+        recordOutage(problem);
     }
 
     /** Time passes; called four times a second. A request to the store may hang for many seconds before it fails. */
     synchronized void tick() {
-        if (asking && ++ticks == PATIENCE) {
-            silent("no answer within seconds");
+        if (requestPending && ++ticks == TICKS_UNTIL_OUTAGE) {
+            recordOutage("no answer within seconds");
         }
     }
 
-    private void silent(String problem) {
-        StoreSilence before = silence;
-        silence = new StoreSilence(before == null ? clock.instant() : before.since(), problem);
+    private void recordOutage(String problem) {
+        TaskStoreOutage before = outage;
+        outage = new TaskStoreOutage(before == null ? clock.instant() : before.since(), problem);
         if (before == null) {
             log.warn(
                     "The store of durable tasks does not answer this node: {}. Durable tasks wait until it does",
@@ -68,12 +68,12 @@ final class StoreWatch {
     }
 
     /** Null while it answers. */
-    synchronized @Nullable StoreSilence silence() {
-        return silence;
+    synchronized @Nullable TaskStoreOutage outage() {
+        return outage;
     }
 
     /** How many renewals it has answered. */
-    synchronized int answers() {
-        return answers;
+    synchronized int responses() {
+        return responses;
     }
 }

@@ -9,27 +9,27 @@ import org.springframework.core.ResolvableType;
 import org.springframework.util.ClassUtils;
 
 /** Arguments that come as objects, for parameters of a method: what the compiler does and says where the method is called itself. */
-final class Widening {
+final class ArgumentWidening {
 
     /** Each fits where one of a later type is expected. */
     private static final List<Class<?>> NUMBERS =
             List.of(Byte.class, Short.class, Integer.class, Long.class, Float.class, Double.class);
 
-    private Widening() {}
+    private ArgumentWidening() {}
 
     /** The arguments, numbers made those that the parameters expect. Other misfits stay. */
-    static @Nullable Object[] widened(TaskDefinition task, @Nullable Object[] arguments) {
+    static @Nullable Object[] widen(TaskDefinition task, @Nullable Object[] arguments) {
         @Nullable Object[] fitting = arguments.clone();
         for (int i = 0; i < fitting.length; i++) {
             Object argument = fitting[i];
             if (argument != null) {
-                fitting[i] = widened(boxed(task.parameterTypes().get(i)), argument);
+                fitting[i] = widen(boxed(task.parameterTypes().get(i)), argument);
             }
         }
         return fitting;
     }
 
-    private static Object widened(Class<?> expected, Object argument) {
+    private static Object widen(Class<?> expected, Object argument) {
         Object number = argument instanceof Character character && expected != Short.class
                 ? (Object) (int) character
                 : argument;
@@ -51,7 +51,7 @@ final class Widening {
     }
 
     /** The first argument that is not of its parameter's type, as a sentence, never with its value. */
-    static Optional<String> misfit(TaskDefinition task, @Nullable Object[] arguments) {
+    static Optional<String> describeMismatch(TaskDefinition task, @Nullable Object[] arguments) {
         for (int i = 0; i < arguments.length; i++) {
             Type expected = task.parameterTypes().get(i);
             Object argument = arguments[i];

@@ -16,11 +16,11 @@ import org.hatask.spi.TaskStore;
 import org.hatask.spi.WaitingTasks;
 
 /** Runs the rounds of {@link DeclaredSchedules} and finds the tasks of other versions. One thread does both and owns the fields. */
-final class VersionWatch {
+final class VersionMonitor {
 
     private static final int EARLY_ROUNDS = 8;
-    private static final Duration ROUND = Duration.ofSeconds(1);
-    private static final Duration SEARCH = Duration.ofSeconds(10);
+    private static final Duration ROUND_INTERVAL = Duration.ofSeconds(1);
+    private static final Duration SEARCH_INTERVAL = Duration.ofSeconds(10);
 
     private final TaskStore store;
     private final TaskRegistry registry;
@@ -36,7 +36,7 @@ final class VersionWatch {
     private Set<String> otherNames = Set.of();
 
     /** @param waitingNames the names of waiting tasks, if this node reads them anyway */
-    VersionWatch(
+    VersionMonitor(
             TaskStore store,
             TaskRegistry registry,
             ClusterState cluster,
@@ -50,28 +50,28 @@ final class VersionWatch {
         this.renames = new RenameCheck(store, registry);
     }
 
-    void start(ScheduledExecutorService scheduler, StoreWatch watch) {
+    void start(ScheduledExecutorService scheduler, TaskStoreMonitor watch) {
         // The first round usually comes before the worker is registered, so the first second has several rounds.
-        Recurring rounds = new Recurring(this::round, scheduler, watch);
-        rounds.every(ROUND);
+        PeriodicJob rounds = new PeriodicJob(this::runRound, scheduler, watch);
+        rounds.scheduleEvery(ROUND_INTERVAL);
         for (int i = 1; i < EARLY_ROUNDS; i++) {
-            scheduler.schedule(rounds::soon, ROUND.toMillis() * i / EARLY_ROUNDS, TimeUnit.MILLISECONDS);
+            scheduler.schedule(rounds::runSoon, ROUND_INTERVAL.toMillis() * i / EARLY_ROUNDS, TimeUnit.MILLISECONDS);
         }
-        Recurring searching = new Recurring(this::search, scheduler, watch);
-        searching.every(SEARCH);
+        PeriodicJob searching = new PeriodicJob(this::search, scheduler, watch);
+        searching.scheduleEvery(SEARCH_INTERVAL);
         cluster.addListener((before, after) -> {
             if (!before.members().equals(after.members())) {
-                searching.soon();
+                searching.runSoon();
             }
         });
     }
 
-    private void round() {
+    private void runRound() {
         ClusterView view = cluster.view();
         if (!searched || !searchedAsMember && view.isJoined()) {
             List<WaitingTasks> waiting = store.waiting();
             renames.check(waiting, view.members());
-            waiting.forEach(kind -> declared.watch(Set.of(kind.task())));
+            waiting.forEach(kind -> declared.track(Set.of(kind.task())));
             searched = true;
             searchedAsMember = view.isJoined();
         }
@@ -89,7 +89,7 @@ final class VersionWatch {
         // A name of a member is looked up when it appears, and again when its last member has left.
         current.stream().filter(name -> !otherNames.contains(name)).forEach(names::add);
         otherNames.stream().filter(name -> !current.contains(name)).forEach(names::add);
-        declared.watch(names);
+        declared.track(names);
         otherNames = current;
     }
 }

@@ -27,24 +27,24 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>One thread calls {@link #check}; any thread may read the result.
  */
-public final class LongRuns {
+public final class LongRunDetector {
 
     /** A run is unusual when it takes this many times as long as the longest recent run. */
-    private static final int FACTOR = 3;
+    private static final int SLOW_FACTOR = 3;
 
-    private static final Duration NEVER_UNUSUAL = Duration.ofSeconds(30);
+    private static final Duration MIN_THRESHOLD = Duration.ofSeconds(30);
     private static final int RECENT_RUNS = 20;
 
     private final TaskStore store;
     private final TaskRegistry registry;
-    private final Supplier<List<TaskExecutor.Running>> unstored;
-    private volatile List<LongRun> found = List.of();
+    private final Supplier<List<TaskExecutor.Running>> unstoredRuns;
+    private volatile List<LongRun> longRuns = List.of();
 
     /** The end of the previous page; null if that was the last page. */
-    private TaskQuery.@Nullable Position after;
+    private TaskQuery.@Nullable Position pageEnd;
 
     /** The ids of the long runs that were found in the store. */
-    private List<String> foundIds = List.of();
+    private List<String> longRunIds = List.of();
 
     /**
      * The oldest run of a task that takes unusually long.
@@ -54,22 +54,22 @@ public final class LongRuns {
     public record LongRun(String task, String id, String node, Instant startedAt, Duration expected) {}
 
     /** @param unstored the scheduled runs on this node that are in no store, because Spring's scheduler has started them */
-    LongRuns(TaskStore store, TaskRegistry registry, Supplier<List<TaskExecutor.Running>> unstored) {
+    LongRunDetector(TaskStore store, TaskRegistry registry, Supplier<List<TaskExecutor.Running>> unstored) {
         this.store = store;
         this.registry = registry;
-        this.unstored = unstored;
+        this.unstoredRuns = unstored;
     }
 
     /** Returns the result of the last check, at most one run for each task. */
-    List<LongRun> found() {
-        return found;
+    List<LongRun> longRuns() {
+        return longRuns;
     }
 
     void check(String nodeId) {
         Instant now = store.now();
         List<LongRun> runs = new ArrayList<>();
         Map<String, List<TaskRecord>> finished = new HashMap<>();
-        for (TaskRecord run : nextRuns()) {
+        for (TaskRecord run : readNextRuns()) {
             registry.find(run.task()).ifPresent(task -> {
                 Supplier<List<TaskRecord>> history = () -> run.recurrence() != null
                         ? List.of(run)
@@ -77,27 +77,27 @@ public final class LongRuns {
                                 run.task(),
                                 name -> store.list(
                                         new TaskQuery(name, Set.of(TaskState.SUCCEEDED), null, RECENT_RUNS)));
-                boolean young = TaskRuns.startedAt(run).plus(NEVER_UNUSUAL).isAfter(now);
-                Duration expected = expected(task, young ? List.of() : history.get());
+                boolean young = TaskRuns.startedAt(run).plus(MIN_THRESHOLD).isAfter(now);
+                Duration expected = threshold(task, young ? List.of() : history.get());
                 runs.add(new LongRun(
                         run.task(), run.id(), String.valueOf(run.lastNode()), TaskRuns.startedAt(run), expected));
             });
         }
-        foundIds = oldestLongRuns(runs, now).stream().map(LongRun::id).toList();
-        for (TaskExecutor.Running run : unstored.get()) {
+        longRunIds = oldestLongRuns(runs, now).stream().map(LongRun::id).toList();
+        for (TaskExecutor.Running run : unstoredRuns.get()) {
             registry.find(run.task())
                     .ifPresent(task -> runs.add(new LongRun(
-                            run.task(), run.taskId(), nodeId, now.minus(run.age()), expected(task, List.of()))));
+                            run.task(), run.taskId(), nodeId, now.minus(run.age()), threshold(task, List.of()))));
         }
-        found = oldestLongRuns(runs, now);
+        longRuns = oldestLongRuns(runs, now);
     }
 
-    private List<TaskRecord> nextRuns() {
+    private List<TaskRecord> readNextRuns() {
         List<TaskRecord> runs =
-                new ArrayList<>(store.list(new TaskQuery(null, Set.of(TaskState.RUNNING), after, TaskQuery.MAX)));
-        after = runs.size() < TaskQuery.MAX ? null : TaskQuery.Position.of(runs.get(runs.size() - 1));
-        if (!foundIds.isEmpty()) {
-            runs.addAll(store.summaries(foundIds));
+                new ArrayList<>(store.list(new TaskQuery(null, Set.of(TaskState.RUNNING), pageEnd, TaskQuery.MAX)));
+        pageEnd = runs.size() < TaskQuery.MAX ? null : TaskQuery.Position.of(runs.get(runs.size() - 1));
+        if (!longRunIds.isEmpty()) {
+            runs.addAll(store.summaries(longRunIds));
             runs.removeIf(run -> run.state() != TaskState.RUNNING);
         }
         return runs;
@@ -112,7 +112,7 @@ public final class LongRuns {
         return List.copyOf(oldest.values());
     }
 
-    private static Duration expected(TaskDefinition task, List<TaskRecord> history) {
+    private static Duration threshold(TaskDefinition task, List<TaskRecord> history) {
         TaskDefinition.RunLimits limits = task.runLimits();
         if (!limits.slowAfter().equals(TaskDefinition.NO_LIMIT)) {
             return limits.slowAfter();
@@ -131,6 +131,6 @@ public final class LongRuns {
         if (durations.isEmpty()) {
             return task.timeout(); // The task's own timeout, or else ha.dispatch.timeout.
         }
-        return Collections.max(List.of(NEVER_UNUSUAL, Collections.max(durations).multipliedBy(FACTOR)));
+        return Collections.max(List.of(MIN_THRESHOLD, Collections.max(durations).multipliedBy(SLOW_FACTOR)));
     }
 }

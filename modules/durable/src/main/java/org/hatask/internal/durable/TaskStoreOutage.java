@@ -8,4 +8,4 @@ import java.time.Instant;
  * @param since when that was noticed, by this node's clock
  * @param problem why, as far as that is known
  */
-public record StoreSilence(Instant since, String problem) {}
+public record TaskStoreOutage(Instant since, String problem) {}

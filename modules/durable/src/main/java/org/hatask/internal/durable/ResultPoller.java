@@ -26,43 +26,43 @@ import org.hatask.spi.TaskStore;
  * together, ten times a second while they are young and once a second afterwards. Thread-safe; {@link #poll} is called by one
  * thread at a time.
  */
-final class ResultWatch {
+final class ResultPoller {
 
-    private static final Duration YOUNG = Duration.ofSeconds(10);
-    private static final Duration SELDOM = Duration.ofSeconds(1);
+    private static final Duration FAST_POLL_PERIOD = Duration.ofSeconds(10);
+    private static final Duration SLOW_POLL_INTERVAL = Duration.ofSeconds(1);
 
     /** A store may know a task that another node submitted only after a moment. */
-    private static final Duration UNKNOWN_AT_MOST = Duration.ofSeconds(5);
+    private static final Duration UNKNOWN_TASK_TIMEOUT = Duration.ofSeconds(5);
 
-    private static final int AT_ONCE = 500;
+    private static final int SUMMARY_BATCH_SIZE = 500;
 
     /** How many finished tasks are loaded together, with their payloads. */
-    private static final int LOADED_AT_ONCE = 16;
+    private static final int LOAD_BATCH_SIZE = 16;
 
     private final TaskStore store;
     private final Executor callbacks;
     private final LongSupplier nanoTime;
-    private final Map<String, List<Wait>> waits = new ConcurrentHashMap<>();
-    private long nextSeldom;
+    private final Map<String, List<ResultWait>> waits = new ConcurrentHashMap<>();
+    private long nextSlowPollNanos;
     private volatile boolean closed;
 
-    /** @param told whether its end is with the callbacks, which may take long before they complete it */
-    private record Wait(CompletableFuture<TaskRecord> end, long sinceNanos, AtomicBoolean told) {}
+    /** @param notified whether its end is with the callbacks, which may take long before they complete it */
+    private record ResultWait(CompletableFuture<TaskRecord> future, long sinceNanos, AtomicBoolean notified) {}
 
     /** @param callbacks completes the futures, on which the application may hang what blocks */
-    ResultWatch(TaskStore store, Executor callbacks, LongSupplier nanoTime) {
+    ResultPoller(TaskStore store, Executor callbacks, LongSupplier nanoTime) {
         this.store = store;
         this.callbacks = callbacks;
         this.nanoTime = nanoTime;
-        this.nextSeldom = nanoTime.getAsLong();
+        this.nextSlowPollNanos = nanoTime.getAsLong();
     }
 
     /** Completes when the task is over or laid aside, and fails when it is not known (any more). */
-    CompletableFuture<TaskRecord> end(String taskId) {
+    CompletableFuture<TaskRecord> register(String taskId) {
         CompletableFuture<TaskRecord> end = new CompletableFuture<>();
-        Wait wait = new Wait(end, nanoTime.getAsLong(), new AtomicBoolean());
+        ResultWait wait = new ResultWait(end, nanoTime.getAsLong(), new AtomicBoolean());
         waits.compute(taskId, (id, known) -> {
-            List<Wait> all = known == null ? new CopyOnWriteArrayList<>() : known;
+            List<ResultWait> all = known == null ? new CopyOnWriteArrayList<>() : known;
             all.add(wait);
             return all;
         });
@@ -71,17 +71,17 @@ final class ResultWatch {
             return all.isEmpty() ? null : all;
         }));
         if (closed) {
-            end.completeExceptionally(stopped());
+            end.completeExceptionally(stoppedException());
         }
         return end;
     }
 
     /** A task that may be over. */
-    void tell(TaskRecord record) {
+    void notifyWaiters(TaskRecord record) {
         if (hasFinished(record)) {
-            List<Wait> known = waits.get(record.id());
+            List<ResultWait> known = waits.get(record.id());
             if (known != null) {
-                known.forEach(wait -> tell(wait, end -> end.complete(record)));
+                known.forEach(wait -> notifyWaiters(wait, end -> end.complete(record)));
             }
         }
     }
@@ -90,14 +90,14 @@ final class ResultWatch {
         return record.state().isFinal() || record.state() == TaskState.PARKED;
     }
 
-    private void tell(Wait wait, Consumer<CompletableFuture<TaskRecord>> what) {
-        if (wait.told().compareAndSet(false, true)) {
+    private void notifyWaiters(ResultWait wait, Consumer<CompletableFuture<TaskRecord>> what) {
+        if (wait.notified().compareAndSet(false, true)) {
             boolean handedOver = false;
             try {
-                callbacks.execute(() -> what.accept(wait.end()));
+                callbacks.execute(() -> what.accept(wait.future()));
                 handedOver = true;
             } finally {
-                wait.told().set(handedOver);
+                wait.notified().set(handedOver);
             }
         }
     }
@@ -108,22 +108,22 @@ final class ResultWatch {
             return;
         }
         long now = nanoTime.getAsLong();
-        boolean all = now - nextSeldom >= 0;
+        boolean all = now - nextSlowPollNanos >= 0;
         if (all) {
-            nextSeldom = now + SELDOM.toNanos();
+            nextSlowPollNanos = now + SLOW_POLL_INTERVAL.toNanos();
         }
         List<String> ids = waits.entrySet().stream()
-                .filter(entry ->
-                        entry.getValue().stream().anyMatch(wait -> !wait.told().get() && (all || isYoung(wait, now))))
+                .filter(entry -> entry.getValue().stream()
+                        .anyMatch(wait -> !wait.notified().get() && (all || isRecent(wait, now))))
                 .map(Map.Entry::getKey)
                 .toList();
-        for (int from = 0; from < ids.size(); from += AT_ONCE) {
-            poll(ids.subList(from, Math.min(ids.size(), from + AT_ONCE)), now);
+        for (int from = 0; from < ids.size(); from += SUMMARY_BATCH_SIZE) {
+            poll(ids.subList(from, Math.min(ids.size(), from + SUMMARY_BATCH_SIZE)), now);
         }
     }
 
-    private static boolean isYoung(Wait wait, long now) {
-        return now - wait.sinceNanos() < YOUNG.toNanos();
+    private static boolean isRecent(ResultWait wait, long now) {
+        return now - wait.sinceNanos() < FAST_POLL_PERIOD.toNanos();
     }
 
     private void poll(Collection<String> ids, long now) {
@@ -138,12 +138,12 @@ final class ResultWatch {
                 finished.add(id);
             }
         }
-        for (int from = 0; from < finished.size(); from += LOADED_AT_ONCE) {
+        for (int from = 0; from < finished.size(); from += LOAD_BATCH_SIZE) {
             Set<String> missing =
-                    new HashSet<>(finished.subList(from, Math.min(finished.size(), from + LOADED_AT_ONCE)));
+                    new HashSet<>(finished.subList(from, Math.min(finished.size(), from + LOAD_BATCH_SIZE)));
             for (TaskRecord task : store.find(List.copyOf(missing))) {
                 missing.remove(task.id());
-                tell(task);
+                notifyWaiters(task);
             }
             // The store had the summary, so it cannot be a task that it has not seen yet.
             missing.forEach(id -> waits.getOrDefault(id, List.of()).forEach(wait -> fail(wait, id)));
@@ -151,15 +151,15 @@ final class ResultWatch {
     }
 
     private void failUnknown(String id, long now) {
-        for (Wait wait : waits.getOrDefault(id, List.of())) {
-            if (now - wait.sinceNanos() >= UNKNOWN_AT_MOST.toNanos()) {
+        for (ResultWait wait : waits.getOrDefault(id, List.of())) {
+            if (now - wait.sinceNanos() >= UNKNOWN_TASK_TIMEOUT.toNanos()) {
                 fail(wait, id);
             }
         }
     }
 
-    private void fail(Wait wait, String id) {
-        tell(
+    private void fail(ResultWait wait, String id) {
+        notifyWaiters(
                 wait,
                 end -> end.completeExceptionally(
                         new HaException(
@@ -170,12 +170,12 @@ final class ResultWatch {
     /** Nobody looks any more: the tasks go on, but their ends are not told here. */
     void close() {
         closed = true;
-        List<Wait> left = new ArrayList<>();
+        List<ResultWait> left = new ArrayList<>();
         waits.values().forEach(left::addAll);
-        left.forEach(wait -> wait.end().completeExceptionally(stopped()));
+        left.forEach(wait -> wait.future().completeExceptionally(stoppedException()));
     }
 
-    private static HaException stopped() {
+    private static HaException stoppedException() {
         return new HaException(
                 "This node stops. The durable task goes on, and HaTasks.result(…) on another node tells what"
                         + " becomes of it.");

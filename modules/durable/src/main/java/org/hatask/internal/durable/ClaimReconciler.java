@@ -13,9 +13,9 @@ import org.slf4j.LoggerFactory;
  * Compares the tasks that the store lists for this worker with the {@link ClaimedTasks}. Also runs when no task is tracked, because the
  * response to a claim may have been lost. Runs on the poller's thread, so that no claim is in progress. Has no state.
  */
-final class Reconciliation {
+final class ClaimReconciler {
 
-    private static final Logger log = LoggerFactory.getLogger(Reconciliation.class);
+    private static final Logger log = LoggerFactory.getLogger(ClaimReconciler.class);
 
     private final TaskStore store;
     private final WorkerLease lease;
@@ -23,7 +23,7 @@ final class Reconciliation {
     private final AttemptRunner runner;
     private final TaskPoller poller;
 
-    Reconciliation(
+    ClaimReconciler(
             TaskStore store, WorkerLease lease, ClaimedTasks claimedTasks, AttemptRunner runner, TaskPoller poller) {
         this.store = store;
         this.lease = lease;
@@ -54,7 +54,7 @@ final class Reconciliation {
         for (ClaimedTask each : unrecorded) {
             if ((each.hasRunOutOfMemory() || excuse(each))
                     && !ids.contains(each.record().id())) {
-                claimedTasks.reconciled(each);
+                claimedTasks.markReconciled(each);
             }
         }
     }
@@ -66,7 +66,8 @@ final class Reconciliation {
      */
     private boolean excuse(ClaimedTask claimed) {
         for (TaskRecord record : store.find(List.of(claimed.record().id()))) {
-            TaskRecord excused = Transitions.excused(record, claimed.record().attempt());
+            TaskRecord excused =
+                    Transitions.excuseAttempt(record, claimed.record().attempt());
             if (excused.nodeDeaths() < record.nodeDeaths()) {
                 return store.replace(List.of(excused)).get(0);
             }
@@ -93,15 +94,15 @@ final class Reconciliation {
     private void recoverOrphan(TaskRecord record) {
         boolean executed = claimedTasks.unrecorded().stream().anyMatch(claimed -> claimed.isAttemptOf(record));
         TaskRecord recovered = executed
-                ? Transitions.outcomeUnknown(record, store.now(), "Its node could not store the outcome.")
-                : Transitions.givenBack(record, store.now());
+                ? Transitions.markOutcomeUnknown(record, store.now(), "Its node could not store the outcome.")
+                : Transitions.release(record, store.now());
         // The write fails if the task has finished since the record was read.
         if (store.replace(List.of(recovered)).get(0)) {
             log.warn(
                     "Task {} is marked RUNNING on this node but {}",
                     record,
                     executed ? "its outcome could not be stored" : "was never started; releasing it");
-            FailureLog.changed(record, recovered, null);
+            FailureLog.logIfFailed(record, recovered, null);
         }
     }
 }

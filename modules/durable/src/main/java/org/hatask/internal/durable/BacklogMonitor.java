@@ -18,28 +18,28 @@ import org.slf4j.LoggerFactory;
  * Knows which tasks wait in vain: on every node those whose name is paused, on the master also those that no node can execute. Of these
  * it tells operators: once, until none of that kind waits any more. Its monitor guards what it has told; what it found, anybody may read.
  */
-final class WaitingWatch {
+final class BacklogMonitor {
 
-    private static final Logger log = LoggerFactory.getLogger(WaitingWatch.class);
+    private static final Logger log = LoggerFactory.getLogger(BacklogMonitor.class);
 
     private final TaskStore store;
     private final ClusterState cluster;
     private final Mastership mastership;
-    private final Set<Kind> told = new HashSet<>();
+    private final Set<TaskVariant> logged = new HashSet<>();
     private volatile Set<String> pausedNames = Set.of();
     private volatile Map<String, Long> paused = Map.of();
     private volatile List<UnrunnableTasks> unrunnable = List.of();
     private volatile long withoutKey;
     private volatile Set<String> names = Set.of();
 
-    private record Kind(String task, String signature) {
+    private record TaskVariant(String task, String signature) {
 
-        static Kind of(UnrunnableTasks tasks) {
-            return new Kind(tasks.task(), tasks.signature());
+        static TaskVariant of(UnrunnableTasks tasks) {
+            return new TaskVariant(tasks.task(), tasks.signature());
         }
     }
 
-    WaitingWatch(TaskStore store, ClusterState cluster, Mastership mastership) {
+    BacklogMonitor(TaskStore store, ClusterState cluster, Mastership mastership) {
         this.store = store;
         this.cluster = cluster;
         this.mastership = mastership;
@@ -82,14 +82,14 @@ final class WaitingWatch {
                 .collect(Collectors.groupingBy(
                         WaitingTasks::task, TreeMap::new, Collectors.summingLong(WaitingTasks::count)));
         names = waiting.stream().map(WaitingTasks::task).collect(Collectors.toSet());
-        unrunnable = leads ? UnrunnableTasks.among(waiting, cluster.view().members()) : List.of();
-        Set<Kind> kinds = unrunnable.stream().map(Kind::of).collect(Collectors.toSet());
-        told.removeIf(kind -> isOver(kind, kinds, leads));
-        unrunnable.stream().filter(tasks -> told.add(Kind.of(tasks))).forEach(WaitingWatch::tell);
+        unrunnable = leads ? UnrunnableTasks.find(waiting, cluster.view().members()) : List.of();
+        Set<TaskVariant> kinds = unrunnable.stream().map(TaskVariant::of).collect(Collectors.toSet());
+        logged.removeIf(kind -> logIfResolved(kind, kinds, leads));
+        unrunnable.stream().filter(tasks -> logged.add(TaskVariant.of(tasks))).forEach(BacklogMonitor::logUnrunnable);
     }
 
     /** Who leads no more does not know what becomes of it. */
-    private static boolean isOver(Kind kind, Set<Kind> unrunnable, boolean leads) {
+    private static boolean logIfResolved(TaskVariant kind, Set<TaskVariant> unrunnable, boolean leads) {
         boolean over = !unrunnable.contains(kind);
         if (over && leads) {
             log.info("No durable task '{}' {} waits in vain any more", kind.task(), kind.signature());
@@ -97,7 +97,7 @@ final class WaitingWatch {
         return over;
     }
 
-    private static void tell(UnrunnableTasks tasks) {
+    private static void logUnrunnable(UnrunnableTasks tasks) {
         log.warn(
                 "{} durable tasks '{}' {} wait and cannot be executed: {}. They are kept; start a node that has the task as it was when"
                         + " they were submitted, or cancel them",

@@ -9,7 +9,7 @@ import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.Tasks;
 import org.junit.jupiter.api.Test;
 
-class WideningTest {
+class ArgumentWideningTest {
 
     public static class Desk {
 
@@ -26,27 +26,28 @@ class WideningTest {
     @Test
     void numberBecomesTheOneThatItsParameterExpects() {
         byte one = 1;
-        assertThat(Widening.widened(NUMBERS, new Object[] {one, one, one, one, one, one}))
+        assertThat(ArgumentWidening.widen(NUMBERS, new Object[] {one, one, one, one, one, one}))
                 .containsExactly((short) 1, 1, 1L, 1f, 1.0, 1L);
-        assertThat(Widening.widened(NUMBERS, new Object[] {(short) 1, 'A', 'A', 'A', 1f, 7}))
+        assertThat(ArgumentWidening.widen(NUMBERS, new Object[] {(short) 1, 'A', 'A', 'A', 1f, 7}))
                 .containsExactly((short) 1, 65, 65L, 65f, 1.0, 7L);
-        assertThat(Widening.widened(NUMBERS, new Object[] {null, 1, 1, 1L, 1L, null}))
+        assertThat(ArgumentWidening.widen(NUMBERS, new Object[] {null, 1, 1, 1L, 1L, null}))
                 .containsExactly(null, 1, 1L, 1f, 1.0, null);
     }
 
     @Test
     void whatWouldLoseSomethingOrIsNoNumberStaysAndIsAMisfit() {
         Object[] narrower = {'A', 1L, 1f, 1.0, "1", 1.0};
-        assertThat(Widening.widened(NUMBERS, narrower)).containsExactly(narrower);
+        assertThat(ArgumentWidening.widen(NUMBERS, narrower)).containsExactly(narrower);
         for (int i = 0; i < narrower.length; i++) {
             Object[] arguments = {(short) 1, 1, 1L, 1f, 1.0, 1L};
             arguments[i] = narrower[i];
-            assertThat(Widening.misfit(NUMBERS, arguments).orElseThrow()).startsWith("Argument " + (i + 1) + " of");
+            assertThat(ArgumentWidening.describeMismatch(NUMBERS, arguments).orElseThrow())
+                    .startsWith("Argument " + (i + 1) + " of");
         }
         Object[] fitting = {'A', true, 1, Set.of("x")};
-        assertThat(Widening.widened(OTHERS, fitting)).containsExactly(fitting);
-        assertThat(Widening.misfit(OTHERS, fitting)).isEmpty();
-        assertThat(Widening.misfit(OTHERS, new Object[] {'A', true, null, List.of("x")}))
+        assertThat(ArgumentWidening.widen(OTHERS, fitting)).containsExactly(fitting);
+        assertThat(ArgumentWidening.describeMismatch(OTHERS, fitting)).isEmpty();
+        assertThat(ArgumentWidening.describeMismatch(OTHERS, new Object[] {'A', true, null, List.of("x")}))
                 .contains("Argument 4 of task 'bean.others' must be of type java.util.Set<java.lang.String>, not "
                         + List.of("x").getClass().getTypeName() + ".");
     }

@@ -13,40 +13,40 @@ import org.slf4j.LoggerFactory;
 
 /**
  * What is done from time to time, and soon when there is a reason. What fails is tried again, and told once. That the store answers nobody
- * is told by {@link StoreWatch} alone.
+ * is told by {@link TaskStoreMonitor} alone.
  */
-final class Recurring {
+final class PeriodicJob {
 
-    private static final Logger log = LoggerFactory.getLogger(Recurring.class);
-    private static final int WELL = -1;
+    private static final Logger log = LoggerFactory.getLogger(PeriodicJob.class);
+    private static final int NOT_FAILING = -1;
 
     private final Runnable action;
     private final ScheduledExecutorService scheduler;
-    private final StoreWatch store;
-    private final AtomicBoolean asked = new AtomicBoolean();
-    private volatile boolean troubled;
+    private final TaskStoreMonitor storeMonitor;
+    private final AtomicBoolean runRequested = new AtomicBoolean();
+    private volatile boolean failureLogged;
 
     /** How often the store had answered others when it first did not answer this. */
-    private volatile int answersBefore = WELL;
+    private volatile int responsesAtFirstFailure = NOT_FAILING;
 
     /** @param scheduler a {@link GuardedScheduler}, which logs an {@link Error} and keeps the action scheduled */
-    Recurring(Runnable action, ScheduledExecutorService scheduler, StoreWatch store) {
+    PeriodicJob(Runnable action, ScheduledExecutorService scheduler, TaskStoreMonitor store) {
         this.action = action;
         this.scheduler = scheduler;
-        this.store = store;
+        this.storeMonitor = store;
     }
 
-    void every(Duration pause) {
+    void scheduleEvery(Duration pause) {
         scheduler.scheduleWithFixedDelay(this::run, 0, pause.toMillis(), TimeUnit.MILLISECONDS);
     }
 
     /** Of several reasons before it is done, one counts. */
-    void soon() {
+    void runSoon() {
         Runnable task = () -> {
-            asked.set(false);
+            runRequested.set(false);
             run();
         };
-        if (asked.compareAndSet(false, true)) {
+        if (runRequested.compareAndSet(false, true)) {
             try {
                 scheduler.execute(task);
             } catch (RejectedExecutionException e) {
@@ -58,28 +58,28 @@ final class Recurring {
     private void run() {
         try {
             action.run();
-            answersBefore = WELL;
-            if (troubled && store.silence() == null) { // Else it had nothing to ask, and nothing is over.
-                troubled = false;
+            responsesAtFirstFailure = NOT_FAILING;
+            if (failureLogged && storeMonitor.outage() == null) { // Else it had nothing to ask, and nothing is over.
+                failureLogged = false;
                 log.info("Durable tasks are looked after again");
             }
         } catch (StoreUnavailableException e) {
-            int answers = store.answers();
-            if (store.silence() != null) {
-                answersBefore = WELL;
-            } else if (answersBefore == WELL) {
-                answersBefore = answers;
-            } else if (answers > answersBefore + 1) { // One of two was asked for after this had failed.
-                tell(e, null);
+            int answers = storeMonitor.responses();
+            if (storeMonitor.outage() != null) {
+                responsesAtFirstFailure = NOT_FAILING;
+            } else if (responsesAtFirstFailure == NOT_FAILING) {
+                responsesAtFirstFailure = answers;
+            } else if (answers > responsesAtFirstFailure + 1) { // One of two was asked for after this had failed.
+                logFailureOnce(e, null);
             }
         } catch (RuntimeException e) {
-            tell(e, e);
+            logFailureOnce(e, e);
         }
     }
 
-    private void tell(Throwable e, @Nullable Throwable trace) {
-        if (!troubled) {
-            troubled = true;
+    private void logFailureOnce(Throwable e, @Nullable Throwable trace) {
+        if (!failureLogged) {
+            failureLogged = true;
             log.warn("Durable tasks could not be looked after, which is tried again: {}", e.getMessage(), trace);
         }
     }
