@@ -127,7 +127,7 @@ class HostileRowsTest {
         String tree =
                 "{'.type':'tools.jackson.databind.JsonNode','.value':[{'.type':'org.apache.catalina.connector.Connector'}]}";
 
-        assertParked("[" + opener + "," + tree + "]", "neither the signature");
+        assertParked("[" + opener + "," + tree + "]", "neither in the task's signature");
     }
 
     @Test
@@ -298,7 +298,7 @@ class HostileRowsTest {
 
     private static boolean isRefusedForItsClass(String value) {
         String refusal = refusal(value);
-        return refusal.contains("neither the signature") || refusal.contains("this node does not have");
+        return refusal.contains("neither in the task's signature") || refusal.contains("not on the class path of this node");
     }
 
     private static String refusal(String value) {

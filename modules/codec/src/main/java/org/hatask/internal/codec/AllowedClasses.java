@@ -12,18 +12,20 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which classes the values of a task may have. The answer depends only on the code of the application, never on input, and is
- * the same for writing and reading. Thread-safe.
+ * Decides which classes the values of a task may have. The decision depends only on the application's code, never on
+ * the input, and is the same for writing and reading. Thread-safe.
  *
- * <p>Allowed are JDK values, the classes in the application's packages, the classes that the signature declares at any depth, and the
- * declared type of a field of an allowed class. A declared type also stands for its subtypes in its own package.
+ * <p>The allowed classes are JDK values, the classes in the application's packages, the classes that the task's
+ * signature declares at any depth, and the declared type of a field of an allowed class. A declared type also allows
+ * its subtypes in the same package.
  *
- * <p>Any exception is allowed where an exception is declared. The fields of a foreign exception are <em>restricted</em>: their declared
- * types allow nothing, except an enum. Only {@link #LIBRARY_VALUES} are added there.
+ * <p>Any exception is allowed where an exception is declared. A class is <em>foreign</em> if it belongs to neither the
+ * JDK, the application nor the signature. The fields of a foreign exception are <em>restricted</em>: their declared
+ * types allow no further classes, except enums and {@link #LIBRARY_VALUES}.
  */
 final class AllowedClasses {
 
-    /** The name of an array class. The group is the element class, unless that is primitive. */
+    /** Matches the name of an array class. Group 1 is the element class, or null for a primitive element type. */
     private static final Pattern ARRAY = Pattern.compile("\\[{1,8}(?:L(.+);|[A-Z])");
 
     private static final Pattern CLASS_NAME = Pattern.compile("[\\p{L}\\p{N}_$.\\-]{1,300}");
@@ -63,12 +65,12 @@ final class AllowedClasses {
         /** Declared by the signature, a subtype of such a class in the same package, or a JSON tree. */
         SIGNATURE,
         LIBRARY_VALUE,
-        /** Both of the previous two. */
+        /** Both {@link #SIGNATURE} and {@link #LIBRARY_VALUE} apply. */
         LIBRARY_VALUE_OF_SIGNATURE,
         FOREIGN_EXCEPTION,
-        /** Allowed only where a field declares it. */
+        /** Allowed only in a field that declares the class. */
         FOREIGN_VALUE,
-        /** Holds a connection, a thread, a logger or the like. Never allowed. */
+        /** Holds a resource such as a connection, a thread or a logger. Never allowed. */
         FOREIGN_SERVICE
     }
 
@@ -79,8 +81,10 @@ final class AllowedClasses {
     private final Map<Class<?>, Origin> origins = new ConcurrentHashMap<>();
 
     /**
+     * Creates the rules for one signature.
+     *
      * @param loader the class loader of the application
-     * @param roots the packages of the application, including their subpackages
+     * @param roots the packages of the application; their subpackages are included
      * @param signature the classes that the signature declares, at any depth
      */
     AllowedClasses(Shapes shapes, ClassLoader loader, Collection<String> roots, Set<Class<?>> signature) {
@@ -90,7 +94,11 @@ final class AllowedClasses {
         this.signatureByPackage = signature.stream().collect(Collectors.groupingBy(Class::getPackageName));
     }
 
-    /** Returns whether the fields that a class declares are restricted, given whether the place of its object is. */
+    /**
+     * Returns whether the fields that {@code owner} declares are restricted.
+     *
+     * @param restricted whether the object itself is in a restricted field
+     */
     boolean restrictsFieldsOf(Class<?> owner, boolean restricted) {
         return switch (origin(owner)) {
             case APPLICATION -> false;
@@ -103,9 +111,9 @@ final class AllowedClasses {
         return origin(type) == Origin.FOREIGN_EXCEPTION;
     }
 
-    /** Throws unless a value at this place may have this class. */
-    void require(Place place, Class<?> type, boolean restricted) throws NotPortableException {
-        Class<?> declared = element(place.declared().raw());
+    /** Throws unless a value at this position may have this class. */
+    void require(Place position, Class<?> type, boolean restricted) throws NotPortableException {
+        Class<?> declared = element(position.declared().raw());
         Class<?> actual = element(type);
         boolean allowed =
                 switch (origin(actual)) {
@@ -120,56 +128,56 @@ final class AllowedClasses {
             throw problem == null
                     ? refused(actual.getName())
                     : new NotPortableException(
-                            "cannot be serialized, because " + problem.getMessage() + ": make that field transient");
+                            "cannot be serialized, because " + problem.getMessage() + "; make that field transient");
         }
     }
 
-    /** Returns the shape for a class name from the input. */
-    Shape find(Place place, String name, boolean restricted) throws NotPortableException {
+    /** Returns the shape for a class name that was read from the input. */
+    Shape find(Place position, String name, boolean restricted) throws NotPortableException {
         JdkType known = JdkTypes.named(name);
-        Class<?> type = known != null ? known.key() : load(place, name, restricted);
+        Class<?> type = known != null ? known.key() : load(position, name, restricted);
         if (type == null) {
             return new UnknownError(name, shapes);
         }
-        if (!place.accepts(type)) {
-            throw new NotPortableException("is no " + place);
+        if (!position.accepts(type)) {
+            throw new NotPortableException("is not a valid " + position);
         }
-        return place.shape(type);
+        return position.shape(type);
     }
 
     /** Loads an allowed class without initializing it. Returns null for an exception class that this node does not have. */
     @Nullable
-    Class<?> load(Place place, String name, boolean restricted) throws NotPortableException {
+    Class<?> load(Place position, String name, boolean restricted) throws NotPortableException {
         Matcher array = ARRAY.matcher(name);
         String element = array.matches() ? Objects.requireNonNullElse(array.group(1), "java.") : name;
         if (!CLASS_NAME.matcher(element).matches()) {
-            // Not repeated in the message, where it could forge a log line.
+            // The message omits the name, because an attacker could use the name to forge a log line.
             throw new NotPortableException("has an invalid class name");
         }
-        if (!mayBeAllowed(element(place.declared().raw()), element)) {
+        if (!mayBeAllowed(element(position.declared().raw()), element)) {
             throw refused(element);
         }
         Class<?> type;
         try {
             type = Class.forName(name, false, loader);
         } catch (ClassNotFoundException | LinkageError e) {
-            if (isError(place.declared().raw())) {
+            if (isError(position.declared().raw())) {
                 return null;
             }
-            throw new NotPortableException("is of the class " + element + ", which this node does not have", e);
+            throw new NotPortableException("has the class " + element + ", which is not on the class path of this node", e);
         }
-        require(place, type, restricted);
+        require(position, type, restricted);
         return type;
     }
 
-    /** Decides by the name alone, so that most refused classes are not even loaded. */
+    /** Checks only the class name, so that most rejected classes are never loaded. */
     private boolean mayBeAllowed(Class<?> declared, String name) {
-        String itsPackage = name.substring(0, Math.max(0, name.lastIndexOf('.')));
+        String packageName = name.substring(0, Math.max(0, name.lastIndexOf('.')));
         return name.startsWith("java.")
                 || isError(declared)
-                || isOfApplication(itsPackage)
-                || signatureByPackage.containsKey(itsPackage)
-                || declared.getPackageName().equals(itsPackage)
+                || isOfApplication(packageName)
+                || signatureByPackage.containsKey(packageName)
+                || declared.getPackageName().equals(packageName)
                 || isLibraryValue(name)
                 || JsonTree.isTree(name);
     }
@@ -208,9 +216,9 @@ final class AllowedClasses {
     }
 
     private @Nullable NotPortableException problem(Class<?> type) {
-        Survey survey = new Survey(shapes);
-        survey.look(type.getName(), shapes.place(type));
-        return survey.problem();
+        Survey scanner = new Survey(shapes);
+        scanner.look(type.getName(), shapes.position(type));
+        return scanner.problem();
     }
 
     private static boolean covers(Class<?> declared, Class<?> type) {
@@ -235,8 +243,9 @@ final class AllowedClasses {
     }
 
     private static NotPortableException refused(String className) {
-        return new NotPortableException("is of the class " + className
-                + ", which neither the signature of the task nor the packages of the application name: declare the class"
-                + " in the signature, or add its package with @AutoConfigurationPackage");
+        return new NotPortableException("has the class " + className
+                + ", which is not allowed because it is neither in the task's signature nor in the "
+                        + "application's packages; declare the class in the signature, or add its package with "
+                        + "@AutoConfigurationPackage");
     }
 }

@@ -5,22 +5,21 @@ import java.io.IOException;
 import java.lang.reflect.Array;
 import java.util.Map;
 
-/** An array, as one of JSON; bytes as a text within it. */
+/** Serializes an array as a JSON array. A byte array is written as a JSON array that contains one Base64 string. */
 final class ArrayShape extends Shape {
 
     private final Class<?> component;
-    private final Place place;
+    private final Place elementPosition;
 
-    /** @param place of what it holds */
-    ArrayShape(Class<?> type, Place place) {
+    ArrayShape(Class<?> type, Place elementPosition) {
         super(type.getName(), type);
         this.component = type.getComponentType();
-        this.place = place;
+        this.elementPosition = elementPosition;
     }
 
     @Override
     Map<String, Place> held() {
-        return Place.each(place);
+        return Place.each(elementPosition);
     }
 
     @Override
@@ -50,7 +49,7 @@ final class ArrayShape extends Shape {
         int length = Array.getLength(value);
         for (int i = 0; i < length; i++) {
             try {
-                out.value(place, Array.get(value, i));
+                out.value(elementPosition, Array.get(value, i));
             } catch (NotPortableException e) {
                 throw e.in("[" + i + "]");
             }
@@ -63,7 +62,7 @@ final class ArrayShape extends Shape {
         if (component == byte.class) {
             return bytes(in, number);
         }
-        return in.made(number, in.items(false, place), parts -> {
+        return in.made(number, in.items(false, elementPosition), parts -> {
             Object array = Array.newInstance(component, parts.length);
             for (int i = 0; i < parts.length; i++) {
                 try {

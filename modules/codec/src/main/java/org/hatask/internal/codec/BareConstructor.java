@@ -5,28 +5,31 @@ import java.lang.reflect.Method;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes objects as Java's deserialization does: only a constructor of a superclass runs, which belongs to the JDK. By reflection,
- * as compilers warn of its class, on which all such libraries depend.
+ * Creates objects in the same way as Java deserialization: only a constructor of a JDK superclass runs.
+ *
+ * <p>{@code sun.reflect.ReflectionFactory} exists for serialization libraries. This class calls the factory by
+ * reflection, because a direct reference causes a compiler warning.
  */
 final class BareConstructor {
 
     private static final Object FACTORY;
-    private static final Method MAKE;
+    private static final Method NEW_CONSTRUCTOR;
 
     static {
         try {
             Class<?> type = Class.forName("sun.reflect.ReflectionFactory");
             FACTORY = type.getMethod("getReflectionFactory").invoke(null);
-            MAKE = type.getMethod("newConstructorForSerialization", Class.class, Constructor.class);
+            NEW_CONSTRUCTOR = type.getMethod("newConstructorForSerialization", Class.class, Constructor.class);
         } catch (ReflectiveOperationException e) {
-            throw new IllegalStateException("HA Task needs the JDK's module jdk.unsupported, which is missing here", e);
+            throw new IllegalStateException("HA Task requires the JDK module jdk.unsupported, which is missing. Add the module to the"
+                    + " Java runtime image.", e);
         }
     }
 
     private final Class<?> type;
     private final Constructor<?> inherited;
 
-    /** Created on first use, because newer JDKs initialize the class for it, which may turn out not to be allowed. */
+    /** Created on first use, because newer JDKs then initialize the class, and the class may not be allowed. */
     private volatile @Nullable Constructor<?> constructor;
 
     private BareConstructor(Class<?> type, Constructor<?> inherited) {
@@ -35,10 +38,11 @@ final class BareConstructor {
     }
 
     /**
-     * @param type what is made
-     * @param ancestor a superclass of it, or itself
-     * @param parameters of the constructor of the ancestor that runs
-     * @throws NoSuchMethodException when it has none with them
+     * Returns a constructor that creates a {@code type} but runs only a constructor of {@code ancestor}.
+     *
+     * @param ancestor {@code type} or one of its superclasses
+     * @param parameters the parameter types of the ancestor's constructor
+     * @throws NoSuchMethodException if the ancestor has no such constructor
      */
     static BareConstructor of(Class<?> type, Class<?> ancestor, Class<?>... parameters) throws NoSuchMethodException {
         return new BareConstructor(type, ancestor.getDeclaredConstructor(parameters));
@@ -46,14 +50,14 @@ final class BareConstructor {
 
     Object make(@Nullable Object... arguments) throws NotPortableException {
         try {
-            Constructor<?> known = constructor;
-            if (known == null) {
-                known = (Constructor<?>) MAKE.invoke(FACTORY, type, inherited);
-                constructor = known;
+            Constructor<?> cached = constructor;
+            if (cached == null) {
+                cached = (Constructor<?>) NEW_CONSTRUCTOR.invoke(FACTORY, type, inherited);
+                constructor = cached;
             }
-            return known.newInstance(arguments);
+            return cached.newInstance(arguments);
         } catch (ReflectiveOperationException | RuntimeException | LinkageError e) {
-            throw new NotPortableException("cannot be created as a " + type.getName(), e);
+            throw new NotPortableException("cannot be instantiated as " + type.getName(), e);
         }
     }
 }

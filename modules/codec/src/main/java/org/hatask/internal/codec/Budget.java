@@ -32,32 +32,39 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Limits the work that decoding one input may cause beyond parsing it. Shared references make hashing and copying exponential in the
- * size of the input, and equal hash codes make filling a set quadratic. Such work cannot be interrupted, so it is estimated and charged
- * before it starts. One step is about one visited object. Used by one thread.
+ * Limits the work that decoding one input may cause in addition to parsing. Shared references make hashing and copying
+ * exponential in the size of the input, and equal hash codes make filling a set quadratic. Such work cannot be
+ * interrupted, so the reader estimates and charges the work in advance. One step is about one visited object. An
+ * instance is used by one thread.
  */
 final class Budget {
 
-    /** Steps that any input may take: a fraction of a second. */
+    /** The steps that every input may use, regardless of its size. They take a fraction of a second. */
     private static final long BASE = 20_000_000;
 
     private static final long PER_BYTE = 32;
 
-    /** Characters that the exceptions of any input may print. Text needs memory, so the limit is much lower than for steps. */
+    /**
+     * The characters that the exceptions of every input may print. Text needs memory, so this limit is much lower than
+     * the limit for steps.
+     */
     private static final long PRINTED_BASE = 250_000;
 
     private static final long PRINTED_PER_BYTE = 8;
 
-    /** A real cycle repeats its work until the stack overflows, which takes about so many rounds. */
+    /** A real cycle repeats its work until the stack overflows, which takes about this many rounds. */
     private static final long ROUNDS = 1000;
 
-    /** Steps from which the result of walking an object is remembered. */
+    /** The result of walking an object is cached if the walk costs at least this many steps. */
     private static final long LARGE = 1000;
 
     /** Hash tables keep colliding keys of one of these classes in a balanced tree. */
     private static final Set<Class<?>> SIMPLE_KEYS = Set.of(String.class, Integer.class, Long.class, UUID.class);
 
-    /** The class of <code>Set.of</code> and <code>Map.of</code>, which probe linearly in twice as many slots as keys. */
+    /**
+     * The class name prefix of {@code Set.of} and {@code Map.of}, which probe linearly in a table with two slots per
+     * key.
+     */
     private static final String PROBING = "java.util.ImmutableCollections";
 
     private final AllowedClasses allowed;
@@ -65,15 +72,21 @@ final class Budget {
     private long spent;
     private long printable;
 
-    /** The characters of the constructor arguments of each exception, among them its message. */
+    /** The total length of the constructor arguments of each exception, including the message. */
     private final Map<Throwable, Long> messages = new IdentityHashMap<>(0);
 
-    /** The objects whose own code the current walk is in. Such code may stop at a cycle, for example by reading only an id. */
+    /**
+     * The non-JDK objects that enclose the current point of the walk. Their code may stop at a cycle, for example by
+     * reading only an id.
+     */
     private @Nullable Set<Object> path;
 
     private boolean metCycle;
 
-    /** The large objects of the current walk. With them, an exponential walk exhausts the budget at once. */
+    /**
+     * The cached results for the large objects of the current walk. The cache lets an exponential walk exhaust the
+     * budget quickly.
+     */
     private @Nullable Map<Object, Walked> walked;
 
     private record Walked(long charged, long steps) {}
@@ -92,8 +105,8 @@ final class Budget {
     }
 
     private static NotPortableException tooExpensive() {
-        return new NotPortableException("takes too long to hash, compare or copy for its size, because of shared"
-                + " references or equal hash codes: use a List, or ids as set elements and map keys");
+        return new NotPortableException("takes too long to hash, compare or copy for its size, because of shared references or "
+                + "equal hash codes; use a List, or use ids as set elements and map keys");
     }
 
     /** Charges a shallow copy of a collection, a map or an array. Copying a set or a map hashes its keys again. */
@@ -113,56 +126,59 @@ final class Budget {
         }
     }
 
-    /** Charges an operation on a value, and returns the steps of the worst case. */
-    long run(Operation operation, @Nullable Object value) throws NotPortableException {
+    /** Charges a call of the method on a value, and returns the steps of the worst case. */
+    long run(Operation method, @Nullable Object value) throws NotPortableException {
         metCycle = false;
         walked = null;
-        long steps = walk(operation, value, 0);
+        long steps = walk(method, value, 0);
         if (metCycle && steps > limit / ROUNDS) {
             throw tooExpensive();
         }
         return steps;
     }
 
-    /** Charges the text of a value, and returns its estimated length. For this operation, a step is a character. */
+    /** Charges the conversion of a value to text, and returns the estimated length. Here one step is one character. */
     long print(@Nullable Object value) throws NotPortableException {
         long characters = run(Operation.PRINT, value);
         printable -= characters;
         if (printable < 0) {
-            throw new NotPortableException("is an exception whose fields are too long to print for its size, because of"
-                    + " shared references: keep ids in the exception");
+            throw new NotPortableException("is an exception whose fields are too long to print for its size, because of shared "
+                    + "references; store ids in the exception instead of objects");
         }
         return characters;
     }
 
-    /** Records the length of an exception's own message. Calling <code>getMessage</code> to find out could already be too expensive. */
+    /**
+     * Records the length of an exception's own message. Calling {@code getMessage} to measure the length could already
+     * be too expensive.
+     */
     void message(Throwable error, long characters) {
         messages.put(error, characters);
     }
 
-    private long walk(Operation operation, @Nullable Object value, int depth) throws NotPortableException {
+    private long walk(Operation method, @Nullable Object value, int depth) throws NotPortableException {
         charge(1);
         if (value == null || value instanceof Integer || value instanceof Long || value instanceof Enum) {
-            return 1 + (operation == Operation.PRINT ? flat(printedLength(value)) : 0);
+            return 1 + (method == Operation.PRINT ? flat(printedLength(value)) : 0);
         }
         if (value instanceof String text) {
             // The hash code of a string is cached, and comparing is fast. Printing needs memory.
-            return 1 + flat(operation == Operation.HASH ? 0 : text.length() / (operation == Operation.PRINT ? 1 : 32));
+            return 1 + flat(method == Operation.HASH ? 0 : text.length() / (method == Operation.PRINT ? 1 : 32));
         }
         if (depth > StateFormat.MAX_DEPTH) {
-            throw new NotPortableException("contains itself or is nested too deeply to be hashed, compared or printed:"
-                    + " use a List, or ids as set elements and map keys");
+            throw new NotPortableException("contains itself or is nested too deeply to be hashed, compared or printed; use a List, "
+                    + "or use ids as set elements and map keys");
         }
-        Walked known = walked == null ? null : walked.get(value);
-        if (known != null) {
-            charge(known.charged());
-            return known.steps();
+        Walked cached = walked == null ? null : walked.get(value);
+        if (cached != null) {
+            charge(cached.charged());
+            return cached.steps();
         }
         long before = spent;
         long steps = JdkTypes.isOfJdk(value.getClass())
-                ? 1 + walkContent(operation, value, depth + 1)
-                : walkFields(operation, value, depth);
-        if (operation == Operation.PRINT && value instanceof Throwable error) {
+                ? 1 + walkContent(method, value, depth + 1)
+                : walkFields(method, value, depth);
+        if (method == Operation.PRINT && value instanceof Throwable error) {
             steps += flat(error.getClass().getName().length() + messages.getOrDefault(error, 0L));
         }
         if (spent - before >= LARGE) {
@@ -173,34 +189,34 @@ final class Budget {
         return steps;
     }
 
-    private long walkFields(Operation operation, Object value, int depth) throws NotPortableException {
-        Operation.Reads reads = operation.reads(value.getClass());
-        if (reads.isOverridden() && operation != Operation.PRINT && allowed.isForeignException(value.getClass())) {
-            throw new NotPortableException("is a foreign exception with its own hashCode, equals or compareTo, used as"
-                    + " a set element or map key: use a List");
+    private long walkFields(Operation method, Object value, int depth) throws NotPortableException {
+        Operation.Reads reads = method.reads(value.getClass());
+        if (reads.isOverridden() && method != Operation.PRINT && allowed.isForeignException(value.getClass())) {
+            throw new NotPortableException("is a library exception with its own hashCode, equals or compareTo, used as a set element"
+                    + " or map key; use a List");
         }
-        Set<Object> within = path;
-        if (within == null) {
-            within = Collections.newSetFromMap(new IdentityHashMap<>());
-            path = within;
+        Set<Object> enclosing = path;
+        if (enclosing == null) {
+            enclosing = Collections.newSetFromMap(new IdentityHashMap<>());
+            path = enclosing;
         }
-        if (!within.add(value)) {
+        if (!enclosing.add(value)) {
             metCycle = true;
             return 1;
         }
         try {
-            long steps = 1 + (inheritsFromJdk(value.getClass()) ? walkContent(operation, value, depth + 1) : 0);
-            if (operation == Operation.PRINT) {
+            long steps = 1 + (inheritsFromJdk(value.getClass()) ? walkContent(method, value, depth + 1) : 0);
+            if (method == Operation.PRINT) {
                 steps += flat(value.getClass().getName().length());
             }
             for (Field field : reads.fields()) {
-                steps += walk(operation, field.get(value), depth + 1);
+                steps += walk(method, field.get(value), depth + 1);
             }
             return Math.min(steps, limit + 1);
         } catch (IllegalAccessException e) {
             throw Unreadable.because(e);
         } finally {
-            within.remove(value);
+            enclosing.remove(value);
         }
     }
 
@@ -212,34 +228,34 @@ final class Budget {
         return Collection.class.isAssignableFrom(ancestor) || Map.class.isAssignableFrom(ancestor);
     }
 
-    /** Follows the code of the JDK. */
-    private long walkContent(Operation operation, Object value, int depth) throws NotPortableException {
+    /** Walks the content of a JDK object in the same way as the JDK's implementation of the method. */
+    private long walkContent(Operation method, Object value, int depth) throws NotPortableException {
         long steps = 0;
         if (value instanceof Map<?, ?> map) {
             for (Map.Entry<?, ?> entry : map.entrySet()) {
-                steps += walk(operation, entry.getKey(), depth) + walk(operation, entry.getValue(), depth);
+                steps += walk(method, entry.getKey(), depth) + walk(method, entry.getValue(), depth);
             }
-            return lookUps(operation, value, map.keySet(), steps);
+            return lookUps(method, value, map.keySet(), steps);
         }
         if (value instanceof Collection<?> collection) {
             for (Object each : collection) {
-                steps += walk(operation, each, depth);
+                steps += walk(method, each, depth);
             }
-            return value instanceof Set ? lookUps(operation, value, collection, steps) : Math.min(steps, limit + 1);
+            return value instanceof Set ? lookUps(method, value, collection, steps) : Math.min(steps, limit + 1);
         }
         if (value instanceof Object[] array) {
-            return walkContent(operation, Arrays.asList(array), depth);
+            return walkContent(method, Arrays.asList(array), depth);
         }
         if (value instanceof Map.Entry<?, ?> entry) {
-            return walk(operation, entry.getKey(), depth) + walk(operation, entry.getValue(), depth);
+            return walk(method, entry.getKey(), depth) + walk(method, entry.getValue(), depth);
         }
         if (value instanceof Optional<?> optional) {
-            return walk(operation, optional.orElse(null), depth);
+            return walk(method, optional.orElse(null), depth);
         }
-        if (value instanceof AtomicReference<?> reference && operation == Operation.PRINT) {
-            return walk(operation, reference.get(), depth);
+        if (value instanceof AtomicReference<?> reference && method == Operation.PRINT) {
+            return walk(method, reference.get(), depth);
         }
-        return flat(operation == Operation.PRINT ? printedLength(value) : length(value) / 8);
+        return flat(method == Operation.PRINT ? printedLength(value) : length(value) / 8);
     }
 
     /** Returns the length of the text of null, an enum constant or a JDK value that holds no other objects. */
@@ -258,9 +274,11 @@ final class Budget {
                 : String.valueOf(value).length();
     }
 
-    /** Comparing two sets or maps looks up each key, up to twice, and all keys may collide. */
-    private long lookUps(Operation operation, Object container, Collection<?> keys, long steps) {
-        long factor = operation != Operation.EQUALS ? 1 : hasCheapKeys(container, keys) ? 2 : 2L * keys.size();
+    /**
+     * Scales the steps for {@code equals} of a set or map, which looks up each key up to twice. All keys may collide.
+     */
+    private long lookUps(Operation method, Object container, Collection<?> keys, long steps) {
+        long factor = method != Operation.EQUALS ? 1 : hasCheapKeys(container, keys) ? 2 : 2L * keys.size();
         return (long) Math.min((double) steps * factor, (double) (limit + 1));
     }
 
@@ -316,7 +334,7 @@ final class Budget {
         return container.getClass().getName().startsWith(PROBING);
     }
 
-    /** Returns whether a container hashes or compares what is added to it. */
+    /** Returns whether a container hashes or compares the elements or keys that are added. */
     static boolean looksAtKeys(Object container) {
         return container instanceof Set
                 || container instanceof PriorityQueue
@@ -326,14 +344,17 @@ final class Budget {
     /** Charges the keys of one container. */
     interface Keys {
 
-        /** Call it for each index in turn, directly before the key is added: a key may refer to the container itself. */
+        /**
+         * Charges one key. Call this method for each index in turn, directly before the key is added, because a key may
+         * refer to the container itself.
+         */
         void add(int index) throws NotPortableException;
     }
 
     /**
      * Starts to charge the filling of a container.
      *
-     * @param container the container, or another of its class
+     * @param container the container, or another instance of its class
      * @param comparator the comparator of a sorted container
      */
     Keys keys(Object container, @Nullable Comparator<?> comparator, @Nullable Object[] keys) {
@@ -341,7 +362,7 @@ final class Budget {
             return index -> {};
         }
         if (container instanceof SortedSet || container instanceof SortedMap || container instanceof PriorityQueue) {
-            // A comparator of the application may look at as much of a key as equals does.
+            // An application's comparator may read as much of a key as equals does.
             boolean isNatural = comparator == null || JdkTypes.isOfJdk(comparator.getClass());
             return new Sorted(isNatural ? Operation.COMPARE : Operation.EQUALS, keys);
         }
@@ -359,20 +380,20 @@ final class Budget {
 
     private final class Sorted implements Keys {
 
-        private final Operation operation;
+        private final Operation method;
         private final @Nullable Object[] keys;
 
         private long heaviest;
 
-        Sorted(Operation operation, @Nullable Object[] keys) {
-            this.operation = operation;
+        Sorted(Operation method, @Nullable Object[] keys) {
+            this.method = method;
             this.keys = keys;
         }
 
         @Override
         public void add(int index) throws NotPortableException {
             long before = spent;
-            run(operation, keys[index]);
+            run(method, keys[index]);
             int comparisons = Integer.SIZE - Integer.numberOfLeadingZeros(index);
             long steps = spent - before;
             // Most comparisons end with the smaller key, but one may read all of a large key near the root.
@@ -411,7 +432,7 @@ final class Budget {
             run(Operation.HASH, key);
             int hash = key == null || comparesWithAll || keys.length == 1 ? 0 : key.hashCode();
             if (slots.length > 0) {
-                // Set.of compares two elements without looking at their hash codes.
+                // Set.of compares two elements directly, without their hash codes.
                 int slot = keys.length == 2 ? 0 : Math.floorMod(hash, slots.length);
                 for (; slots[slot] != 0; slot = (slot + 1) % slots.length) {
                     compare(index, slots[slot] - 1);

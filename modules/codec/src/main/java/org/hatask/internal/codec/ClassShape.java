@@ -5,14 +5,17 @@ import java.io.IOException;
 import java.util.Objects;
 import org.springframework.util.ClassUtils;
 
-/** A class as a value, such as the type that is to be found. Only what may be named at all, and it is not initialized. */
+/**
+ * Serializes a {@link Class} object by its name. Only allowed classes can be named, and reading does not initialize the
+ * class.
+ */
 final class ClassShape extends Shape {
 
     private final Place any;
 
     ClassShape(Shapes shapes) {
         super(Class.class.getName(), Class.class);
-        this.any = shapes.place(Object.class);
+        this.any = shapes.position(Object.class);
     }
 
     @Override

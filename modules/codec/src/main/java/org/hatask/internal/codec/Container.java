@@ -15,36 +15,38 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A collection or map of the JDK that is made empty and filled then: written as an array of its elements, or of keys and values in
- * turn. Before them stands the comparator, where it can have one.
+ * Serializes a JDK collection or map that is created empty and then filled. The JSON is an array of the elements, or of
+ * alternating keys and values. For a sorted container, the array starts with the comparator.
  */
 final class Container extends Shape {
 
-    private final Function<@Nullable Comparator<Object>, Object> empty;
+    private final Function<@Nullable Comparator<Object>, Object> factory;
     private final boolean isSorted;
     private final Place comparators;
-    private final Place[] places;
+    private final Place[] positions;
 
     /**
-     * @param empty makes one; gets the comparator where it is sorted by one
-     * @param isSorted whether it can have a comparator
-     * @param declared where it is
+     * Creates the shape of one container class.
+     *
+     * @param factory creates an empty container; receives the comparator of a sorted container
+     * @param isSorted whether the container can have a comparator
+     * @param declared the declared type of the position that holds the container
      */
     Container(
             Class<?> type,
-            Function<@Nullable Comparator<Object>, Object> empty,
+            Function<@Nullable Comparator<Object>, Object> factory,
             boolean isSorted,
             Shapes shapes,
             DeclaredType declared) {
         super(type.getName(), type);
-        this.empty = empty;
+        this.factory = factory;
         this.isSorted = isSorted;
-        this.comparators = shapes.place(Comparator.class);
-        this.places = places(shapes, held(type, declared));
+        this.comparators = shapes.position(Comparator.class);
+        this.positions = positions(shapes, withDeclaredArguments(type, declared));
     }
 
-    /** The type with what this place is declared to hold. */
-    static DeclaredType held(Class<?> type, DeclaredType declared) {
+    /** Returns the container class with the element type, or the key and value types, of the declared type. */
+    static DeclaredType withDeclaredArguments(Class<?> type, DeclaredType declared) {
         return new DeclaredType(
                 type,
                 Map.class.isAssignableFrom(type)
@@ -52,14 +54,14 @@ final class Container extends Shape {
                         : List.of(declared.argumentOf(Iterable.class, 0)));
     }
 
-    /** Those of elements, or of keys and values. */
-    static Place[] places(Shapes shapes, DeclaredType container) {
-        return container.arguments().stream().map(shapes::place).toArray(Place[]::new);
+    /** Returns the position of the elements, or the positions of the keys and the values. */
+    static Place[] positions(Shapes shapes, DeclaredType container) {
+        return container.arguments().stream().map(shapes::position).toArray(Place[]::new);
     }
 
     @Override
     Map<String, Place> held() {
-        return Place.each(places);
+        return Place.each(positions);
     }
 
     @Override
@@ -80,13 +82,13 @@ final class Container extends Shape {
         try {
             if (value instanceof Map<?, ?> map) {
                 for (Map.Entry<?, ?> entry : map.entrySet()) {
-                    out.value(places[0], entry.getKey());
-                    out.value(places[1], entry.getValue());
+                    out.value(positions[0], entry.getKey());
+                    out.value(positions[1], entry.getValue());
                     index++;
                 }
             } else {
                 for (Object each : (Iterable<?>) value) {
-                    out.value(places[0], each);
+                    out.value(positions[0], each);
                     index++;
                 }
             }
@@ -108,7 +110,7 @@ final class Container extends Shape {
         return read(in, number, null);
     }
 
-    /** @param target is filled; null to make one */
+    /** Reads the content into {@code target}, or into a new container if {@code target} is null. */
     @SuppressWarnings("unchecked")
     Object read(StateReader in, int number, @Nullable Object target) throws IOException {
         in.startArray(type().getName());
@@ -121,14 +123,14 @@ final class Container extends Shape {
             }
         }
         if (target != null && order != null) {
-            throw new NotPortableException("is sorted by a comparator, but of a class of its own");
+            throw new NotPortableException("is a subclass of a sorted collection or map and has a comparator, which is not supported");
         }
-        Object container = target != null ? target : empty.apply(order);
+        Object container = target != null ? target : factory.apply(order);
         if (target == null) {
             in.there(number, container);
         }
-        boolean looksAtItems = isSorted || container instanceof Set || container instanceof Map;
-        StateReader.Items items = in.items(looksAtItems, places);
+        boolean comparesItems = isSorted || container instanceof Set || container instanceof Map;
+        StateReader.Items items = in.items(comparesItems, positions);
         Comparator<Object> comparator = order;
         return in.filled(container, items, () -> fill(in, container, comparator, items.parts()));
     }

@@ -14,17 +14,17 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A type as it is declared, with what its parameters stand for where that is known. Both sides of the wire come to the same one, so
- * that what it says need not be written.
+ * A declared type with its resolved type arguments. The writer and the reader derive the same declared type, so the
+ * output can omit type information that follows from the declaration.
  *
- * @param raw the class
- * @param arguments one for each type parameter, or none when they are not known
+ * @param raw the erased class
+ * @param arguments one type for each type parameter, or an empty list if the arguments are unknown
  */
 record DeclaredType(Class<?> raw, List<DeclaredType> arguments) {
 
     static final DeclaredType ANY = new DeclaredType(Object.class, List.of());
 
-    /** Types that hold themselves in ever larger arguments end here. */
+    /** Limits the nesting of type arguments, which can grow without end in a recursive generic type. */
     private static final int MAX_DEPTH = 8;
 
     DeclaredType {
@@ -35,7 +35,7 @@ record DeclaredType(Class<?> raw, List<DeclaredType> arguments) {
         return ANY.resolve(type);
     }
 
-    /** The type as it is meant within this one, whose parameters it may name. */
+    /** Resolves a type that may use the type parameters of this type. */
     DeclaredType resolve(Type type) {
         if (type instanceof Class<?> plain) {
             return plain.isArray()
@@ -67,7 +67,7 @@ record DeclaredType(Class<?> raw, List<DeclaredType> arguments) {
         return 1 + arguments.stream().mapToInt(DeclaredType::depth).max().orElse(0);
     }
 
-    /** Bounds may name the variable itself. */
+    /** Erases a bound, because a bound may refer to its own variable, as in {@code T extends Comparable<T>}. */
     private static DeclaredType erased(Type bound) {
         if (bound instanceof Class<?> plain) {
             return new DeclaredType(plain, List.of());
@@ -78,19 +78,19 @@ record DeclaredType(Class<?> raw, List<DeclaredType> arguments) {
         return bound instanceof TypeVariable<?> other ? erased(other.getBounds()[0]) : ANY;
     }
 
-    /** The superclass as this type extends it; null for Object. */
+    /** Returns the superclass with resolved type arguments, or null if there is no superclass. */
     @Nullable
     DeclaredType parent() {
         Type parent = raw.getGenericSuperclass();
         return parent == null ? null : resolve(parent);
     }
 
-    /** What an array is declared to hold. */
+    /** Returns the component type of an array type. */
     DeclaredType component() {
         return arguments.get(0);
     }
 
-    /** What the type is declared to hold, seen as this generic supertype of it: the elements of a collection, for example. */
+    /** Returns a type argument of a generic supertype, for example the element type of {@code Iterable}. */
     DeclaredType argumentOf(Class<?> generic, int index) {
         DeclaredType seen = as(generic);
         return seen == null || seen.arguments.size() <= index ? ANY : seen.arguments.get(index);

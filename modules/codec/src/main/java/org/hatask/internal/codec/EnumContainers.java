@@ -5,13 +5,16 @@ import java.util.EnumMap;
 import java.util.EnumSet;
 import java.util.Map;
 
-/** Those of the JDK that belong to one enum. Where they are empty, the declared type or another constant tells it. */
-@SuppressWarnings({"unchecked", "rawtypes"}) // Which enum it is only the value knows.
+/**
+ * Creates the shapes of {@link EnumSet} and {@link EnumMap}. Both need their enum class even when they are empty. A set
+ * is written with an extra constant, and an empty map relies on its declared type.
+ */
+@SuppressWarnings({"unchecked", "rawtypes"}) // The enum class is only available at run time.
 final class EnumContainers {
 
     private EnumContainers() {}
 
-    /** Any constant stands behind the members. */
+    /** Returns the shape of a set. An arbitrary constant follows the elements and identifies the enum class. */
     static Shape set(Shapes shapes, DeclaredType declared) {
         return new Parts<EnumSet>(
                 EnumSet.class.getName(),
@@ -29,7 +32,7 @@ final class EnumContainers {
                     Arrays.stream(items, 0, items.length - 1).forEach(item -> set.add((Enum) item));
                     return set;
                 },
-                shapes.place(declared.argumentOf(Iterable.class, 0)));
+                shapes.position(declared.argumentOf(Iterable.class, 0)));
     }
 
     static Shape map(Shapes shapes, DeclaredType declared) {
@@ -39,7 +42,7 @@ final class EnumContainers {
                 EnumMap.class,
                 map -> {
                     if (map.isEmpty() && !key.isEnum()) {
-                        throw new NotPortableException("is an empty EnumMap, and nothing tells of which enum");
+                        throw new NotPortableException("is an empty EnumMap whose key type is not declared");
                     }
                     return JdkContainers.items(map);
                 },
@@ -53,6 +56,6 @@ final class EnumContainers {
                     }
                     return map;
                 },
-                Container.places(shapes, Container.held(EnumMap.class, declared)));
+                Container.positions(shapes, Container.withDeclaredArguments(EnumMap.class, declared)));
     }
 }

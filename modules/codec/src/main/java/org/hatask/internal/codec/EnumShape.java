@@ -7,10 +7,10 @@ import java.util.Map;
 import java.util.function.Supplier;
 import org.springframework.util.function.SingletonSupplier;
 
-/** A constant, by its name. */
+/** Serializes an enum constant by its name. */
 final class EnumShape extends Shape {
 
-    /** Filled on first use, because that initializes the class, which may turn out not to be allowed. */
+    /** Filled on first use, because reading the constants initializes the class, and the class may not be allowed. */
     private final Supplier<Map<String, Object>> constants;
 
     EnumShape(Class<?> type) {

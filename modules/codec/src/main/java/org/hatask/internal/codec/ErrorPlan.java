@@ -9,18 +9,22 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records how the exceptions within one value are written. Writing is repeated with a changed plan until the exceptions can be written
- * and read. Used by one thread.
+ * Records how the exceptions within one value are written. Writing is repeated with an adjusted plan until the
+ * exceptions can be written and read back. An instance is used by one thread.
  */
 final class ErrorPlan {
 
-    /** How the message of an exception is written. It matters if <code>getMessage</code> computes from fields that are omitted. */
+    /**
+     * How the message of an exception is written. The mode matters if {@code getMessage} uses fields that are omitted.
+     */
     enum Message {
-        /** The message that was passed to the constructor. */
+        /** Writes the message that was passed to the constructor. */
         OWN,
-        /** The result of <code>getMessage</code>, as the constructor's argument. */
+        /** Writes the result of {@code getMessage} as the constructor's argument. */
         COMPUTED,
-        /** Like {@link #OWN}, after {@link #COMPUTED} gave another text, too. */
+        /**
+         * Writes the same as {@link #OWN}. Neither {@link #OWN} nor {@link #COMPUTED} reproduced the original message.
+         */
         DIFFERENT,
         /** The copy's <code>getMessage</code> would throw, so only class name, message and cause are written. */
         TEXT_ONLY
@@ -38,13 +42,19 @@ final class ErrorPlan {
         return !omitted.isEmpty();
     }
 
-    /** Omits the field in which writing failed. Returns false if there is none, or if it was omitted before. */
+    /**
+     * Omits the field in which writing failed. Returns false if there is no such field, or if the field is already
+     * omitted.
+     */
     boolean omit(NotPortableException problem) {
         StateField field = problem.omittable(wholeFields);
         return field != null && omitted.add(field);
     }
 
-    /** Starts again and omits whole fields of exceptions, since a record may refuse a missing component. Works once. */
+    /**
+     * Switches to omitting whole fields of exceptions, because a record's constructor may reject a missing component.
+     * Returns false if the plan has already switched or omits nothing.
+     */
     boolean omitWholeFields() {
         if (wholeFields || omitted.isEmpty()) {
             return false;

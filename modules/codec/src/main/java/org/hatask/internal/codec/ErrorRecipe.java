@@ -35,18 +35,19 @@ import org.jspecify.annotations.Nullable;
 import org.xml.sax.SAXParseException;
 
 /**
- * With which constructor of the JDK an exception is made, and what that gets: fields of the JDK's exceptions are closed to others.
+ * The JDK constructor with which an exception is recreated. A constructor is needed because the fields of JDK
+ * exceptions are not accessible by reflection.
  *
- * @param type the class of the JDK whose constructor it is
- * @param parameters its types
- * @param taker gets the arguments from an exception
+ * @param type the JDK class that declares the constructor
+ * @param parameters the parameter types of the constructor
+ * @param extractor extracts the constructor arguments from an exception
  */
-record ErrorRecipe(Class<?> type, List<Class<?>> parameters, Taker taker) {
+record ErrorRecipe(Class<?> type, List<Class<?>> parameters, Taker extractor) {
 
     private static final ErrorRecipe PLAIN =
             new ErrorRecipe(Throwable.class, List.of(String.class), error -> new Object[] {OwnState.message(error)});
 
-    /** Those with state of their own. */
+    /** The constructors of the JDK exceptions that have state in addition to the message and the cause. */
     private static final List<ErrorRecipe> SPECIAL = List.of(
             recipe(
                     BatchUpdateException.class,
@@ -150,7 +151,7 @@ record ErrorRecipe(Class<?> type, List<Class<?>> parameters, Taker taker) {
             recipe(UnknownFormatConversionException.class, e -> new Object[] {e.getConversion()}, String.class),
             recipe(UnknownFormatFlagsException.class, e -> new Object[] {e.getFlags()}, String.class));
 
-    /** Gets the arguments. */
+    /** Extracts the constructor arguments from an exception. */
     interface Taker {
         @Nullable
         Object[] take(Throwable error) throws NotPortableException;
@@ -162,8 +163,8 @@ record ErrorRecipe(Class<?> type, List<Class<?>> parameters, Taker taker) {
     }
 
     private static <T extends Throwable> ErrorRecipe recipe(
-            Class<T> type, SpecialTaker<T> taker, Class<?>... parameters) {
-        return new ErrorRecipe(type, List.of(parameters), error -> taker.take(type.cast(error)));
+            Class<T> type, SpecialTaker<T> extractor, Class<?>... parameters) {
+        return new ErrorRecipe(type, List.of(parameters), error -> extractor.take(type.cast(error)));
     }
 
     static ErrorRecipe of(Class<?> error) {
@@ -175,13 +176,13 @@ record ErrorRecipe(Class<?> type, List<Class<?>> parameters, Taker taker) {
                 return special.get();
             }
             if (isClosed(type)) {
-                return isMadeOfMessage(type) ? new ErrorRecipe(type, PLAIN.parameters, PLAIN.taker) : PLAIN;
+                return isMadeOfMessage(type) ? new ErrorRecipe(type, PLAIN.parameters, PLAIN.extractor) : PLAIN;
             }
         }
         return PLAIN;
     }
 
-    /** Whether it is a class of the JDK with state that others can neither see nor set. */
+    /** Returns whether the class belongs to the JDK and has state that cannot be copied by reflection. */
     static boolean isClosed(Class<?> type) {
         return JdkTypes.isOfJdk(type)
                 && Arrays.stream(type.getDeclaredFields())
@@ -190,12 +191,15 @@ record ErrorRecipe(Class<?> type, List<Class<?>> parameters, Taker taker) {
                         .anyMatch(field -> !Modifier.isPublic(field) || OwnState.declares(type, "getMessage"));
     }
 
-    /** The JDK has more of these than are known here: what else they hold is then as in a new one. */
+    /**
+     * Returns whether a constructor that takes only the message can recreate the exception. This is the fallback for
+     * JDK exceptions that are not listed here. Their other fields get default values.
+     */
     private static boolean isMadeOfMessage(Class<?> type) {
         try {
-            Throwable made = (Throwable) type.getConstructor(String.class).newInstance("?");
-            made.initCause(new Exception());
-            return "?".equals(made.getMessage());
+            Throwable sample = (Throwable) type.getConstructor(String.class).newInstance("?");
+            sample.initCause(new Exception());
+            return "?".equals(sample.getMessage());
         } catch (ReflectiveOperationException | RuntimeException e) {
             return false;
         }

@@ -5,35 +5,40 @@ import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Stack traces: where it was thrown stands above where it was called, and before each line the node on which it ran. */
+/**
+ * Serializes and joins stack traces. The frames of the node that threw the exception come first, followed by the
+ * caller's frames. Each remote frame is prefixed with the id of its node.
+ */
 final class Frames {
 
-    /** More would tell nobody anything, and durable tasks keep them. */
-    private static final int MAX = 64;
+    /** Limits the frames per exception. More frames rarely help, and durable tasks store them. */
+    private static final int MAX_FRAMES = 64;
 
-    private static final String NODE = "node ";
+    private static final String NODE_PREFIX = "node ";
 
-    /** Calls the methods of tasks. */
+    /** The class that invokes task methods. A serialized stack trace ends before this class. */
     private static final String INVOKER = "org.hatask.internal.execute.TaskInvoker";
 
-    /** What stands between the caller of a task and its answer. */
-    private static final List<String> ENGINE =
+    /** The packages whose frames are removed from the top of the caller's stack trace. */
+    private static final List<String> ENGINE_PACKAGES =
             List.of("org.hatask.internal.execute.", "org.hatask.internal.dispatch.", "org.hatask.internal.link.");
 
-    private static final String BEHIND_NODE = "//";
+    private static final String NODE_SEPARATOR = "//";
 
     private Frames() {}
 
-    /** The frames of the task's method and of what it called, four items each: class, method, file and line. */
+    /**
+     * Returns the frames of the task method and its callees. Each frame has four items: class, method, file and line.
+     */
     static @Nullable Object[] taken(Throwable error) {
         List<@Nullable Object> items = new ArrayList<>();
         for (StackTraceElement frame : error.getStackTrace()) {
-            if (frame.getClassName().equals(INVOKER) || items.size() >= 4 * MAX) {
+            if (frame.getClassName().equals(INVOKER) || items.size() >= 4 * MAX_FRAMES) {
                 break;
             }
             String node = frame.getClassLoaderName();
-            boolean isOfOther = node != null && node.startsWith(NODE);
-            items.add(isOfOther ? node + BEHIND_NODE + frame.getClassName() : frame.getClassName());
+            boolean isRemote = node != null && node.startsWith(NODE_PREFIX);
+            items.add(isRemote ? node + NODE_SEPARATOR + frame.getClassName() : frame.getClassName());
             items.add(frame.getMethodName());
             items.add(frame.getFileName());
             items.add(frame.getLineNumber());
@@ -41,17 +46,21 @@ final class Frames {
         return items.toArray();
     }
 
-    /** @param node where those ran that tell no other; null for this one */
+    /**
+     * Recreates the frames from the result of {@link #taken}.
+     *
+     * @param node the node of the frames that have no node prefix, or null for the local node
+     */
     static StackTraceElement[] made(@Nullable Object[] items, @Nullable String node) {
         StackTraceElement[] frames = new StackTraceElement[items.length / 4];
         for (int i = 0; i < frames.length; i++) {
-            String[] place = JdkValues.<String>get(items, 4 * i).split(BEHIND_NODE, 2);
-            String ranOn = place.length == 2 ? place[0] : node == null ? null : NODE + node;
+            String[] nodeAndClass = JdkValues.<String>get(items, 4 * i).split(NODE_SEPARATOR, 2);
+            String ranOn = nodeAndClass.length == 2 ? nodeAndClass[0] : node == null ? null : NODE_PREFIX + node;
             frames[i] = new StackTraceElement(
                     ranOn,
                     null,
                     null,
-                    place[place.length - 1],
+                    nodeAndClass[nodeAndClass.length - 1],
                     JdkValues.get(items, 4 * i + 1),
                     (String) items[4 * i + 2],
                     JdkValues.get(items, 4 * i + 3));
@@ -59,19 +68,22 @@ final class Frames {
         return frames;
     }
 
-    /** Below what another node told: from where this thread called the task. */
+    /**
+     * Appends the current thread's frames, from the call of the task downwards, to the stack trace of a remote
+     * exception.
+     */
     static void addCaller(Throwable error) throws NotPortableException {
-        StackTraceElement[] here = new Throwable().getStackTrace();
+        StackTraceElement[] localFrames = new Throwable().getStackTrace();
         int caller = 0;
-        while (caller < here.length && isEngine(here[caller].getClassName())) {
+        while (caller < localFrames.length && isEngine(localFrames[caller].getClassName())) {
             caller++;
         }
         List<StackTraceElement> all = new ArrayList<>(Arrays.asList(OwnState.trace(error)));
-        all.addAll(Arrays.asList(here).subList(caller, here.length));
+        all.addAll(Arrays.asList(localFrames).subList(caller, localFrames.length));
         OwnState.setTrace(error, all.toArray(StackTraceElement[]::new));
     }
 
     private static boolean isEngine(String className) {
-        return ENGINE.stream().anyMatch(className::startsWith);
+        return ENGINE_PACKAGES.stream().anyMatch(className::startsWith);
     }
 }

@@ -7,25 +7,28 @@ import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
 
-/** Which classes have values that nobody can change, nor anything that they hold. */
+/** Determines whether the instances of a class are deeply immutable. */
 final class Immutability {
 
     private Immutability() {}
 
-    /** Whether it is so for all values of exactly this class. */
+    /** Returns whether all instances of exactly this class are deeply immutable. */
     static boolean isDeep(DeclaredType type) {
         return isImmutable(type, new HashSet<>(), true);
     }
 
-    /** The same, and none can hold another of its class: so there is an end to each when it is written in full. */
+    /**
+     * Returns whether the class is deeply immutable and not recursive. Such a value is finite when it is written
+     * without references.
+     */
     static boolean isTree(DeclaredType type) {
         return isImmutable(type, new HashSet<>(), false);
     }
 
-    private static boolean isImmutable(DeclaredType type, Set<Class<?>> within, boolean mayHoldItself) {
+    private static boolean isImmutable(DeclaredType type, Set<Class<?>> enclosing, boolean allowRecursion) {
         Class<?> raw = type.raw();
         if (raw == Optional.class) {
-            return isAlways(type.argumentOf(Optional.class, 0), within, mayHoldItself);
+            return isAlways(type.argumentOf(Optional.class, 0), enclosing, allowRecursion);
         }
         if (raw.isPrimitive() || raw.isEnum()) {
             return true;
@@ -37,31 +40,31 @@ final class Immutability {
         if (raw.getSuperclass() != Object.class && raw.getSuperclass() != Record.class) {
             return false;
         }
-        if (!within.add(raw)) {
-            return mayHoldItself;
+        if (!enclosing.add(raw)) {
+            return allowRecursion;
         }
         boolean isImmutable = Arrays.stream(raw.getDeclaredFields())
                 .filter(field -> !Modifier.isStatic(field.getModifiers()))
-                .allMatch(field -> isImmutable(type, field, within, mayHoldItself));
-        within.remove(raw);
+                .allMatch(field -> isImmutable(type, field, enclosing, allowRecursion));
+        enclosing.remove(raw);
         return isImmutable;
     }
 
-    private static boolean isImmutable(DeclaredType owner, Field field, Set<Class<?>> within, boolean mayHoldItself) {
+    private static boolean isImmutable(DeclaredType owner, Field field, Set<Class<?>> enclosing, boolean allowRecursion) {
         return Modifier.isFinal(field.getModifiers())
-                && isAlways(owner.resolve(field.getGenericType()), within, mayHoldItself);
+                && isAlways(owner.resolve(field.getGenericType()), enclosing, allowRecursion);
     }
 
-    /** Whatever the value is that is declared so. */
-    private static boolean isAlways(DeclaredType type, Set<Class<?>> within, boolean mayHoldItself) {
+    /** Returns whether every value of the declared type is immutable, including the instances of subclasses. */
+    private static boolean isAlways(DeclaredType type, Set<Class<?>> enclosing, boolean allowRecursion) {
         Class<?> raw = type.raw();
         Class<?>[] permitted = raw.getPermittedSubclasses();
         boolean known = JdkTypes.isOfJdk(raw) || Modifier.isFinal(raw.getModifiers()) || raw.isEnum();
         if (known) {
-            return isImmutable(type, within, mayHoldItself);
+            return isImmutable(type, enclosing, allowRecursion);
         }
         return permitted != null
-                && (Modifier.isAbstract(raw.getModifiers()) || isImmutable(type, within, mayHoldItself))
-                && Arrays.stream(permitted).allMatch(each -> isAlways(DeclaredType.of(each), within, mayHoldItself));
+                && (Modifier.isAbstract(raw.getModifiers()) || isImmutable(type, enclosing, allowRecursion))
+                && Arrays.stream(permitted).allMatch(each -> isAlways(DeclaredType.of(each), enclosing, allowRecursion));
     }
 }

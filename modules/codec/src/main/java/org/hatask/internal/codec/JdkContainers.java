@@ -43,12 +43,15 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.util.LinkedCaseInsensitiveMap;
 
-/** Collections and maps of the JDK, and one map of Spring. A new one is one more line. */
+/**
+ * Registers the supported JDK collections and maps, and one map class of Spring. To add a type, add a line to the
+ * static initializer.
+ */
 final class JdkContainers {
 
     private static final Map<Class<?>, JdkType> ALL = new LinkedHashMap<>();
 
-    private static final List<Class<?>> USUAL = List.of(
+    private static final List<Class<?>> DEFAULT_IMPLEMENTATIONS = List.of(
             ArrayList.class,
             HashSet.class,
             TreeSet.class,
@@ -63,7 +66,10 @@ final class JdkContainers {
     private static final SortedSet<Object> NO_ELEMENTS = new TreeSet<>();
     private static final SortedMap<Object, Object> NO_ENTRIES = new TreeMap<>();
 
-    /** <code>Set.of</code> and <code>Map.of</code> probe linearly, which is quadratic even for similar strings. Larger ones are hash tables. */
+    /**
+     * {@code Set.of} and {@code Map.of} probe linearly, which is quadratic even for similar strings. Larger sets and
+     * maps are therefore read as hash tables.
+     */
     private static final int MAX_PROBED = 1000;
 
     static {
@@ -139,15 +145,16 @@ final class JdkContainers {
 
     private JdkContainers() {}
 
-    /** By the classes of their values, of which several may be one type. */
+    /** Returns the types by the class of their values. Several classes may map to the same type. */
     static Map<Class<?>, JdkType> all() {
         return ALL;
     }
 
     /**
-     * As what a collection or map travels whose class says nothing of its own: a view, or one that a library fills when it is used.
+     * Returns the standard class as which an unregistered collection or map is serialized, such as a view or a lazily
+     * loaded collection.
      *
-     * @return null when it is neither
+     * @return null if the class is neither a collection nor a map
      */
     static @Nullable Class<?> plain(Class<?> type) {
         if (Map.class.isAssignableFrom(type)) {
@@ -162,22 +169,22 @@ final class JdkContainers {
         return LinkedList.class;
     }
 
-    /** What stands for an interface as long as the value does not say more. */
+    /** Returns the default implementation of a declared container type. Any other type is returned unchanged. */
     static Class<?> usual(Class<?> declared) {
         boolean isContainer = Iterable.class.isAssignableFrom(declared) || Map.class.isAssignableFrom(declared);
-        return USUAL.stream()
-                .filter(usual -> isContainer && declared.isAssignableFrom(usual))
+        return DEFAULT_IMPLEMENTATIONS.stream()
+                .filter(candidate -> isContainer && declared.isAssignableFrom(candidate))
                 .findFirst()
                 .orElse(declared);
     }
 
-    private static JdkType add(Class<?> key, String name, JdkType.Maker maker) {
-        JdkType added = new JdkType(name, key, false, maker);
+    private static JdkType add(Class<?> key, String name, JdkType.Maker factory) {
+        JdkType added = new JdkType(name, key, false, factory);
         ALL.put(key, added);
         return added;
     }
 
-    /** What the JDK makes of several classes but is of one kind. */
+    /** Registers further JDK implementation classes for the same type. */
     private static void same(JdkType type, Object... samples) {
         for (Object sample : samples) {
             ALL.put(sample.getClass(), type);
@@ -196,7 +203,7 @@ final class JdkContainers {
     }
 
     private static JdkType made(
-            String name, Object sample, Function<@Nullable Object[], Object> maker, Parts.@Nullable Cost cost) {
+            String name, Object sample, Function<@Nullable Object[], Object> factory, Parts.@Nullable Cost cost) {
         Class<?> key = sample.getClass();
         return add(
                 key,
@@ -205,12 +212,14 @@ final class JdkContainers {
                         name,
                         key,
                         JdkContainers::items,
-                        maker::apply,
+                        factory::apply,
                         cost,
-                        Container.places(shapes, Container.held(key, declared))));
+                        Container.positions(shapes, Container.withDeclaredArguments(key, declared))));
     }
 
-    /** A view of a collection or map that is there for it alone, and is all it consists of. */
+    /**
+     * Registers an unmodifiable view. The view is serialized as a copy of its content, which the reader wraps again.
+     */
     private static <V, C> JdkType view(String name, V empty, Function<V, C> copy, Function<C, V> wrap) {
         Class<?> inner = copy.apply(empty).getClass();
         Class<?> key = wrap.apply(copy.apply(empty)).getClass();
@@ -223,10 +232,13 @@ final class JdkContainers {
                         key,
                         value -> new Object[] {copy.apply(value)},
                         parts -> wrap.apply(JdkValues.get(parts, 0)),
-                        shapes.place(Container.held(inner, declared))));
+                        shapes.position(Container.withDeclaredArguments(inner, declared))));
     }
 
-    /** The rows of <code>JdbcTemplate</code>. Copying the fields would lose the anonymous map behind the case-insensitive views. */
+    /**
+     * Returns the shape of the rows of {@code JdbcTemplate}. Copying the fields would lose the anonymous map behind the
+     * case-insensitive views.
+     */
     private static Shape caseInsensitive(Shapes shapes, DeclaredType declared) {
         return new Parts<LinkedCaseInsensitiveMap<?>>(
                 LinkedCaseInsensitiveMap.class.getName(),
@@ -245,8 +257,8 @@ final class JdkContainers {
                                         * (1 + key.chars().filter(c -> c > 127).count()));
                     }
                 },
-                shapes.place(Locale.class),
-                shapes.place(Container.held(LinkedHashMap.class, declared)));
+                shapes.position(Locale.class),
+                shapes.position(Container.withDeclaredArguments(LinkedHashMap.class, declared)));
     }
 
     static @Nullable Object[] items(Object container) {
@@ -268,7 +280,7 @@ final class JdkContainers {
         return keys;
     }
 
-    /** Unlike <code>List.of</code>, the list of a stream can hold null. */
+    /** Creates the list with a stream, because {@code List.of} rejects null elements. */
     private static Object listOf(@Nullable Object[] items) {
         return Arrays.stream(items).toList();
     }

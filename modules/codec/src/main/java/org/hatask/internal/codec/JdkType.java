@@ -1,16 +1,17 @@
 package org.hatask.internal.codec;
 
 /**
- * A type of the JDK that can travel. Its own fields are closed to others, so each is known by name.
+ * A serializable JDK type. The fields of JDK classes are not accessible by reflection, so each supported type is
+ * registered explicitly.
  *
- * @param name by which the bytes tell it
- * @param key the class by which its shape is kept; for those that the JDK hides, one of them
- * @param isImmutable whether nobody can change its values
- * @param maker makes its shape
+ * @param name the type name in the serialized form
+ * @param key the class under which the shape is cached; one of the implementation classes if the type has several
+ * @param isImmutable whether the values are deeply immutable
+ * @param maker creates the shape
  */
 record JdkType(String name, Class<?> key, boolean isImmutable, Maker maker) {
 
-    /** Makes the shape where this type is declared. */
+    /** Creates the shape of a JDK type for a declared type. */
     interface Maker {
         Shape make(Shapes shapes, DeclaredType declared);
     }

@@ -6,13 +6,13 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The types of the JDK that can travel. */
+/** Looks up the serializable JDK types by class or by name. */
 final class JdkTypes {
 
     private static final Map<Class<?>, JdkType> BY_CLASS = new HashMap<>();
     private static final Map<String, JdkType> BY_NAME = new HashMap<>();
 
-    /** Types whose values are of classes that the JDK hides; the first that fits counts. */
+    /** The public supertypes of JDK-internal implementation classes. The first match applies. */
     private static final Map<Class<?>, JdkType> FAMILIES = new LinkedHashMap<>();
 
     static {
@@ -25,7 +25,7 @@ final class JdkTypes {
 
     private JdkTypes() {}
 
-    /** As what values of this class travel; null when they do not. */
+    /** Returns the type as which instances of this class are serialized, or null if there is none. */
     static @Nullable JdkType of(Class<?> type) {
         JdkType exact = BY_CLASS.get(type);
         if (exact != null || !isOfJdk(type)) {
@@ -43,7 +43,7 @@ final class JdkTypes {
         return BY_NAME.get(name);
     }
 
-    /** Whether something that can travel may be declared as this type, which is one of the JDK. */
+    /** Returns whether this JDK type is a supertype of at least one serializable type. */
     static boolean isSupertype(Class<?> type) {
         return BY_CLASS.values().stream().anyMatch(known -> type.isAssignableFrom(known.key()));
     }

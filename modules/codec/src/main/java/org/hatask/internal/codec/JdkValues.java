@@ -61,19 +61,19 @@ import java.util.function.Function;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Values of the JDK other than collections. A new one is one more line. */
+/** Registers the supported JDK values other than collections. To add a type, add a line to the static initializer. */
 final class JdkValues {
 
-    /** Digits of a number, whose conversion costs more than in proportion to them. */
+    /** The maximum digits of a number. The cost of parsing grows faster than the number of digits. */
     static final int MAX_DIGITS = 1000;
 
-    /** The exponent of a decimal number. Rounding or adding writes out that many digits. */
+    /** The maximum exponent of a decimal number. Rounding or adding expands the number to that many digits. */
     private static final int MAX_EXPONENT = 10_000;
 
-    /** Characters of a regular expression, whose compilation is quadratic. */
+    /** The maximum length of a regular expression. The cost of compiling is quadratic. */
     private static final int MAX_PATTERN = 5_000;
 
-    /** Of those that are made of parts. */
+    /** The composite types that are immutable. */
     private static final Set<Class<?>> IMMUTABLE = Set.of(
             OptionalInt.class,
             OptionalLong.class,
@@ -82,7 +82,10 @@ final class JdkValues {
             InetAddress.class,
             InetSocketAddress.class);
 
-    /** Beyond the year 9999, too, where it has no sign when it is written. */
+    /**
+     * Also parses years after 9999, which {@code YearMonth.toString} writes without the sign that the default parser
+     * requires.
+     */
     private static final DateTimeFormatter YEAR_AND_MONTH = DateTimeFormatter.ofPattern("u-MM");
 
     private static final List<JdkType> ALL = new ArrayList<>();
@@ -179,7 +182,7 @@ final class JdkValues {
                         bits -> new Object[] {bits.toByteArray()},
                         parts -> BitSet.valueOf(JdkValues.<byte[]>get(parts, 0)),
                         (budget, parts) -> budget.copy(parts[0]),
-                        shapes.place(byte[].class))));
+                        shapes.position(byte[].class))));
         parts(
                 Pattern.class,
                 value -> new Object[] {checked(value.pattern(), value.flags()), value.flags()},
@@ -277,7 +280,7 @@ final class JdkValues {
         return ALL;
     }
 
-    /** Types whose values are of classes that the JDK hides. */
+    /** Returns the types whose values have JDK-internal implementation classes, by their public supertype. */
     static Map<Class<?>, JdkType> families() {
         return FAMILIES;
     }
@@ -300,10 +303,10 @@ final class JdkValues {
         return text(type, T::toString, reader);
     }
 
-    private static <T> void single(String name, T only) {
+    private static <T> void single(String name, T instance) {
         Scalar<T> shape =
-                new Scalar<>(name, only.getClass(), (json, value) -> json.writeBoolean(true), (json, token) -> only);
-        add(new JdkType(name, only.getClass(), true, (shapes, declared) -> shape));
+                new Scalar<>(name, instance.getClass(), (json, value) -> json.writeBoolean(true), (json, token) -> instance);
+        add(new JdkType(name, instance.getClass(), true, (shapes, declared) -> shape));
     }
 
     private static JdkType add(JdkType type) {
@@ -313,7 +316,7 @@ final class JdkValues {
 
     private static String text(JsonParser json, JsonToken token) throws IOException {
         if (token != JsonToken.VALUE_STRING) {
-            throw new IllegalArgumentException("no text");
+            throw new IllegalArgumentException("not a string");
         }
         return json.getText();
     }
@@ -328,15 +331,15 @@ final class JdkValues {
     private static char character(JsonParser json, JsonToken token) throws IOException {
         String text = text(json, token);
         if (text.length() != 1) {
-            throw new IllegalArgumentException("no character");
+            throw new IllegalArgumentException("not a single character");
         }
         return text.charAt(0);
     }
 
-    private static long whole(JsonParser json, JsonToken token, long least, long most) throws IOException {
-        long number = token == JsonToken.VALUE_NUMBER_INT ? json.getLongValue() : least - 1;
-        if (token != JsonToken.VALUE_NUMBER_INT || number < least || number > most) {
-            throw new IllegalArgumentException("no such number");
+    private static long whole(JsonParser json, JsonToken token, long min, long max) throws IOException {
+        long number = token == JsonToken.VALUE_NUMBER_INT ? json.getLongValue() : min - 1;
+        if (token != JsonToken.VALUE_NUMBER_INT || number < min || number > max) {
+            throw new IllegalArgumentException("not an integer in the allowed range");
         }
         return number;
     }
@@ -351,7 +354,7 @@ final class JdkValues {
                     }
                     if (hasHugeExponent(value)) {
                         throw new NotPortableException(
-                                "is a number with an exponent beyond " + MAX_EXPONENT + ": pass it as a string");
+                                "is a number with an exponent beyond " + MAX_EXPONENT + "; pass it as a string");
                     }
                     json.writeString(digits);
                 },
@@ -372,29 +375,29 @@ final class JdkValues {
         return number instanceof BigDecimal decimal && Math.abs((long) decimal.scale()) > MAX_EXPONENT;
     }
 
-    /** Canonical equivalence makes compiling exponential. */
+    /** Returns the pattern if compiling it is cheap enough. Canonical equivalence makes compiling exponential. */
     private static String checked(String pattern, int flags) throws NotPortableException {
         if (pattern.length() > MAX_PATTERN || (flags & Pattern.CANON_EQ) != 0) {
             throw new NotPortableException(
-                    "is a Pattern with CANON_EQ or more than " + MAX_PATTERN + " characters: pass it as a string");
+                    "is a Pattern with CANON_EQ or more than " + MAX_PATTERN + " characters; pass it as a string");
         }
         return pattern;
     }
 
-    // What is made of parts
+    // Composite values
 
-    /** Where a part is, if the whole is declared so. */
+    /** Returns the position of one part, given the declared type of the composite value. */
     private interface At extends BiFunction<Shapes, DeclaredType, Place> {}
 
     private static At always(Class<?> type) {
-        return (shapes, declared) -> shapes.place(type);
+        return (shapes, declared) -> shapes.position(type);
     }
 
     private static At held(Class<?> generic) {
-        return (shapes, declared) -> shapes.place(declared.argumentOf(generic, 0));
+        return (shapes, declared) -> shapes.position(declared.argumentOf(generic, 0));
     }
 
-    private static <T> JdkType parts(Class<T> type, Parts.Taker<T> taker, StateReader.Maker maker, At... places) {
+    private static <T> JdkType parts(Class<T> type, Parts.Taker<T> extractor, StateReader.Maker factory, At... positions) {
         return add(new JdkType(
                 type.getName(),
                 type,
@@ -402,23 +405,23 @@ final class JdkValues {
                 (shapes, declared) -> new Parts<>(
                         type.getName(),
                         type,
-                        taker,
-                        maker,
-                        Arrays.stream(places)
-                                .map(place -> place.apply(shapes, declared))
+                        extractor,
+                        factory,
+                        Arrays.stream(positions)
+                                .map(position -> position.apply(shapes, declared))
                                 .toArray(Place[]::new))));
     }
 
-    private static <T, P> JdkType holder(Class<T> type, Function<T, P> taken, Function<P, T> maker, At place) {
+    private static <T, P> JdkType holder(Class<T> type, Function<T, P> getter, Function<P, T> factory, At position) {
         return parts(
                 type,
-                value -> new @Nullable Object[] {taken.apply(value)},
-                parts -> maker.apply(part(parts, 0)),
-                place);
+                value -> new @Nullable Object[] {getter.apply(value)},
+                parts -> factory.apply(part(parts, 0)),
+                position);
     }
 
     private static JdkType entry(
-            String name, Class<?> key, BiFunction<@Nullable Object, @Nullable Object, Object> maker) {
+            String name, Class<?> key, BiFunction<@Nullable Object, @Nullable Object, Object> factory) {
         return add(new JdkType(
                 name,
                 key,
@@ -427,17 +430,17 @@ final class JdkValues {
                         name,
                         key,
                         entry -> new @Nullable Object[] {entry.getKey(), entry.getValue()},
-                        parts -> maker.apply(parts[0], parts[1]),
-                        shapes.place(declared.argumentOf(Map.Entry.class, 0)),
-                        shapes.place(declared.argumentOf(Map.Entry.class, 1)))));
+                        parts -> factory.apply(parts[0], parts[1]),
+                        shapes.position(declared.argumentOf(Map.Entry.class, 0)),
+                        shapes.position(declared.argumentOf(Map.Entry.class, 1)))));
     }
 
-    /** A part that cannot be null. */
+    /** Returns a part that must not be null. */
     static <P> P get(@Nullable Object[] parts, int index) {
         return Objects.requireNonNull(JdkValues.<P>part(parts, index));
     }
 
-    @SuppressWarnings({"unchecked", "NullAway"}) // Its place has this type.
+    @SuppressWarnings({"unchecked", "NullAway"}) // The reader has checked the part against the type of its position.
     private static <P> P part(@Nullable Object[] parts, int index) {
         return (P) parts[index];
     }
@@ -454,10 +457,10 @@ final class JdkValues {
         return timestamp;
     }
 
-    /** Others know those zones that have names of their own. */
+    /** Returns the id of a time zone. Another node can recreate only a zone that has the standard rules for its id. */
     private static Object[] idOf(TimeZone zone) throws NotPortableException {
         if (!TimeZone.getTimeZone(zone.getID()).hasSameRules(zone)) {
-            throw new NotPortableException("is a time zone with rules of its own");
+            throw new NotPortableException("is a time zone with custom rules");
         }
         return new Object[] {zone.getID()};
     }
@@ -472,7 +475,7 @@ final class JdkValues {
         return calendar;
     }
 
-    /** Without asking anybody for it. */
+    /** Returns the host name if the address already has one, without a DNS lookup. */
     private static @Nullable String hostOf(InetAddress address) {
         String text = address.toString();
         return text.startsWith("/") ? null : text.substring(0, text.indexOf('/'));

@@ -11,8 +11,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A <code>JsonNode</code> of Jackson 2 or 3, written as the maps, lists and scalars that it stands for. Uses reflection, because the
- * engine has only one of the two versions.
+ * Serializes a {@code JsonNode} of Jackson 2 or 3 as the equivalent maps, lists and scalars. Uses reflection, because
+ * the library depends on only one of the two Jackson versions.
  */
 final class JsonTree extends Shape {
 
@@ -30,14 +30,14 @@ final class JsonTree extends Shape {
         this.mapper = type.getConstructor().newInstance();
         this.toValue = method(type, "treeToValue", Class.class);
         this.toTree = method(type, "valueToTree", Object.class);
-        this.any = shapes.place(Object.class);
+        this.any = shapes.position(Object.class);
     }
 
     static boolean isTree(String className) {
         return NODES.contains(className);
     }
 
-    /** The class of all nodes, if this is one of them; else null. */
+    /** Returns the {@code JsonNode} base class of the given class, or null if the class is not a node. */
     static @Nullable Class<?> nodeOf(Class<?> type) {
         for (Class<?> each = type; each != null; each = each.getSuperclass()) {
             if (isTree(each.getName())) {
@@ -51,7 +51,7 @@ final class JsonTree extends Shape {
         try {
             return new JsonTree(node, shapes);
         } catch (ReflectiveOperationException e) {
-            throw new NotPortableException("is of an unknown version of Jackson", e);
+            throw new NotPortableException("is a JsonNode of an unsupported Jackson version", e);
         }
     }
 
@@ -92,7 +92,7 @@ final class JsonTree extends Shape {
             return copy;
         }
         if (out.isInError()) {
-            // Jackson would follow its getters, which may lead to a bean.
+            // Jackson would call the object's getters, which may lead to a bean.
             throw new NotPortableException("is a JsonNode that wraps an object");
         }
         return plain(out, call(toValue, call(toTree, value), Object.class), depth + 1);
@@ -110,7 +110,10 @@ final class JsonTree extends Shape {
         return tree;
     }
 
-    /** Jackson would call the getters of any other object. */
+    /**
+     * Returns whether the value contains only maps, lists and scalars. Jackson would call the getters of any other
+     * object.
+     */
     private static boolean isPlain(@Nullable Object value) {
         if (value != null && value.getClass() == LinkedHashMap.class) {
             return ((Map<?, ?>) value)

@@ -16,9 +16,10 @@ import org.springframework.core.Ordered;
 import org.springframework.core.PriorityOrdered;
 
 /**
- * Recognizes beans by identity, so that exceptions are serialized without them. As a post-processor it sees beans of every scope and the
- * products of factory beans, before they are proxied. The singleton registries add the remaining ones, including those of parent
- * contexts. It creates no bean and keeps none alive. Thread-safe.
+ * Recognizes beans by identity, so that exceptions are serialized without them. As a post-processor, this class
+ * receives beans of every scope and the products of factory beans before they are proxied. The remaining beans,
+ * including those of parent contexts, come from the singleton registries. This class never creates a bean and holds
+ * only weak references. Thread-safe.
  */
 public final class KnownBeans implements BeanPostProcessor, PriorityOrdered {
 
@@ -50,7 +51,7 @@ public final class KnownBeans implements BeanPostProcessor, PriorityOrdered {
         return bean;
     }
 
-    /** Returns whether this very object is a bean, or the target of a bean that is a proxy. */
+    /** Returns whether this instance is a bean, or the target of a bean that is a proxy. */
     public boolean contains(Object object) {
         addSingletons();
         return beans.contains(new Identity(object, null));
@@ -71,7 +72,7 @@ public final class KnownBeans implements BeanPostProcessor, PriorityOrdered {
                 each = registry.getParentBeanFactory()) {
             for (String name : registry.getSingletonNames()) {
                 if (registry.isCurrentlyInCreation(name)) {
-                    // Asking for it would create an early reference.
+                    // Getting the singleton now would create an early reference. Read the registries again next time.
                     count = -1;
                 } else {
                     add(registry.getSingleton(name));
@@ -92,7 +93,10 @@ public final class KnownBeans implements BeanPostProcessor, PriorityOrdered {
         }
     }
 
-    /** The JDK has one instance of each empty immutable collection, which all code shares. */
+    /**
+     * Returns whether the bean is an empty immutable JDK collection. All code shares these instances, so they do not
+     * identify a bean.
+     */
     private static boolean isSharedConstant(Object bean) {
         String name = bean.getClass().getName();
         return (name.startsWith("java.util.ImmutableCollections$") || name.startsWith("java.util.Collections$Empty"))

@@ -6,23 +6,23 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stands for an object that cannot be made yet, since it holds something that refers back to it: a record whose list holds what
- * points at the record.
+ * A placeholder for an object that cannot be created yet because it is part of a reference cycle. An example is a
+ * record with a list whose elements refer back to the record. An instance is used by one thread.
  */
 final class Later {
 
     private final List<Action> waiting = new ArrayList<>();
     private @Nullable Object object;
 
-    /** What is done with the object once it is there. */
+    /** Receives the object when the reference is resolved. */
     interface Action {
         void accept(Object object) throws IOException;
     }
 
-    /** Does it at once with a value that is there, and not at all with none. */
+    /** Runs the action when a forward reference is resolved, immediately for any other object, and never for null. */
     static void then(@Nullable Object value, Action action) throws IOException {
-        if (value instanceof Later later) {
-            later.then(action);
+        if (value instanceof Later reference) {
+            reference.then(action);
         } else if (value != null) {
             action.accept(value);
         }
@@ -36,19 +36,19 @@ final class Later {
         }
     }
 
-    /** Only the first time counts. */
-    void complete(Object made) throws IOException {
+    /** Resolves the reference and runs the waiting actions. Later calls have no effect. */
+    void complete(Object resolved) throws IOException {
         if (object != null) {
             return;
         }
-        object = made;
+        object = resolved;
         for (Action action : waiting) {
-            action.accept(made);
+            action.accept(resolved);
         }
         waiting.clear();
     }
 
-    /** The object, or null as long as there is none. */
+    /** Returns the object, or null if the reference is not resolved yet. */
     @Nullable
     Object object() {
         return object;

@@ -3,17 +3,20 @@ package org.hatask.internal.codec;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/** A value cannot travel. Says where in the value the reason lies. */
+/**
+ * Thrown if a value cannot be serialized or deserialized. The message starts with the path to the part of the value
+ * that failed.
+ */
 public final class NotPortableException extends IOException {
 
     private final String reason;
     private String path = "";
 
-    /** The innermost field on the path, if it is within an exception. */
+    /** The innermost field on the path, if that field is within an exception. */
     private transient @Nullable StateField innermost;
 
     /** The innermost field on the path that an exception declares. */
-    private transient @Nullable StateField ofException;
+    private transient @Nullable StateField exceptionField;
 
     NotPortableException(String reason) {
         this(reason, null);
@@ -24,25 +27,25 @@ public final class NotPortableException extends IOException {
         this.reason = reason;
     }
 
-    /** The same, seen from whatever has this as its member, such as <code>name</code> or <code>[3]</code>. */
+    /** Prepends a member, such as {@code name} or {@code [3]}, to the path. Returns this exception. */
     NotPortableException in(String member) {
         path = path.isEmpty() || path.startsWith("[") ? member + path : member + "." + path;
         return this;
     }
 
-    /** Records a field on the path that is within an exception. Called from the inside out. */
+    /** Records a field on the path that is within an exception. Called for the innermost field first. */
     void mayOmit(StateField field, boolean isOfException) {
         innermost = innermost == null ? field : innermost;
-        ofException = ofException == null && isOfException ? field : ofException;
+        exceptionField = exceptionField == null && isOfException ? field : exceptionField;
     }
 
     /** Returns the field without which writing may succeed, or null if the problem is not in a field of an exception. */
     @Nullable
     StateField omittable(boolean wholeField) {
-        return wholeField ? ofException : innermost;
+        return wholeField ? exceptionField : innermost;
     }
 
-    /** As a sentence without its end: where, and what is wrong there. */
+    /** Returns the path followed by the reason, as a sentence without a final period. */
     @Override
     public String getMessage() {
         return path.isEmpty() ? reason : path + " " + reason;

@@ -13,13 +13,13 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** An object of the application or of a library, by its fields; made without any constructor of its own. */
+/** Serializes an application or library object by its fields. Reading runs none of the class's own constructors. */
 final class ObjectShape extends Shape {
 
-    /** What a class holds that extends one of the JDK's collections. */
+    /** The JSON member for the content of a class that extends a JDK collection or map. */
     private static final String ITEMS = ".items";
 
-    /** Classes of the JDK that have no state of their own. */
+    /** The JDK superclasses that have no state. */
     private static final Set<Class<?>> STATELESS = Set.of(
             Object.class,
             Number.class,
@@ -42,39 +42,39 @@ final class ObjectShape extends Shape {
         try {
             this.constructor = BareConstructor.of(type.raw(), ancestor.raw());
         } catch (NoSuchMethodException e) {
-            throw new IllegalStateException("All of these have a constructor without parameters", e);
+            throw new IllegalStateException("A supported JDK superclass has no constructor without parameters", e);
         }
     }
 
     private static DeclaredType ancestor(DeclaredType type) {
         DeclaredType parent = type.parent();
         if (parent == null) {
-            throw new IllegalArgumentException(type + " is no class");
+            throw new IllegalArgumentException(type + " has no superclass");
         }
         return JdkTypes.isOfJdk(parent.raw()) ? parent : ancestor(parent);
     }
 
     private static Container items(DeclaredType ancestor, Shapes shapes) throws NotPortableException {
         if (JdkTypes.of(ancestor.raw()) != null
-                && shapes.place(ancestor).shape(ancestor.raw()) instanceof Container own) {
+                && shapes.position(ancestor).shape(ancestor.raw()) instanceof Container own) {
             return own;
         }
-        throw new NotPortableException("extends " + ancestor + ", whose state cannot be read");
+        throw new NotPortableException("extends " + ancestor + ", whose fields are not accessible");
     }
 
-    static Map<String, Place> held(List<StateField> fields) {
-        Map<String, Place> held = new LinkedHashMap<>();
-        fields.forEach(field -> held.put(field.name(), field.place()));
-        return held;
+    static Map<String, Place> fieldPositions(List<StateField> fields) {
+        Map<String, Place> positions = new LinkedHashMap<>();
+        fields.forEach(field -> positions.put(field.name(), field.position()));
+        return positions;
     }
 
     @Override
     Map<String, Place> held() {
-        Map<String, Place> held = held(fields);
+        Map<String, Place> positions = fieldPositions(fields);
         if (items != null) {
-            held.putAll(items.held());
+            positions.putAll(items.held());
         }
-        return held;
+        return positions;
     }
 
     @Override

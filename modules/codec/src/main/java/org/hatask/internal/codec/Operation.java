@@ -22,8 +22,9 @@ import org.springframework.asm.SpringAsmInfo;
 import org.springframework.util.ClassUtils;
 
 /**
- * A method that runs on decoded objects and can descend into their fields. Finds out from the bytecode which fields it reads: an entity
- * that is hashed by its id is cheap however many relations it has, and a generated <code>hashCode</code> visits them all.
+ * A method, such as {@code hashCode}, that runs on decoded objects and can descend into their fields. The bytecode is
+ * analyzed to find the fields that the method reads. For example, hashing an entity by its id is cheap regardless of
+ * its relations, but a generated {@code hashCode} visits all relations.
  */
 enum Operation {
     HASH("hashCode"),
@@ -31,15 +32,15 @@ enum Operation {
     COMPARE("compareTo"),
     PRINT("toString", "getMessage", "getLocalizedMessage");
 
-    /** Calls that copy a collection or an array. */
+    /** The names of methods that copy a collection or an array. */
     private static final Set<String> COPYING =
             Set.of("copyOf", "clone", "stream", "addAll", "putAll", "toArray", "<init>");
 
     /**
-     * What an operation does for one class.
+     * The result of the analysis for one class.
      *
-     * @param isOverridden whether code outside the JDK implements it
-     * @param fields the fields that it may read
+     * @param isOverridden whether code outside the JDK implements the method
+     * @param fields the fields that the method may read
      */
     record Reads(boolean isOverridden, List<Field> fields) {}
 
@@ -163,7 +164,7 @@ enum Operation {
             if (owners.contains(owner)) {
                 follow(name);
             } else {
-                // So may reflection, and a helper that gets the object.
+                // Reflection may read any field, and so may a helper method that receives the object.
                 String parameters = descriptor.substring(0, descriptor.indexOf(')'));
                 readsAll |= name.startsWith("reflection")
                         || owner.equals("java/lang/reflect/Field")
@@ -174,7 +175,7 @@ enum Operation {
 
         @Override
         public void visitInvokeDynamicInsn(String name, String descriptor, Handle bootstrap, Object... arguments) {
-            // Lambdas, and the generated methods of a record.
+            // Covers lambdas and the generated methods of a record.
             for (Object argument : arguments) {
                 if (argument instanceof Handle handle && handle.getTag() == Opcodes.H_GETFIELD) {
                     fields.add(handle.getName());

@@ -11,8 +11,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads and sets the state that the JDK keeps in an exception, bypassing overriding methods. An overridden getter may add text that the
- * copy would add again, and no foreign method may run on input.
+ * Reads and sets the state that the JDK stores in an exception, bypassing overriding methods. An overridden getter may
+ * add text that the copy would add again. In addition, library code must not run on untrusted input.
  */
 final class OwnState {
 

@@ -4,75 +4,75 @@ import java.io.IOException;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Something that is made of others at once, and is written as their array. */
+/** Serializes a value that is created from its parts in one step. The JSON is an array of the parts. */
 final class Parts<T> extends Shape {
 
-    private final Taker<T> taker;
-    private final StateReader.Maker maker;
+    private final Taker<T> extractor;
+    private final StateReader.Maker assembler;
     private final @Nullable Cost cost;
-    private final Place[] places;
+    private final Place[] positions;
 
-    /** Charges the work of the maker. */
+    /** Charges the work of creating the value from its parts. */
     interface Cost {
         void charge(Budget budget, @Nullable Object[] parts) throws NotPortableException;
     }
 
-    /** Takes a value to pieces. */
+    /** Splits a value into its parts. */
     interface Taker<T> {
         @Nullable
         Object[] take(T value) throws NotPortableException;
     }
 
-    /** @param places of the parts, in turn */
-    Parts(String name, Class<?> type, Taker<T> taker, StateReader.Maker maker, Place... places) {
-        this(name, type, taker, maker, null, places);
+    /** Creates a shape that charges no extra work. The positions apply to the parts in rotation. */
+    Parts(String name, Class<?> type, Taker<T> extractor, StateReader.Maker assembler, Place... positions) {
+        this(name, type, extractor, assembler, null, positions);
     }
 
-    Parts(String name, Class<?> type, Taker<T> taker, StateReader.Maker maker, @Nullable Cost cost, Place... places) {
+    Parts(String name, Class<?> type, Taker<T> extractor, StateReader.Maker assembler, @Nullable Cost cost, Place... positions) {
         super(name, type);
         this.cost = cost;
-        this.taker = taker;
-        this.maker = maker;
-        this.places = places;
+        this.extractor = extractor;
+        this.assembler = assembler;
+        this.positions = positions;
     }
 
     @Override
     Map<String, Place> held() {
-        return Place.each(places);
+        return Place.each(positions);
     }
 
     @Override
     @SuppressWarnings("unchecked")
-    long roomAfter(Object value, long room) throws NotPortableException {
-        long left = room - SHORT;
-        for (Object part : taker.take((T) value)) {
+    long roomAfter(Object value, long available) throws NotPortableException {
+        long left = available - SHORT;
+        for (Object part : extractor.take((T) value)) {
             if (part != null && left >= 0) {
-                left = places[0].shape(part.getClass()).roomAfter(part, left);
+                left = positions[0].shape(part.getClass()).roomAfter(part, left);
             }
         }
         return left;
     }
 
     @Override
-    @SuppressWarnings("unchecked") // It was found by the class of the value.
+    @SuppressWarnings("unchecked") // The shape was selected by the class of the value.
     void write(StateWriter out, Object value) throws IOException {
-        @Nullable Object[] parts = taker.take((T) value);
+        @Nullable Object[] parts = extractor.take((T) value);
         if (cost != null) {
             out.costs(budget -> cost.charge(budget, parts));
         }
-        out.items(parts, places);
+        out.items(parts, positions);
     }
 
     @Override
     Object read(StateReader in, int number) throws IOException {
         in.startArray(type().getName());
-        StateReader.Items items = in.items(true, places);
+        StateReader.Items items = in.items(true, positions);
         return in.made(number, items, parts -> {
             try {
                 if (cost != null) {
                     cost.charge(in.budget(), parts);
                 }
-                return maker.make(parts);
+                return assembler.make(parts);
             } catch (RuntimeException e) {
                 throw in.misfit(type().getName());
             }

@@ -7,14 +7,17 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
-/** A parameter, a result, a field or what a container holds: where a value of a declared type can be. Thread-safe. */
+/**
+ * A position that holds a value of a declared type: a parameter, a result, a field or an element of a container. Caches
+ * the shapes of the values at this position. Thread-safe.
+ */
 final class Place {
 
     private final DeclaredType declared;
     private final Shapes shapes;
     private final Map<Class<?>, Shape> byClass = new ConcurrentHashMap<>();
     private volatile @Nullable Shape expected;
-    private volatile boolean known;
+    private volatile boolean isExpectedResolved;
 
     Place(DeclaredType declared, Shapes shapes) {
         this.declared = declared;
@@ -25,17 +28,20 @@ final class Place {
         return declared;
     }
 
-    /** What a value has that does not tell its type; null where each tells it, but for what JSON knows by itself. */
+    /**
+     * Returns the shape of a value that is written without a type name. Returns null if the declared type implies no
+     * shape. In that case every value needs a type name, except for the types that JSON represents natively.
+     */
     @Nullable
     Shape expected() throws NotPortableException {
-        if (!known) {
+        if (!isExpectedResolved) {
             expected = shapes.expected(this);
-            known = true;
+            isExpectedResolved = true;
         }
         return expected;
     }
 
-    /** That of values of this class. */
+    /** Returns the shape for instances of this class. */
     Shape shape(Class<?> type) throws NotPortableException {
         Shape shape = byClass.get(type);
         if (shape == null) {
@@ -45,7 +51,7 @@ final class Place {
         return shape;
     }
 
-    /** That of what JSON tells by itself where no type is declared. */
+    /** Returns the shape that a JSON token implies when there is neither an expected shape nor a type name. */
     Shape natural(JsonToken token) throws NotPortableException {
         Class<?> type =
                 switch (token) {
@@ -54,10 +60,10 @@ final class Place {
                     case VALUE_NUMBER_FLOAT -> Double.class;
                     case VALUE_TRUE, VALUE_FALSE -> Boolean.class;
                     case START_ARRAY -> ArrayList.class;
-                    default -> throw new NotPortableException("is no " + this);
+                    default -> throw new NotPortableException("is not a valid " + this);
                 };
         if (!accepts(type)) {
-            throw new NotPortableException("is no " + this);
+            throw new NotPortableException("is not a valid " + this);
         }
         return shape(type);
     }
@@ -67,18 +73,18 @@ final class Place {
         return UnknownError.insteadOf(error, shapes);
     }
 
-    /** A place for this class alone. */
+    /** Returns the position whose declared type is this class. */
     Place of(Class<?> type) {
-        return shapes.place(type);
+        return shapes.position(type);
     }
 
-    /** Those of a container, by names for messages. */
-    static Map<String, Place> each(Place... places) {
-        Map<String, Place> held = new LinkedHashMap<>();
-        for (int i = 0; i < places.length; i++) {
-            held.put(places.length == 1 ? "[]" : "[" + i + "]", places[i]);
+    /** Returns the element positions of a container, keyed by their names in error paths. */
+    static Map<String, Place> each(Place... positions) {
+        Map<String, Place> byName = new LinkedHashMap<>();
+        for (int i = 0; i < positions.length; i++) {
+            byName.put(positions.length == 1 ? "[]" : "[" + i + "]", positions[i]);
         }
-        return held;
+        return byName;
     }
 
     boolean accepts(Class<?> type) {

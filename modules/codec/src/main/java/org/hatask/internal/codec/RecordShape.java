@@ -10,7 +10,10 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** A record, which only its canonical constructor can make. */
+/**
+ * Serializes a record by its components. Reading calls the canonical constructor, which is the only way to create a
+ * record.
+ */
 final class RecordShape extends Shape {
 
     private final List<StateField> fields;
@@ -42,7 +45,7 @@ final class RecordShape extends Shape {
 
     @Override
     Map<String, Place> held() {
-        return ObjectShape.held(fields);
+        return ObjectShape.fieldPositions(fields);
     }
 
     @Override
@@ -56,8 +59,8 @@ final class RecordShape extends Shape {
     }
 
     @Override
-    long roomAfter(Object value, long room) throws NotPortableException {
-        return StateField.roomAfter(fields, value, room);
+    long roomAfter(Object value, long available) throws NotPortableException {
+        return StateField.roomAfter(fields, value, available);
     }
 
     @Override
@@ -90,13 +93,13 @@ final class RecordShape extends Shape {
         try {
             return constructor.newInstance(values);
         } catch (InvocationTargetException e) {
-            Throwable refusal = e.getTargetException();
+            Throwable cause = e.getTargetException();
             throw new NotPortableException(
-                    "is refused by the constructor of " + type().getName() + " with "
-                            + refusal.getClass().getName(),
-                    refusal);
+                    "was rejected by the constructor of " + type().getName() + " with "
+                            + cause.getClass().getName(),
+                    cause);
         } catch (ReflectiveOperationException | IllegalArgumentException e) {
-            throw new NotPortableException("is no " + type().getName(), e);
+            throw new NotPortableException("is not a valid " + type().getName(), e);
         }
     }
 }

@@ -8,7 +8,7 @@ import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.util.Set;
 
-/** An immutable value that is one string, number or truth value. */
+/** Serializes an immutable value as one JSON string, number or boolean. */
 final class Scalar<T> extends Shape {
 
     private static final Set<Class<?>> NATURAL = Set.of(String.class, Integer.class, Double.class, Boolean.class);
@@ -20,7 +20,7 @@ final class Scalar<T> extends Shape {
         void write(JsonGenerator json, T value) throws IOException;
     }
 
-    /** Gets a parser at the value's only token, and may throw what it likes. */
+    /** Reads the value from the parser's current token. Any runtime exception is treated as invalid input. */
     interface Reader<T> {
         T read(JsonParser json, JsonToken token) throws IOException;
     }
@@ -42,17 +42,17 @@ final class Scalar<T> extends Shape {
     }
 
     @Override
-    long roomAfter(Object value, long room) {
+    long roomAfter(Object value, long available) {
         if (value instanceof BigDecimal number
                         && (number.precision() > JdkValues.MAX_DIGITS / 2 || JdkValues.hasHugeExponent(number))
-                || value instanceof BigInteger whole && whole.bitLength() > JdkValues.MAX_DIGITS) {
+                || value instanceof BigInteger integer && integer.bitLength() > JdkValues.MAX_DIGITS) {
             return -1;
         }
-        return room - (value instanceof String text ? SHORT + 6L * text.length() : SHORT);
+        return available - (value instanceof String text ? SHORT + 6L * text.length() : SHORT);
     }
 
     @Override
-    @SuppressWarnings("unchecked") // It was found by the class of the value.
+    @SuppressWarnings("unchecked") // The shape was selected by the class of the value.
     void write(StateWriter out, Object value) throws IOException {
         writer.write(out.json(), (T) value);
     }

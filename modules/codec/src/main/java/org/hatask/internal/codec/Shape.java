@@ -3,13 +3,13 @@ package org.hatask.internal.codec;
 import java.io.IOException;
 import java.util.Map;
 
-/** How the values of one class are written and read, at one kind of place. Thread-safe. */
+/** Writes and reads the instances of one class at positions of one declared type. Thread-safe. */
 abstract class Shape {
 
-    /** Longer than numbers, times and names of constants. */
+    /** An upper bound, in bytes, for the serialized length of a number, a time or an enum constant. */
     static final long SHORT = 1024;
 
-    /** By which the bytes tell it, where the declared type does not. */
+    /** The type name that is written if the declared type does not imply this shape. */
     private final String name;
 
     private final Class<?> type;
@@ -26,54 +26,64 @@ abstract class Shape {
         return name;
     }
 
-    /** What reading it gives, or a supertype of that. */
+    /** Returns the class of the values that {@link #read} returns, or a supertype. */
     final Class<?> type() {
         return type;
     }
 
-    /** Returns whether a value that has this shape by its declared type needs no check. Array elements are checked one by one. */
+    /**
+     * Returns whether the class check can be skipped if the declared type implies this shape. Array elements are
+     * checked one by one.
+     */
     final boolean isAlwaysAllowed() {
         return isAlwaysAllowed;
     }
 
-    /** Whether it is written as members of a JSON object, among which there is place for its name; else as one JSON value. */
+    /**
+     * Returns whether a value is written as the members of a JSON object, which can also hold the type name. Otherwise
+     * the value is written as one JSON value.
+     */
     boolean hasMembers() {
         return false;
     }
 
-    /** Whether an object that is held twice must be one object afterwards. Only what is written as array or object can have one. */
+    /**
+     * Returns whether two references to one object must still refer to one object after reading. Only a value that is
+     * written as a JSON array or object can keep its identity.
+     */
     boolean hasIdentity() {
         return true;
     }
 
-    /** Whether JSON alone tells the value where no type is declared. */
+    /** Returns whether the JSON token alone determines the value's class, so that no type name is needed. */
     boolean isNatural(Object value) {
         return false;
     }
 
-    /** What it consists of, as far as that is declared: by the name of a field, or <code>[]</code>. */
+    /** Returns the positions of the declared fields or elements, keyed by the field name or by {@code []}. */
     Map<String, Place> held() {
         return Map.of();
     }
 
     /**
-     * Subtracts an upper bound for the written length of an immutable value. Stops when no room is left, since shared references can
-     * make a value exponentially long.
+     * Subtracts an upper bound for the serialized length of an immutable value from the available bytes. Stops when no
+     * bytes are left, because shared references can make a value exponentially long.
      *
      * @return the remaining bytes; negative if the value may be too long, or cannot be written
      */
-    long roomAfter(Object value, long room) throws NotPortableException {
-        return room - SHORT;
+    long roomAfter(Object value, long available) throws NotPortableException {
+        return available - SHORT;
     }
 
-    /** Writes one JSON value, or members. */
+    /** Writes one JSON value, or the members of an object if {@link #hasMembers} is true. */
     abstract void write(StateWriter out, Object value) throws IOException;
 
     /**
-     * Reads from the first token of the value, or from the name of the first member, to its last token.
+     * Reads a value. The parser starts at the value's first token, or at the name of the first member, and ends at the
+     * last token.
      *
-     * @param number under which others refer to the object
-     * @return the object, or a {@link Later} when it holds what is not there yet
+     * @param number the number by which references identify the object
+     * @return the object, or a {@link Later} if the object depends on an object that does not exist yet
      */
     abstract Object read(StateReader in, int number) throws IOException;
 }

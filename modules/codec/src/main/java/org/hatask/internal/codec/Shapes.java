@@ -11,75 +11,75 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.util.ClassUtils;
 
 /**
- * Knows for every class how its values travel, or why they do not. What is checked when the application starts, and what writes and
- * reads, ask here. Thread-safe.
+ * Selects the {@link Shape} for each class, or reports why the class is not serializable. The startup checks, the
+ * writer and the reader all use this class, so they apply the same rules. Thread-safe.
  */
 final class Shapes {
 
-    private final Map<DeclaredType, Place> places = new ConcurrentHashMap<>();
+    private final Map<DeclaredType, Place> positions = new ConcurrentHashMap<>();
 
-    Place place(Type type) {
-        return place(DeclaredType.of(type));
+    Place position(Type type) {
+        return position(DeclaredType.of(type));
     }
 
-    Place place(DeclaredType type) {
-        Place known = places.get(type);
-        return known != null ? known : places.computeIfAbsent(type, declared -> new Place(declared, this));
+    Place position(DeclaredType type) {
+        Place known = positions.get(type);
+        return known != null ? known : positions.computeIfAbsent(type, declared -> new Place(declared, this));
     }
 
     static Class<?> boxed(Class<?> type) {
         return ClassUtils.resolvePrimitiveIfNecessary(type);
     }
 
-    /** What a value of the declared type has that says nothing else; null when every value says it. */
+    /** Returns the shape that the position's declared type implies, or null if the type is too general. */
     @Nullable
-    Shape expected(Place place) throws NotPortableException {
-        Class<?> declared = boxed(place.declared().raw());
-        Class<?> usual = JdkTypes.isOfJdk(declared) ? JdkContainers.usual(declared) : declared;
-        boolean said = usual == Object.class || Modifier.isAbstract(usual.getModifiers()) && !isConcrete(usual);
-        return said ? null : place.shape(usual);
+    Shape expected(Place position) throws NotPortableException {
+        Class<?> declared = boxed(position.declared().raw());
+        Class<?> implementation = JdkTypes.isOfJdk(declared) ? JdkContainers.usual(declared) : declared;
+        boolean needsTypeName = implementation == Object.class || Modifier.isAbstract(implementation.getModifiers()) && !isConcrete(implementation);
+        return needsTypeName ? null : position.shape(implementation);
     }
 
-    /** Whether it can be written although it is abstract for the compiler. */
+    /** Returns whether the class has a shape even if the class is declared abstract. */
     private static boolean isConcrete(Class<?> type) {
         return type.isEnum() || type.isArray() || JdkTypes.of(type) != null || JsonTree.nodeOf(type) == type;
     }
 
-    /** How values of this class travel from and to this place. */
-    Shape at(Place place, Class<?> type) throws NotPortableException {
+    /** Selects the shape for instances of this class at this position. */
+    Shape at(Place position, Class<?> type) throws NotPortableException {
         if (StandIn.covers(type)) {
             return StandIn.of(type);
         }
         if (type.isArray()) {
-            return new ArrayShape(type, place(component(place.declared(), type)));
+            return new ArrayShape(type, position(component(position.declared(), type)));
         }
         if (Enum.class.isAssignableFrom(type) && type != Enum.class) {
-            // A constant with a body is of a class of its own.
-            return type.isEnum() ? new EnumShape(type) : place.shape(type.getSuperclass());
+            // A constant with a body is an instance of an anonymous subclass.
+            return type.isEnum() ? new EnumShape(type) : position.shape(type.getSuperclass());
         }
         JdkType known = JdkTypes.of(type);
         if (known != null) {
-            return known.key() == type ? known.maker().make(this, place.declared()) : place.shape(known.key());
+            return known.key() == type ? known.maker().make(this, position.declared()) : position.shape(known.key());
         }
         Class<?> node = JsonTree.nodeOf(type);
         if (node != null) {
-            return node == type ? JsonTree.shape(node, this) : place.shape(node);
+            return node == type ? JsonTree.shape(node, this) : position.shape(node);
         }
         String reason = StaysBehind.reason(type);
         if (reason != null) {
             throw new NotPortableException(reason);
         }
         Class<?> plain = JdkContainers.plain(type);
-        if (plain != null && (type.isAnonymousClass() || hidesItsState(type)) && place.accepts(plain)) {
-            return place.shape(plain);
+        if (plain != null && (type.isAnonymousClass() || hidesItsState(type)) && position.accepts(plain)) {
+            return position.shape(plain);
         }
         if (hidesItsState(type)) {
             throw new NotPortableException("is a " + type.getName()
-                    + ", which keeps its state in transient fields for a serialization of its own");
+                    + ", which stores its state in transient fields and relies on custom Java serialization");
         }
-        DeclaredType declared = type == place.declared().raw() ? place.declared() : new DeclaredType(type, List.of());
-        if (declared != place.declared()) {
-            return place(declared).shape(type);
+        DeclaredType declared = type == position.declared().raw() ? position.declared() : new DeclaredType(type, List.of());
+        if (declared != position.declared()) {
+            return position(declared).shape(type);
         }
         if (type.isRecord()) {
             return new RecordShape(declared, this);
@@ -93,7 +93,7 @@ final class Shapes {
         return declared.raw() == array ? declared.component() : DeclaredType.of(array.getComponentType());
     }
 
-    /** Whether its fields are not all there is to it, so that only its own code could write it. */
+    /** Returns whether the class has state that only its own serialization code can write. */
     private static boolean hidesItsState(Class<?> type) {
         if (type.getName().startsWith("org.hibernate.collection.")) {
             return true;

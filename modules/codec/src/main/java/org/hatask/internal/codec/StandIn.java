@@ -4,7 +4,7 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import org.springframework.util.ReflectionUtils;
 
-/** An object that Hibernate loads when it is first used. What travels is the entity for which it stands. */
+/** Marks a lazy-loading Hibernate proxy. The writer serializes the entity behind the proxy instead of the proxy. */
 final class StandIn extends Shape {
 
     private static final String PROXY = "org.hibernate.proxy.HibernateProxy";
@@ -28,12 +28,12 @@ final class StandIn extends Shape {
     static StandIn of(Class<?> type) throws NotPortableException {
         Method initializer = ReflectionUtils.findMethod(type, "getHibernateLazyInitializer");
         if (initializer == null) {
-            throw new NotPortableException("is a proxy of an unknown version of Hibernate");
+            throw new NotPortableException("is a proxy of an unsupported Hibernate version");
         }
         return new StandIn(type, initializer);
     }
 
-    /** The entity itself, which is loaded if its session is open. */
+    /** Returns the entity behind the proxy. Hibernate loads the entity if the session is still open. */
     Object original(Object proxy) throws NotPortableException {
         try {
             Object lazy = call(initializer, proxy);
@@ -41,7 +41,7 @@ final class StandIn extends Shape {
         } catch (InvocationTargetException e) {
             throw Unreadable.because(e.getTargetException());
         } catch (ReflectiveOperationException e) {
-            throw new NotPortableException("is a proxy of an unknown version of Hibernate", e);
+            throw new NotPortableException("is a proxy of an unsupported Hibernate version", e);
         }
     }
 
@@ -52,11 +52,11 @@ final class StandIn extends Shape {
 
     @Override
     void write(StateWriter out, Object value) {
-        throw new IllegalStateException("the original is written");
+        throw new IllegalStateException("A Hibernate proxy must be unwrapped before it is written");
     }
 
     @Override
     Object read(StateReader in, int number) {
-        throw new IllegalStateException("no proxy is read");
+        throw new IllegalStateException("A Hibernate proxy never occurs in serialized input");
     }
 }

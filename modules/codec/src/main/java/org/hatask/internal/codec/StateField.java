@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** A field that belongs to the state of its objects. */
+/** A field that is serialized as part of an object's state. */
 final class StateField {
 
     /** These fields would put all arguments and the result of a validated method into its exception. */
@@ -24,12 +24,12 @@ final class StateField {
 
     private final SerializedString name;
     private final Field field;
-    private final Place place;
+    private final Place position;
 
-    private StateField(String name, Field field, Place place) throws NotPortableException {
+    private StateField(String name, Field field, Place position) throws NotPortableException {
         this.name = new SerializedString(name);
         this.field = field;
-        this.place = place;
+        this.position = position;
         try {
             field.setAccessible(true);
         } catch (InaccessibleObjectException e) {
@@ -39,8 +39,8 @@ final class StateField {
     }
 
     /**
-     * All that are neither static nor transient, those of superclasses first. One that is hidden by another of the same name has its
-     * class before its own.
+     * Returns the fields that are neither static nor transient, superclass fields first. If a subclass hides a field,
+     * the name of the hidden field is prefixed with the simple name of its class.
      */
     static List<StateField> of(DeclaredType type, Shapes shapes) throws NotPortableException {
         List<DeclaredType> hierarchy = new ArrayList<>();
@@ -58,7 +58,7 @@ final class StateField {
                     String name = names.add(field.getName())
                             ? field.getName()
                             : each.raw().getSimpleName() + "." + field.getName();
-                    own.add(new StateField(name, field, shapes.place(each.resolve(field.getGenericType()))));
+                    own.add(new StateField(name, field, shapes.position(each.resolve(field.getGenericType()))));
                 }
             }
             fields.addAll(0, own);
@@ -67,18 +67,18 @@ final class StateField {
     }
 
     static StateField of(Field field, Shapes shapes) throws NotPortableException {
-        return new StateField(field.getName(), field, shapes.place(field.getGenericType()));
+        return new StateField(field.getName(), field, shapes.position(field.getGenericType()));
     }
 
     String name() {
         return name.getValue();
     }
 
-    Place place() {
-        return place;
+    Place position() {
+        return position;
     }
 
-    /** Writes those that are not left out. */
+    /** Writes all fields that the writer does not omit. */
     static void writeAll(StateWriter out, List<StateField> fields, Object owner) throws IOException {
         for (StateField field : fields) {
             if (!out.omits(field)) {
@@ -96,13 +96,13 @@ final class StateField {
         }
     }
 
-    /** Writes the field as a member, unless it is null. */
+    /** Writes the field as a JSON member, unless its value is null. */
     private void write(StateWriter out, Object owner) throws IOException {
         try {
             Object value = get(owner);
             if (value != null) {
                 out.json().writeFieldName(name);
-                out.field(field.getDeclaringClass(), place, value);
+                out.field(field.getDeclaringClass(), position, value);
             }
         } catch (NotPortableException | RuntimeException e) {
             NotPortableException problem = e instanceof NotPortableException known ? known : Unreadable.because(e);
@@ -113,12 +113,12 @@ final class StateField {
         }
     }
 
-    static long roomAfter(List<StateField> fields, Object owner, long room) throws NotPortableException {
-        long left = room - Shape.SHORT;
+    static long roomAfter(List<StateField> fields, Object owner, long available) throws NotPortableException {
+        long left = available - Shape.SHORT;
         for (StateField field : fields) {
             Object value = field.get(owner);
             if (value != null && left >= 0) {
-                left = field.place.shape(value.getClass()).roomAfter(value, left);
+                left = field.position.shape(value.getClass()).roomAfter(value, left);
             }
         }
         return left;
@@ -128,32 +128,35 @@ final class StateField {
     @Nullable
     Object read(StateReader in) throws IOException {
         try {
-            return in.field(field.getDeclaringClass(), place);
+            return in.field(field.getDeclaringClass(), position);
         } catch (NotPortableException e) {
             throw e.in(name());
         }
     }
 
-    /** Sets it now, or when the value is there. */
+    /** Sets the field. If the value is a forward reference, the field is set when the reference is resolved. */
     void set(Object owner, @Nullable Object value) throws IOException {
-        if (value instanceof Later later) {
-            later.then(there -> set(owner, there));
+        if (value instanceof Later reference) {
+            reference.then(resolved -> set(owner, resolved));
             return;
         }
         try {
             field.set(owner, value);
         } catch (IllegalAccessException | IllegalArgumentException e) {
-            throw new NotPortableException("is no " + place, e).in(name());
+            throw new NotPortableException("is not a valid " + position, e).in(name());
         }
     }
 
-    /** What takes the value of the field at an index. */
+    /** Receives the value of the field at an index. */
     interface Taker {
         void take(int index, @Nullable Object value) throws IOException;
     }
 
-    /** Reads members up to the end of their object. What is none of the fields is skipped: another version has it. */
-    static void readAll(StateReader in, List<StateField> fields, Taker taker) throws IOException {
+    /**
+     * Reads the members up to the end of the JSON object. Skips unknown members, which another version of the
+     * application may have written.
+     */
+    static void readAll(StateReader in, List<StateField> fields, Taker consumer) throws IOException {
         JsonParser json = in.json();
         int expected = 0;
         for (JsonToken token = json.currentToken(); token != JsonToken.END_OBJECT; token = json.nextToken()) {
@@ -162,13 +165,16 @@ final class StateField {
             if (index < 0) {
                 in.skip();
             } else {
-                taker.take(index, fields.get(index).read(in));
+                consumer.take(index, fields.get(index).read(in));
                 expected = index + 1;
             }
         }
     }
 
-    /** They nearly always come in their order. */
+    /**
+     * Returns the index of the named field, or -1. Starts at the expected index, because members nearly always arrive
+     * in field order.
+     */
     private static int find(List<StateField> fields, String name, int expected) {
         for (int i = 0; i < fields.size(); i++) {
             int index = (expected + i) % fields.size();

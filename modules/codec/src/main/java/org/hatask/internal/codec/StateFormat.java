@@ -25,16 +25,17 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes values as JSON and makes them again, by their state: all fields that are neither static nor transient. No code of theirs runs
- * for it but what the JDK calls when it fills a set or a map, and canonical constructors of records. It depends on nothing that the
- * application sets, so all nodes write and read the same. Thread-safe.
+ * Serializes values as JSON by their state, that is, by all fields that are neither static nor transient. Reading runs
+ * no code of the values, except for canonical record constructors and the methods that the JDK calls to fill a set or a
+ * map. The format does not depend on the application's Jackson configuration, so all nodes write and read the same
+ * JSON. Thread-safe.
  */
 public final class StateFormat {
 
-    /** Objects and arrays within each other; beyond, reading them could use up a thread's stack. */
+    /** The maximum nesting of objects and arrays. Reading deeper input could overflow the thread's stack. */
     static final int MAX_DEPTH = 500;
 
-    /** Characters of a field's name. */
+    /** The maximum length of a JSON member name, in characters. */
     static final int MAX_NAME_LENGTH = 50_000;
 
     private final Shapes shapes = new Shapes();
@@ -45,9 +46,11 @@ public final class StateFormat {
     private final Predicate<Object> isBean;
 
     /**
-     * @param maxLength bytes of all values that are written together
-     * @param packages of the application: values may be of any class in them and below, whatever is declared
-     * @param isBean recognizes the objects that are left out of exceptions
+     * Creates a format.
+     *
+     * @param maxLength the maximum total size, in bytes, of the values that are written together
+     * @param packages the application's packages; all classes in them and in their subpackages are allowed
+     * @param isBean recognizes beans, which are omitted from exceptions
      */
     public StateFormat(int maxLength, Collection<String> packages, Predicate<Object> isBean) {
         this.isBean = isBean;
@@ -72,21 +75,22 @@ public final class StateFormat {
     }
 
     /**
-     * Why values of a type can never travel.
+     * Checks whether values of a declared type can be serialized at all.
      *
-     * @param name by which the message calls them
-     * @return a sentence without its end, which begins with the path of the field; null when they can
+     * @param name the name of the value in the message
+     * @return the reason why they cannot, as a sentence that starts with the field's path and has no final period;
+     *     null if no problem was found
      */
     public @Nullable String problem(String name, Type type) {
-        Survey survey = new Survey(shapes);
-        survey.look(name, shapes.place(type));
-        NotPortableException problem = survey.problem();
+        Survey scanner = new Survey(shapes);
+        scanner.look(name, shapes.position(type));
+        NotPortableException problem = scanner.problem();
         return problem == null ? null : problem.getMessage();
     }
 
     /**
-     * Whether caller and method can hold the value in common: nobody can change it or anything that it holds, and it could travel for
-     * certain.
+     * Returns whether the caller and the task method can share the value without a copy. The value must be deeply
+     * immutable and certain to be serializable.
      */
     public boolean isImmutable(@Nullable Object value) {
         if (value == null) {
@@ -103,7 +107,7 @@ public final class StateFormat {
     private Optional<Shape> immutableShape(Class<?> type) {
         try {
             return Immutability.isDeep(new DeclaredType(type, List.of()))
-                    ? Optional.of(shapes.place(type).shape(type))
+                    ? Optional.of(shapes.position(type).shape(type))
                     : Optional.empty();
         } catch (NotPortableException e) {
             return Optional.empty();
@@ -111,44 +115,50 @@ public final class StateFormat {
     }
 
     /**
-     * Values of declared types that are written together.
+     * Returns a serializer for a list of values that are written together.
      *
-     * @param types by names for messages
-     * @param home a class of the application that declares them
+     * @param types the declared types, keyed by their names in error messages
+     * @param declaringClass the application class that declares the values; provides the class loader and an
+     *     allowed package
      */
-    public Values values(Map<String, Type> types, Class<?> home) {
-        return values(types, home, List.of());
+    public Values values(Map<String, Type> types, Class<?> declaringClass) {
+        return values(types, declaringClass, List.of());
     }
 
     /** Like {@link #values(Map, Class)}, and also allows the classes that the rest of a signature declares. */
-    public Values values(Map<String, Type> types, Class<?> home, Collection<Type> signature) {
-        return new Values(types, home, signature);
+    public Values values(Map<String, Type> types, Class<?> declaringClass, Collection<Type> signature) {
+        return new Values(types, declaringClass, signature);
     }
 
     @SuppressWarnings("ArrayRecordComponent") // Never compared.
     private record Output(byte[] json, StateWriter writer) {}
 
-    /** Values of declared types. An object that several of them hold is one object afterwards. Thread-safe. */
+    /**
+     * Serializes a fixed list of values with declared types. An object that several values share is still shared after
+     * reading. Thread-safe.
+     */
     public final class Values {
 
         private final String[] names;
-        private final Place[] places;
+        private final Place[] positions;
         private final AllowedClasses allowed;
 
-        private Values(Map<String, Type> types, Class<?> home, Collection<Type> signature) {
+        private Values(Map<String, Type> types, Class<?> declaringClass, Collection<Type> signature) {
             this.names = types.keySet().toArray(String[]::new);
-            this.places = types.values().stream().map(shapes::place).toArray(Place[]::new);
+            this.positions = types.values().stream().map(shapes::position).toArray(Place[]::new);
             List<Type> declared = new ArrayList<>(signature);
             declared.addAll(types.values());
             Set<String> roots = new HashSet<>(packages);
-            roots.add(home.getPackageName());
-            this.allowed = new AllowedClasses(shapes, home.getClassLoader(), roots, Survey.classes(shapes, declared));
+            roots.add(declaringClass.getPackageName());
+            this.allowed = new AllowedClasses(shapes, declaringClass.getClassLoader(), roots, Survey.classes(shapes, declared));
         }
 
         /**
-         * Writes the values as a JSON array. Fields within exceptions that cannot be serialized, or that hold a bean, are left out.
+         * Writes the values as a JSON array. Omits the fields of exceptions that cannot be serialized or that hold a
+         * bean.
          *
-         * @throws NotPortableException if a value cannot be serialized, or if {@link #read} would refuse the output as too expensive
+         * @throws NotPortableException if a value cannot be serialized, or if {@link #read} would reject the output
+         *     as too expensive
          */
         public byte[] write(@Nullable Object... values) throws NotPortableException {
             ErrorPlan plan = new ErrorPlan();
@@ -169,7 +179,10 @@ public final class StateFormat {
             }
         }
 
-        /** Reads doubtful output back. Returns false if the plan has changed, so that the values must be written again. */
+        /**
+         * Reads the output back if reading might fail or change a message. Returns false if the plan has changed, so
+         * that the values must be written again.
+         */
         private boolean isFinal(Output output, ErrorPlan plan) throws NotPortableException {
             List<Throwable> errors = output.writer().errors();
             boolean computesMessage = false;
@@ -198,19 +211,19 @@ public final class StateFormat {
                 json.configure(JsonWriteFeature.ESCAPE_NON_ASCII.mappedFeature(), escaped);
                 writer = new StateWriter(json, () -> bytes.size() > maxLength, allowed, isBean, plan);
                 writer.startArray();
-                for (int i = 0; i < places.length; i++) {
+                for (int i = 0; i < positions.length; i++) {
                     try {
-                        writer.value(places[i], values[i]);
+                        writer.value(positions[i], values[i]);
                     } catch (NotPortableException e) {
                         throw e.in(names[i]);
                     }
                 }
                 json.writeEndArray();
-            } catch (JsonGenerationException halfCharacter) {
+            } catch (JsonGenerationException unpairedSurrogate) {
                 if (escaped) {
-                    throw halfCharacter;
+                    throw unpairedSurrogate;
                 }
-                // Texts may end within a character, which has no bytes then.
+                // A string may contain an unpaired surrogate, which has no UTF-8 encoding and must be escaped.
                 return write(values, plan, true);
             }
             if (bytes.size() > maxLength) {
@@ -220,14 +233,19 @@ public final class StateFormat {
         }
 
         /**
-         * @param origin the node from which exceptions come; null for this one
-         * @throws NotPortableException when it is nothing that {@link #write} wrote for these types
+         * Reads the values.
+         *
+         * @param origin the id of the node that threw the exceptions in the input, or null for the local node
+         * @throws NotPortableException if the input is not valid output of {@link #write} for these types
          */
         public @Nullable Object[] read(byte[] json, @Nullable String origin) throws NotPortableException {
             return read(json, origin, false, new ArrayList<>());
         }
 
-        /** Like {@link #read}, but the first value that cannot be read and all later ones are null. */
+        /**
+         * Reads like {@link #read}, and appends the caller's frames to the stack traces of exceptions. If a value
+         * cannot be read, that value, all later values and all exceptions are returned as null.
+         */
         public @Nullable Object[] readErrors(byte[] json, String origin) throws NotPortableException {
             @Nullable Object[] values = read(json, origin, true, new ArrayList<>());
             for (Object value : values) {
@@ -245,20 +263,20 @@ public final class StateFormat {
                 try (JsonParser parser = reader.json()) {
                     parser.nextToken();
                     reader.startArray("array");
-                    @Nullable Object[] values = new @Nullable Object[places.length];
+                    @Nullable Object[] values = new @Nullable Object[positions.length];
                     int index = 0;
                     try {
-                        for (; index < places.length; index++) {
+                        for (; index < positions.length; index++) {
                             parser.nextToken();
-                            values[index] = reader.value(places[index]);
+                            values[index] = reader.value(positions[index]);
                         }
                         if (parser.nextToken() != JsonToken.END_ARRAY || parser.nextToken() != null) {
-                            throw new NotPortableException("there are more than " + places.length);
+                            throw new NotPortableException("the number of values is greater than " + positions.length);
                         }
                         reader.finish(values);
                     } catch (NotPortableException e) {
                         if (!leniently) {
-                            throw index < places.length ? e.in(names[index]) : e;
+                            throw index < positions.length ? e.in(names[index]) : e;
                         }
                         Arrays.setAll(
                                 values,
@@ -278,17 +296,17 @@ public final class StateFormat {
 
         private NotPortableException notPortable(Throwable e) {
             if (e instanceof StateWriter.TooLong) {
-                return new NotPortableException("it is longer than the limit of " + maxLength
+                return new NotPortableException("the serialized data is longer than the limit of " + maxLength
                         + " bytes; pass less data, or raise ha.link.max-message-size on all nodes");
             }
             if (e instanceof NotPortableException known) {
                 return known;
             }
             if (e instanceof StreamConstraintsException limit) {
-                return new NotPortableException("it is too large: " + limit.getOriginalMessage(), e);
+                return new NotPortableException("the serialized data is too large: " + limit.getOriginalMessage(), e);
             }
             return new NotPortableException(
-                    e instanceof StackOverflowError ? "it is nested too deeply" : "it is no JSON of such values", e);
+                    e instanceof StackOverflowError ? "the value is nested too deeply" : "the data is not valid JSON for the declared types", e);
         }
     }
 }

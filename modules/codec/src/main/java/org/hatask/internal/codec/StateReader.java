@@ -16,17 +16,21 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads what {@link StateWriter} wrote. It counts objects and arrays in the same way, also those that it has no field for: should
- * something refer to one of them, it is read then.
+ * Reads the output of {@link StateWriter}. The reader numbers JSON objects and arrays in the same way as the writer,
+ * including the ones that it skips as unknown fields. If a later reference points to a skipped structure, that
+ * structure is read on demand. An instance reads one input on one thread.
  */
 final class StateReader {
 
-    /** Steps of the {@link Budget} for creating an exception, and for each level of nesting in its stack trace. */
+    /**
+     * The {@link Budget} steps for creating an exception. Each level of nesting adds steps, because the stack
+     * trace grows.
+     */
     private static final int STEPS_PER_ERROR = 1000;
 
     private static final int STEPS_PER_LEVEL = 20;
 
-    /** Steps for searching the class path in vain. */
+    /** The steps for an unsuccessful search of the class path. */
     private static final int STEPS_PER_SEARCH = 10_000;
 
     private final JsonFactory factory;
@@ -45,36 +49,40 @@ final class StateReader {
 
     private int structures;
 
-    /** Where in the bytes the parser began. */
-    private long begin;
+    /** The offset in the input at which the current parser started. */
+    private long parserOffset;
 
-    /** By number: an object, or a {@link Later}. */
+    /** By structure number: the object, or a {@link Later}. */
     private @Nullable Object[] objects = new @Nullable Object[8];
 
     private final List<String> names = new ArrayList<>();
 
-    private final Map<Lookup, Shape> found = new HashMap<>();
+    private final Map<Lookup, Shape> shapesByLookup = new HashMap<>();
 
-    private record Lookup(Place place, String name, boolean restricted) {}
+    private record Lookup(Place position, String name, boolean restricted) {}
 
-    /** By number: the offset of a structure that was skipped, or 0. */
+    /** By structure number: the offset of a skipped structure, or 0. */
     private int[] skipped = {};
 
-    private final Set<Integer> unskipping = new HashSet<>();
+    private final Set<Integer> rereadSkipped = new HashSet<>();
 
-    /** Objects that are there but have not all their fields yet. */
+    /** The numbers of the open objects. An object is open if it exists but its fields are still being read. */
     private final BitSet open = new BitSet();
 
-    /** The outermost of these that was referred to since somebody last looked. */
+    /** The lowest number of an open object that the current array refers to. */
     private int lowestOpen = Integer.MAX_VALUE;
 
-    /** For some of these: comes when they have. */
-    private final Map<Integer, Later> complete = new HashMap<>();
+    /** By the number of an open object: a reference that is resolved when all fields of the object have been read. */
+    private final Map<Integer, Later> completions = new HashMap<>();
 
-    /** Containers that are still empty, with what comes when they are filled. */
+    /** The containers that are still empty, keyed by the reference that is resolved when the container is filled. */
     private final Map<Later, Object> unfilled = new LinkedHashMap<>();
 
-    /** @param origin the node where exceptions were thrown that tell no other one; null for this one */
+    /**
+     * Creates a reader for one input.
+     *
+     * @param origin the node of the stack frames that have no node prefix, or null for the local node
+     */
     StateReader(JsonFactory factory, byte[] bytes, AllowedClasses allowed, @Nullable String origin) throws IOException {
         this.factory = factory;
         this.bytes = bytes;
@@ -111,119 +119,119 @@ final class StateReader {
     }
 
     @Nullable
-    Class<?> load(Place place, String name) throws NotPortableException {
-        return allowed.load(place, name, restricted);
+    Class<?> load(Place position, String name) throws NotPortableException {
+        return allowed.load(position, name, restricted);
     }
 
     /** Reads the value of a field that <code>owner</code> declares. */
     @Nullable
-    Object field(Class<?> owner, Place place) throws IOException {
+    Object field(Class<?> owner, Place position) throws IOException {
         boolean before = restricted;
         restricted = allowed.restrictsFieldsOf(owner, before);
-        Object value = value(place);
+        Object value = value(position);
         restricted = before;
         return value;
     }
 
-    /** Reads the rest of an array in which references are refused. */
+    /** Reads the rest of an array in which references are not allowed. */
     @Nullable
-    Object[] tree(Place place) throws IOException {
+    Object[] tree(Place position) throws IOException {
         if (inTree) {
             throw misfit("JSON value");
         }
         inTree = true;
-        @Nullable Object[] parts = items(false, place).parts();
+        @Nullable Object[] parts = items(false, position).parts();
         inTree = false;
         return parts;
     }
 
     NotPortableException misfit(String expected) {
-        return new NotPortableException("is no " + expected);
+        return new NotPortableException("is not a valid " + expected);
     }
 
-    /** Goes into an array; the number it has. */
-    int startArray(String what) throws IOException {
+    /** Checks that an array starts at the current token, and returns the array's structure number. */
+    int startArray(String expected) throws IOException {
         if (json.currentToken() != JsonToken.START_ARRAY) {
-            throw misfit(what);
+            throw misfit(expected);
         }
         return structures++;
     }
 
     /**
-     * What an array holds.
+     * The content of a JSON array.
      *
-     * @param parts some may be {@link Later}
-     * @param awaited comes when the parts have all their fields; null when they do
+     * @param parts the elements; an element may be a {@link Later}
+     * @param awaited resolved when the elements have all their fields; null if there is no need to wait
      */
     record Items(@Nullable Object[] parts, @Nullable Later awaited) {}
 
     /**
-     * Reads the values up to the end of the array, which are at these places in turn.
+     * Reads the values up to the end of the array. The positions apply to the values in rotation.
      *
-     * @param lookedAt whether their hashes or their order will matter, which they have only with their fields
+     * @param needsFields whether the values will be hashed or compared, which requires all their fields
      */
-    Items items(boolean lookedAt, Place... places) throws IOException {
+    Items items(boolean needsFields, Place... positions) throws IOException {
         int mark = lowestOpen;
         lowestOpen = Integer.MAX_VALUE;
         List<@Nullable Object> items = new ArrayList<>();
         while (json.nextToken() != JsonToken.END_ARRAY) {
             int index = items.size();
             try {
-                items.add(value(places[index % places.length]));
+                items.add(value(positions[index % positions.length]));
             } catch (NotPortableException e) {
-                throw e.in("[" + index / places.length + "]");
+                throw e.in("[" + index / positions.length + "]");
             }
         }
         int awaited = lowestOpen;
         lowestOpen = Math.min(mark, awaited);
-        boolean incomplete = lookedAt && awaited != Integer.MAX_VALUE;
-        return new Items(items.toArray(), incomplete ? complete.computeIfAbsent(awaited, number -> new Later()) : null);
+        boolean incomplete = needsFields && awaited != Integer.MAX_VALUE;
+        return new Items(items.toArray(), incomplete ? completions.computeIfAbsent(awaited, number -> new Later()) : null);
     }
 
-    /** Reads the value at whose first token the parser is. What comes may be a {@link Later}. */
+    /** Reads the value that starts at the current token. The result may be a {@link Later}. */
     @Nullable
-    Object value(Place place) throws IOException {
+    Object value(Place position) throws IOException {
         JsonToken token = json.currentToken();
         if (token == JsonToken.VALUE_NULL) {
-            if (place.declared().raw().isPrimitive()) {
-                throw new NotPortableException("is null, but declared as " + place);
+            if (position.declared().raw().isPrimitive()) {
+                throw new NotPortableException("is null, but declared as " + position);
             }
             return null;
         }
         if (token == JsonToken.START_OBJECT) {
-            return object(place);
+            return object(position);
         }
-        Shape shape = place.expected();
+        Shape shape = position.expected();
         if (shape == null) {
-            shape = place.natural(token);
+            shape = position.natural(token);
         }
         if (shape.hasMembers()) {
-            throw misfit(place.toString());
+            throw misfit(position.toString());
         }
-        return declared(place, shape).read(this, structures);
+        return declared(position, shape).read(this, structures);
     }
 
-    private Shape declared(Place place, Shape shape) throws NotPortableException {
+    private Shape declared(Place position, Shape shape) throws NotPortableException {
         if (!shape.isAlwaysAllowed()) {
-            allowed.require(place, shape.type(), restricted);
+            allowed.require(position, shape.type(), restricted);
         }
         return shape;
     }
 
-    private Object object(Place place) throws IOException {
+    private Object object(Place position) throws IOException {
         int number = structures++;
         String member = json.nextFieldName();
         if (StateWriter.REFERENCE.equals(member)) {
-            return reference(place);
+            return reference(position);
         }
         if (!StateWriter.TYPE.equals(member)) {
-            Shape shape = place.expected();
+            Shape shape = position.expected();
             if (shape == null || !shape.hasMembers()) {
-                throw misfit(place.toString());
+                throw misfit(position.toString());
             }
-            return declared(place, shape).read(this, number);
+            return declared(position, shape).read(this, number);
         }
-        Shape shape = type(place);
+        Shape shape = type(position);
         String next = json.nextFieldName();
         if (shape.hasMembers()) {
             return shape.read(this, number);
@@ -239,38 +247,38 @@ final class StateReader {
         return value;
     }
 
-    private Shape type(Place place) throws IOException {
+    private Shape type(Place position) throws IOException {
         JsonToken token = json.nextToken();
         if (token == JsonToken.VALUE_STRING) {
             names.add(json.getText());
-            return find(place, names.get(names.size() - 1));
+            return find(position, names.get(names.size() - 1));
         }
         int number = token == JsonToken.VALUE_NUMBER_INT ? json.getIntValue() : -1;
         if (number < 0 || number >= names.size()) {
             throw misfit("type");
         }
-        return find(place, names.get(number));
+        return find(position, names.get(number));
     }
 
-    private Shape find(Place place, String name) throws NotPortableException {
-        Lookup lookup = new Lookup(place, name, restricted);
-        Shape shape = found.get(lookup);
+    private Shape find(Place position, String name) throws NotPortableException {
+        Lookup lookup = new Lookup(position, name, restricted);
+        Shape shape = shapesByLookup.get(lookup);
         if (shape == null) {
-            shape = allowed.find(place, name, restricted);
+            shape = allowed.find(position, name, restricted);
             budget.charge(shape instanceof UnknownError ? STEPS_PER_SEARCH : 0);
-            found.put(lookup, shape);
+            shapesByLookup.put(lookup, shape);
         }
         return shape;
     }
 
-    private Object reference(Place place) throws IOException {
+    private Object reference(Place position) throws IOException {
         int number = json.nextToken() == JsonToken.VALUE_NUMBER_INT ? json.getIntValue() : -1;
         if (number < 0 || number >= structures || inTree) {
             throw misfit("reference");
         }
         Shape shape = null;
         if (json.nextToken() == JsonToken.FIELD_NAME && json.currentName().equals(StateWriter.TYPE)) {
-            shape = type(place);
+            shape = type(position);
             json.nextToken();
         }
         if (json.currentToken() != JsonToken.END_OBJECT) {
@@ -278,7 +286,7 @@ final class StateReader {
         }
         Object known = known(number);
         if (known == null && number < skipped.length && skipped[number] != 0) {
-            known = readSkipped(number, skipped[number], place, shape);
+            known = readSkipped(number, skipped[number], position, shape);
         }
         if (known == null) {
             known = new Later();
@@ -288,8 +296,8 @@ final class StateReader {
             lowestOpen = Math.min(lowestOpen, number);
         }
         Later.then(known, object -> {
-            if (!place.accepts(object.getClass())) {
-                throw misfit(place.toString());
+            if (!position.accepts(object.getClass())) {
+                throw misfit(position.toString());
             }
         });
         return known;
@@ -306,7 +314,7 @@ final class StateReader {
         objects[number] = object;
     }
 
-    // What this side has no field for
+    // Unknown fields
 
     void skip() throws IOException {
         int depth = 0;
@@ -317,7 +325,7 @@ final class StateReader {
                     skipped = Arrays.copyOf(skipped, 2 * structures);
                 }
                 skipped[structures++] =
-                        (int) (begin + json.currentTokenLocation().getByteOffset());
+                        (int) (parserOffset + json.currentTokenLocation().getByteOffset());
                 depth++;
             } else if (token.isStructEnd()) {
                 depth--;
@@ -329,118 +337,124 @@ final class StateReader {
         } while (depth > 0 && json.nextToken() != null);
     }
 
-    /** Reads it as if it stood here, and comes back. */
-    private @Nullable Object readSkipped(int number, int offset, Place place, @Nullable Shape shape)
+    /**
+     * Reads a skipped structure with a second parser, as a value at the given position, and then restores the first
+     * parser.
+     */
+    private @Nullable Object readSkipped(int number, int offset, Place position, @Nullable Shape shape)
             throws IOException {
-        if (!unskipping.add(number)) {
+        if (!rereadSkipped.add(number)) {
             return null;
         }
         JsonParser before = json;
         int structuresBefore = structures;
-        long beginBefore = begin;
+        long beginBefore = parserOffset;
         int namesBefore = names.size();
-        try (JsonParser again = factory.createParser(bytes, offset, bytes.length - offset)) {
-            json = again;
-            begin = offset;
+        try (JsonParser parser = factory.createParser(bytes, offset, bytes.length - offset)) {
+            json = parser;
+            parserOffset = offset;
             structures = number;
-            again.nextToken();
-            Object read = value(shape == null ? place : place.of(shape.type()));
+            parser.nextToken();
+            Object read = value(shape == null ? position : position.of(shape.type()));
             // Skipped structures can be nested, so the same bytes may be parsed many times.
-            budget.charge(STEPS_PER_ERROR / 10 + 8 * again.currentLocation().getByteOffset());
+            budget.charge(STEPS_PER_ERROR / 10 + 8 * parser.currentLocation().getByteOffset());
             if (read == null || known(number) == null) {
-                // A shared string would be compared again for each reference, and is never written.
+                // The writer never refers to a string. A shared string would be compared again for each reference.
                 throw misfit("reference");
             }
             keep(number, read);
             return read;
         } finally {
             json = before;
-            begin = beginBefore;
+            parserOffset = beginBefore;
             structures = structuresBefore;
             names.subList(namesBefore, names.size()).clear();
         }
     }
 
-    // Objects that hold each other
+    // Reference cycles
 
-    /** The object is there, and can be referred to. */
+    /** Registers an object under its number, and resolves the forward references to the object. */
     void there(int number, Object object) throws IOException {
         Object before = known(number);
         keep(number, object);
-        if (before instanceof Later later) {
-            later.complete(object);
+        if (before instanceof Later reference) {
+            reference.complete(object);
         }
     }
 
-    /** The object is there, and its fields come now. */
+    /** Registers an object whose fields are read next. */
     void begun(int number, Object object) throws IOException {
         open.set(number);
         there(number, object);
     }
 
-    /** It has all it holds. */
+    /** Records that all fields of the object have been read. */
     void ended(int number) throws IOException {
         open.clear(number);
         if (lowestOpen == number) {
             lowestOpen = Integer.MAX_VALUE;
         }
-        Later awaited = complete.remove(number);
+        Later awaited = completions.remove(number);
         if (awaited != null) {
             awaited.complete(number);
         }
     }
 
-    /** Makes an object from its parts as soon as all of them are there. */
+    /** Creates an object from its parts, after all parts are resolved. */
     interface Maker {
         Object make(@Nullable Object[] parts) throws IOException;
     }
 
-    Object made(int number, Items items, Maker maker) throws IOException {
-        Later whole = new Later();
+    Object made(int number, Items items, Maker assembler) throws IOException {
+        Later result = new Later();
         whenThere(items, () -> {
-            Object object = maker.make(items.parts());
+            Object object = assembler.make(items.parts());
             Object before = known(number);
             keep(number, object);
-            whole.complete(object);
+            result.complete(object);
             if (before instanceof Later referred) {
                 referred.complete(object);
             }
         });
-        Object object = whole.object();
+        Object object = result.object();
         if (object != null) {
             return object;
         }
         if (!(known(number) instanceof Later)) {
-            keep(number, whole);
+            keep(number, result);
         }
-        return whole;
+        return result;
     }
 
-    /** What can be done when nothing is missing any more. */
+    /** An action that runs after all items are resolved. */
     interface Step {
         void run() throws IOException;
     }
 
-    /** Fills a container as soon as all its items are there; who copies it at once, as constructors do, waits for that. */
+    /**
+     * Fills a container as soon as all its items are resolved. Returns a forward reference until then, because a
+     * constructor that receives the container may copy its content.
+     */
     Object filled(Object container, Items items, Step fill) throws IOException {
-        Later full = new Later();
+        Later filled = new Later();
         whenThere(items, () -> {
             fill.run();
-            unfilled.remove(full);
-            full.complete(container);
+            unfilled.remove(filled);
+            filled.complete(container);
         });
-        if (full.object() != null) {
+        if (filled.object() != null) {
             return container;
         }
-        unfilled.put(full, container);
-        return full;
+        unfilled.put(filled, container);
+        return filled;
     }
 
-    private static void whenThere(Items items, Step step) throws IOException {
+    private static void whenThere(Items items, Step action) throws IOException {
         int[] missing = {1};
         Step arrived = () -> {
             if (--missing[0] == 0) {
-                step.run();
+                action.run();
             }
         };
         if (items.awaited() != null) {
@@ -449,10 +463,10 @@ final class StateReader {
         }
         @Nullable Object[] parts = items.parts();
         for (int i = 0; i < parts.length; i++) {
-            if (parts[i] instanceof Later later) {
+            if (parts[i] instanceof Later reference) {
                 int index = i;
                 missing[0]++;
-                later.then(object -> {
+                reference.then(object -> {
                     parts[index] = object;
                     arrived.run();
                 });
@@ -462,8 +476,8 @@ final class StateReader {
     }
 
     /**
-     * Everything is read: replaces what was not there. A container that holds what was made with it, while it was still empty, is
-     * given away empty once more.
+     * Resolves the remaining forward references at the end of the input. If a container's content can only be created
+     * from the container itself, the container is passed on while it is still empty.
      */
     void finish(@Nullable Object[] values) throws IOException {
         while (!unfilled.isEmpty()) {
@@ -472,14 +486,14 @@ final class StateReader {
             first.getKey().complete(first.getValue());
         }
         for (Throwable error : errors) {
-            // Whoever catches an exception prints it, and its message may be computed from its fields.
+            // The code that catches an exception usually prints it, and the message may be computed from its fields.
             budget.print(error);
         }
         for (int i = 0; i < values.length; i++) {
-            if (values[i] instanceof Later later) {
-                values[i] = later.object();
+            if (values[i] instanceof Later reference) {
+                values[i] = reference.object();
                 if (values[i] == null) {
-                    throw new NotPortableException("consists of itself");
+                    throw new NotPortableException("is part of a reference cycle that cannot be recreated");
                 }
             }
         }

@@ -12,8 +12,9 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes one message. Each JSON object and array has a number, by their order; an object that was written before is told by the
- * number of what it was written as. Names of members that begin with a dot are the format's own: no field can have them.
+ * Writes one serialized message. JSON objects and arrays are numbered in the order in which they start. An object that
+ * was already written is replaced by a reference to its number. Member names that start with a dot are reserved for the
+ * format; no Java field can have such a name. An instance is used by one thread.
  */
 final class StateWriter {
 
@@ -26,7 +27,10 @@ final class StateWriter {
         void charge(Budget budget) throws NotPortableException;
     }
 
-    /** The output has become too long. Not a {@link NotPortableException}, since no single field is the reason. */
+    /**
+     * Thrown if the output exceeds the size limit. This is not a {@link NotPortableException}, because no single field
+     * is the cause.
+     */
     static final class TooLong extends IOException {}
 
     private final JsonGenerator json;
@@ -80,8 +84,8 @@ final class StateWriter {
         return isInError() && plan.omits(field);
     }
 
-    void require(Place place, Class<?> type) throws NotPortableException {
-        allowed.require(place, type, restricted);
+    void require(Place position, Class<?> type) throws NotPortableException {
+        allowed.require(position, type, restricted);
     }
 
     void refuseBean(@Nullable Object value) throws NotPortableException {
@@ -94,7 +98,10 @@ final class StateWriter {
         costs.add(cost);
     }
 
-    /** Returns whether reading the output may exceed its budget. Only reading it gives the exact answer. */
+    /**
+     * Returns whether reading the output may exceed the decoding budget. This is an estimate; only reading gives the
+     * exact result.
+     */
     boolean mayBeTooExpensive(int length) {
         Budget half = new Budget(allowed, length, 2);
         try {
@@ -108,10 +115,10 @@ final class StateWriter {
     }
 
     /** Writes the value of a field that <code>owner</code> declares. */
-    void field(Class<?> owner, Place place, Object value) throws IOException {
+    void field(Class<?> owner, Place position, Object value) throws IOException {
         boolean before = restricted;
         restricted = allowed.restrictsFieldsOf(owner, before);
-        value(place, value);
+        value(position, value);
         restricted = before;
     }
 
@@ -125,20 +132,20 @@ final class StateWriter {
         json.writeStartObject();
     }
 
-    /** An array of values, which are at these places in turn. */
-    void items(@Nullable Object[] values, Place... places) throws IOException {
+    /** Writes an array of values. The positions apply to the values in rotation. */
+    void items(@Nullable Object[] values, Place... positions) throws IOException {
         startArray();
         for (int i = 0; i < values.length; i++) {
             try {
-                value(places[i % places.length], values[i]);
+                value(positions[i % positions.length], values[i]);
             } catch (NotPortableException e) {
-                throw e.in("[" + i / places.length + "]");
+                throw e.in("[" + i / positions.length + "]");
             }
         }
         json.writeEndArray();
     }
 
-    void value(Place place, @Nullable Object value) throws IOException {
+    void value(Place position, @Nullable Object value) throws IOException {
         if (value == null) {
             json.writeNull();
             return;
@@ -146,9 +153,9 @@ final class StateWriter {
         if (isTooLong.getAsBoolean()) {
             throw new TooLong();
         }
-        Shape shape = place.shape(value.getClass());
-        if (shape instanceof StandIn standIn) {
-            value(place, standIn.original(value));
+        Shape shape = position.shape(value.getClass());
+        if (shape instanceof StandIn proxyShape) {
+            value(position, proxyShape.original(value));
             return;
         }
         if (shape.hasIdentity() || shape.hasMembers()) {
@@ -158,26 +165,26 @@ final class StateWriter {
         if (value instanceof Throwable error) {
             isError = 1;
             if (plan.message(error) == ErrorPlan.Message.TEXT_ONLY) {
-                shape = place.textOnly(error.getClass());
+                shape = position.textOnly(error.getClass());
             }
         }
-        Shape expected = place.expected();
-        boolean told = shape == expected || expected == null && shape.isNatural(value);
-        if (!told || !shape.isAlwaysAllowed()) {
-            require(place, shape.type());
+        Shape expected = position.expected();
+        boolean isTypeImplied = shape == expected || expected == null && shape.isNatural(value);
+        if (!isTypeImplied || !shape.isAlwaysAllowed()) {
+            require(position, shape.type());
         }
         if (shape.hasIdentity() && isWritten(value)) {
-            reference(value, shape, told);
+            reference(value, shape, isTypeImplied);
         } else if (shape.hasMembers()) {
             startObject();
-            if (!told) {
+            if (!isTypeImplied) {
                 type(shape);
             }
             errorDepth += isError;
             shape.write(this, value);
             errorDepth -= isError;
             json.writeEndObject();
-        } else if (told) {
+        } else if (isTypeImplied) {
             shape.write(this, value);
         } else {
             startObject();
@@ -188,7 +195,10 @@ final class StateWriter {
         }
     }
 
-    /** Whether it was written before; else it is from now on, as what is begun next. */
+    /**
+     * Returns whether the object was already written. If not, registers the object under the number of the next
+     * structure.
+     */
     private boolean isWritten(Object value) {
         Map<Object, Integer> known = written;
         if (known == null) {
@@ -198,18 +208,18 @@ final class StateWriter {
         return known.putIfAbsent(value, structures) != null;
     }
 
-    @SuppressWarnings("NullAway") // Asked only for what is written.
-    private void reference(Object value, Shape shape, boolean told) throws IOException {
+    @SuppressWarnings("NullAway") // Called only for an object that was already written.
+    private void reference(Object value, Shape shape, boolean isTypeImplied) throws IOException {
         int number = written.get(value);
         startObject();
         json.writeNumberField(REFERENCE, number);
-        if (!told) {
+        if (!isTypeImplied) {
             type(shape);
         }
         json.writeEndObject();
     }
 
-    /** In full the first time, then by its number. */
+    /** Writes the type name in full the first time, and as an index afterwards. */
     private void type(Shape shape) throws IOException {
         Map<String, Integer> known = names;
         if (known == null) {

@@ -30,10 +30,13 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.stereotype.Component;
 
-/** What is no value but a part of its process: streams, threads, connections, code and beans. */
+/**
+ * Recognizes types that are not serializable because they are bound to one process: streams, threads, connections, code
+ * and beans.
+ */
 final class StaysBehind {
 
-    private static final List<Class<?>> PARTS_OF_THE_PROCESS = List.of(
+    private static final List<Class<?>> PROCESS_BOUND_TYPES = List.of(
             BaseStream.class,
             Iterator.class,
             InputStream.class,
@@ -61,8 +64,8 @@ final class StaysBehind {
             FileSystem.class,
             Process.class);
 
-    /** Of libraries that the application may have or not. */
-    private static final Set<String> NAMED = Set.of(
+    /** Process-bound types of optional libraries. They are listed by name, because the libraries may be absent. */
+    private static final Set<String> PROCESS_BOUND_NAMES = Set.of(
             "org.reactivestreams.Publisher",
             "org.slf4j.Logger",
             "org.apache.commons.logging.Log",
@@ -81,37 +84,40 @@ final class StaysBehind {
 
     private StaysBehind() {}
 
-    /** Why values of this class do not travel, as the end of a sentence; null when nothing is against it here. */
+    /**
+     * Returns why instances of this class are not serializable, as the predicate of a sentence. Returns null if no rule
+     * of this class applies.
+     */
     static @Nullable String reason(Class<?> type) {
         if (type.isHidden() || type.isSynthetic()) {
-            return "is a lambda or another piece of code, which does not travel";
+            return "is a lambda or other generated code, which cannot be serialized";
         }
         if (AnnotatedElementUtils.hasAnnotation(type, Component.class)) {
-            return "is a " + type.getName() + ", a bean, of which every node has its own";
+            return "is a " + type.getName() + ", which is a Spring bean and cannot be serialized";
         }
         if (isPart(type)) {
-            return "is a " + type.getName() + ", which belongs to the process that made it";
+            return "is a " + type.getName() + ", which is bound to its process and cannot be serialized";
         }
         return JdkTypes.isOfJdk(type) && !type.isInterface() && !Throwable.class.isAssignableFrom(type)
-                ? "is a " + type.getName() + ", whose state is closed to all but the JDK"
+                ? "is a " + type.getName() + ", which is an unsupported JDK class with inaccessible fields"
                 : null;
     }
 
     private static boolean isPart(Class<?> type) {
-        return PARTS_OF_THE_PROCESS.stream().anyMatch(part -> part.isAssignableFrom(type)) || isNamed(type);
+        return PROCESS_BOUND_TYPES.stream().anyMatch(part -> part.isAssignableFrom(type)) || isNamed(type);
     }
 
     private static boolean isNamed(@Nullable Class<?> type) {
         return type != null
-                && (NAMED.contains(type.getName())
+                && (PROCESS_BOUND_NAMES.contains(type.getName())
                         || isNamed(type.getSuperclass())
                         || Arrays.stream(type.getInterfaces()).anyMatch(StaysBehind::isNamed));
     }
 
-    /** The same for a type as it is declared, whose values may be of other classes. */
+    /** Checks a declared type like {@link #reason}, but considers that the values may be instances of subtypes. */
     static @Nullable String reasonAsDeclared(Class<?> type) {
         if (type.getPackageName().equals("java.util.function") || type == Runnable.class || type == Callable.class) {
-            return "is a " + type.getName() + ", which is code and does not travel";
+            return "is a " + type.getName() + ", which is a function and cannot be serialized";
         }
         boolean isOpen = JdkTypes.isOfJdk(type) && (type.isInterface() || JdkTypes.isSupertype(type));
         return isOpen && !isPart(type) ? null : reason(type);

@@ -8,7 +8,10 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Walks the declared types at any depth. Collects their classes, and the first reason why a value could never be serialized. */
+/**
+ * Walks declared types at any depth. Collects their classes, and the first reason why a value could never be
+ * serialized. An instance is used by one thread.
+ */
 final class Survey {
 
     private final Shapes shapes;
@@ -22,42 +25,42 @@ final class Survey {
 
     /** Returns the classes outside the JDK that these types declare, including those that occur only as type arguments. */
     static Set<Class<?>> classes(Shapes shapes, Collection<Type> types) {
-        Survey survey = new Survey(shapes);
-        types.forEach(type -> survey.look("", shapes.place(type)));
+        Survey scanner = new Survey(shapes);
+        types.forEach(type -> scanner.look("", shapes.position(type)));
         int known;
         do {
-            known = survey.seen.size();
-            for (Place place : List.copyOf(survey.seen)) {
-                place.declared().arguments().forEach(argument -> survey.look("", shapes.place(argument)));
+            known = scanner.seen.size();
+            for (Place position : List.copyOf(scanner.seen)) {
+                position.declared().arguments().forEach(argument -> scanner.look("", shapes.position(argument)));
             }
-        } while (known < survey.seen.size());
-        return survey.classes;
+        } while (known < scanner.seen.size());
+        return scanner.classes;
     }
 
-    /** The first that was met; null when there is none. */
+    /** Returns the first problem that was found, or null. */
     @Nullable
     NotPortableException problem() {
         return problem;
     }
 
-    /** @param name by which messages call it */
-    void look(String name, Place place) {
-        look(place, new Path(null, name));
+    /** Scans the type of a position. Error paths start with the given name. */
+    void look(String name, Place position) {
+        look(position, new Path(null, name));
     }
 
-    private void look(Place place, @Nullable Path path) {
-        if (!seen.add(place)) {
+    private void look(Place position, @Nullable Path path) {
+        if (!seen.add(position)) {
             return;
         }
-        Class<?> type = place.declared().raw();
+        Class<?> type = position.declared().raw();
         if (!JdkTypes.isOfJdk(type) && !type.isArray()) {
             classes.add(type);
         }
         try {
-            Shape shape = place.expected();
+            Shape shape = position.expected();
             if (shape != null) {
-                for (Map.Entry<String, Place> held : shape.held().entrySet()) {
-                    look(held.getValue(), new Path(path, held.getKey()));
+                for (Map.Entry<String, Place> child : shape.held().entrySet()) {
+                    look(child.getValue(), new Path(path, child.getKey()));
                 }
             } else {
                 lookAtWhatMayCome(type, path);
@@ -67,7 +70,10 @@ final class Survey {
         }
     }
 
-    /** Only the value tells more, unless no value can be right. */
+    /**
+     * Scans a type that implies no shape. Rejects the type only if no instance can be serializable, and scans the
+     * subclasses of a sealed type.
+     */
     private void lookAtWhatMayCome(Class<?> type, @Nullable Path path) throws NotPortableException {
         String reason = StaysBehind.reasonAsDeclared(type);
         if (reason != null) {
@@ -76,7 +82,7 @@ final class Survey {
         Class<?>[] permitted = type.getPermittedSubclasses();
         if (permitted != null) {
             for (Class<?> each : permitted) {
-                look(shapes.place(each), path);
+                look(shapes.position(each), path);
             }
         }
     }

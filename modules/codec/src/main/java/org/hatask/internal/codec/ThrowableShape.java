@@ -12,12 +12,12 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An exception: its fields, its own message and cause, and where it was thrown. None of the constructors runs that its author wrote,
- * as they often make the message from something else.
+ * Serializes an exception with its fields, message, cause and stack trace. Reading runs only a JDK constructor, because
+ * the constructors of subclasses often compute the message from other arguments.
  */
 final class ThrowableShape extends Shape {
 
-    /** Of the JDK's constructor; comes first. */
+    /** The JSON member for the arguments of the JDK constructor. This member always comes first. */
     static final String ARGUMENTS = ".with";
 
     static final String CAUSE = ".cause";
@@ -26,7 +26,7 @@ final class ThrowableShape extends Shape {
     private static final String TRACE = ".trace";
 
     private final List<StateField> fields;
-    private final ErrorRecipe recipe;
+    private final ErrorRecipe jdkConstructor;
     private final Place[] parameters;
     private final Place errors;
     private final Place frames;
@@ -34,26 +34,29 @@ final class ThrowableShape extends Shape {
 
     ThrowableShape(DeclaredType type, Shapes shapes) throws NotPortableException {
         super(type.raw().getName(), type.raw());
-        this.recipe = ErrorRecipe.of(type.raw());
-        this.parameters = recipe.parameters().stream().map(shapes::place).toArray(Place[]::new);
-        this.errors = shapes.place(Throwable.class);
-        this.frames = shapes.place(Object.class);
+        this.jdkConstructor = ErrorRecipe.of(type.raw());
+        this.parameters = jdkConstructor.parameters().stream().map(shapes::position).toArray(Place[]::new);
+        this.errors = shapes.position(Throwable.class);
+        this.frames = shapes.position(Object.class);
         this.fields = new ArrayList<>(fieldsOfTheJdk(type.raw(), shapes));
         fields.addAll(StateField.of(type, shapes));
         try {
             this.constructor = BareConstructor.of(
-                    type.raw(), recipe.type(), recipe.parameters().toArray(Class<?>[]::new));
+                    type.raw(), jdkConstructor.type(), jdkConstructor.parameters().toArray(Class<?>[]::new));
         } catch (NoSuchMethodException e) {
-            throw new IllegalStateException("The JDK has other constructors than it had", e);
+            throw new IllegalStateException("This JDK lacks an exception constructor that HA Task requires", e);
         }
     }
 
-    /** The JDK has more exceptions with fields than are known here; some of these are open. */
+    /**
+     * Returns the public fields of JDK superclasses that the constructor does not set. Throws if such a superclass has
+     * inaccessible state.
+     */
     private List<StateField> fieldsOfTheJdk(Class<?> type, Shapes shapes) throws NotPortableException {
         List<StateField> open = new ArrayList<>();
-        for (Class<?> each = type; each != recipe.type(); each = each.getSuperclass()) {
+        for (Class<?> each = type; each != jdkConstructor.type(); each = each.getSuperclass()) {
             if (ErrorRecipe.isClosed(each)) {
-                throw new NotPortableException("is a " + each.getName() + ", whose state is closed to all but the JDK");
+                throw new NotPortableException("is a " + each.getName() + ", which is an unsupported JDK class with inaccessible fields");
             }
             for (Field field : JdkTypes.isOfJdk(each) ? each.getDeclaredFields() : new Field[0]) {
                 if (!Modifier.isStatic(field.getModifiers()) && !Modifier.isTransient(field.getModifiers())) {
@@ -66,7 +69,7 @@ final class ThrowableShape extends Shape {
 
     @Override
     Map<String, Place> held() {
-        return ObjectShape.held(fields);
+        return ObjectShape.fieldPositions(fields);
     }
 
     @Override
@@ -79,7 +82,7 @@ final class ThrowableShape extends Shape {
         Throwable error = (Throwable) value;
         out.errors().add(error);
         out.json().writeFieldName(ARGUMENTS);
-        @Nullable Object[] arguments = recipe.taker().take(error);
+        @Nullable Object[] arguments = jdkConstructor.extractor().take(error);
         if (out.plan().message(error) == ErrorPlan.Message.COMPUTED && parameters[0].accepts(String.class)) {
             arguments[0] = ErrorPlan.text(error);
         }
@@ -104,7 +107,7 @@ final class ThrowableShape extends Shape {
 
     @Override
     Object read(StateReader in, int number) throws IOException {
-        int position = in.startError();
+        int errorIndex = in.startError();
         JsonParser json = in.json();
         if (!ARGUMENTS.equals(json.currentName())) {
             throw in.misfit(type().getName());
@@ -112,12 +115,12 @@ final class ThrowableShape extends Shape {
         @Nullable Object[] arguments = items(in, parameters);
         long characters = 0;
         for (Object argument : arguments) {
-            // The constructor may copy or print it.
+            // The constructor may copy or print the argument.
             characters += in.budget().print(argument instanceof Throwable ? null : argument);
         }
         Throwable error = (Throwable) constructor.make(arguments);
         in.budget().message(error, characters);
-        in.errors().set(position, error);
+        in.errors().set(errorIndex, error);
         boolean hasNext = false;
         in.begun(number, error);
         while (json.nextToken() == JsonToken.FIELD_NAME && json.currentName().startsWith(".")) {
@@ -152,9 +155,9 @@ final class ThrowableShape extends Shape {
         return error;
     }
 
-    private @Nullable Object[] items(StateReader in, Place... places) throws IOException {
+    private @Nullable Object[] items(StateReader in, Place... positions) throws IOException {
         in.json().nextToken();
         in.startArray(type().getName());
-        return in.items(false, places).parts();
+        return in.items(false, positions).parts();
     }
 }

@@ -6,17 +6,20 @@ import java.util.List;
 import org.hatask.RemoteTaskException;
 import org.jspecify.annotations.Nullable;
 
-/** An exception that cannot be created on this node. It arrives as a {@link RemoteTaskException} with class name, message and cause. */
+/**
+ * Serializes an exception that cannot be recreated on the reading node. The exception is read as a {@link
+ * RemoteTaskException} with the original class name, message and cause.
+ */
 final class UnknownError extends Shape {
 
-    /** Appended to the name of a class that must not be created. No class has such a name. */
+    /** Appended to the name of a class that must not be instantiated. No real class has such a name. */
     private static final String TEXT_ONLY = "-text";
 
     private final Place errors;
 
     UnknownError(String name, Shapes shapes) {
         super(name, RemoteTaskException.class);
-        this.errors = shapes.place(Throwable.class);
+        this.errors = shapes.position(Throwable.class);
     }
 
     static UnknownError insteadOf(Class<?> type, Shapes shapes) {

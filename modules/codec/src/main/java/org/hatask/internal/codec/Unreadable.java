@@ -1,6 +1,6 @@
 package org.hatask.internal.codec;
 
-/** What the application's own objects throw while they are looked at. */
+/** Translates the exceptions that application objects throw while the codec reads their state. */
 final class Unreadable {
 
     private Unreadable() {}
@@ -8,10 +8,11 @@ final class Unreadable {
     static NotPortableException because(Throwable error) {
         if (error.getClass().getSimpleName().equals("LazyInitializationException")) {
             return new NotPortableException(
-                    "is loaded when it is first used, but its session is closed: load it before the call, as with a fetch join",
+                    "is lazily loaded, but its Hibernate session is closed; load it before the call, for "
+                            + "example with a fetch join",
                     error);
         }
         return new NotPortableException(
-                "cannot be read, as that throws " + error.getClass().getName(), error);
+                "cannot be read, because accessing it throws " + error.getClass().getName(), error);
     }
 }

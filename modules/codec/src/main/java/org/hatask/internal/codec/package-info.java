@@ -1,4 +1,8 @@
-/** Writes values by their state, as JSON, and makes them again: what travels between nodes and into records. Knows no tasks. */
+/**
+ * Serializes values as JSON by their fields, and deserializes them. Task arguments, results and exceptions use this
+ * format between nodes and in the task store. This package does not depend on tasks. {@link
+ * org.hatask.internal.codec.StateFormat} is the entry point.
+ */
 @NullMarked
 package org.hatask.internal.codec;
 

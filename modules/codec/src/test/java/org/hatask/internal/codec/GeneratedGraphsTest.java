@@ -12,7 +12,10 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Objects that hold each other in any way arrive as the same graph. What fails is repeated by its seed, which its name tells. */
+/**
+ * Checks that random object graphs keep their structure when they are copied. The test name contains the seed that
+ * reproduces a failure.
+ */
 class GeneratedGraphsTest {
 
     static class Thing {
@@ -43,7 +46,7 @@ class GeneratedGraphsTest {
         byte[] json = values.write(graph);
         Object arrived = values.read(json, null)[0];
 
-        // Who is held twice is told by a number, so that equal texts mean equal graphs.
+        // A repeated object is printed as a number, so that equal texts mean equal graphs.
         assertThat(new String(values.write(arrived), StandardCharsets.UTF_8))
                 .isEqualTo(new String(json, StandardCharsets.UTF_8));
         assertThat(arrived).usingRecursiveComparison().withStrictTypeChecking().isEqualTo(graph);

@@ -40,7 +40,9 @@ import org.springframework.web.client.HttpClientErrorException;
 import org.springframework.web.server.ResponseStatusException;
 import org.xml.sax.SAXParseException;
 
-/** Exceptions of every kind that must arrive as what they were, wherever a task runs. A new kind is one more line. */
+/**
+ * Sample exceptions that must be copied without loss, on whichever node a task runs. To cover another kind, add a line.
+ */
 public final class PortableErrors {
 
     private static final Set<String> COMPARED_OTHERWISE = Set.of(
@@ -55,7 +57,7 @@ public final class PortableErrors {
 
     private PortableErrors() {}
 
-    /** All of them, made anew. */
+    /** Returns new instances of all samples. */
     public static List<Throwable> all() {
         Exception several = new IllegalStateException("outer", new OrderNotFound(7));
         several.addSuppressed(new IOException("on closing"));
@@ -114,7 +116,7 @@ public final class PortableErrors {
         throw new AssertionError("it did not fail");
     }
 
-    /** Makes sure that two exceptions are the same to whoever catches them. */
+    /** Asserts that the code that catches the two exceptions cannot distinguish them. */
     public static void assertSame(Throwable arrived, Throwable error) {
         assertThat(arrived).hasSameClassAs(error).hasToString(error.toString());
         for (Method getter : error.getClass().getMethods()) {
@@ -147,7 +149,7 @@ public final class PortableErrors {
         }
     }
 
-    /** Makes its message from something else. */
+    /** Computes its message from other constructor arguments. */
     public static class OrderNotFound extends RuntimeException {
         private final long id;
         private final Map<String, LocalDate> seen;
@@ -159,7 +161,7 @@ public final class PortableErrors {
         }
     }
 
-    /** Answers with more than it was given. */
+    /** Overrides a getter to add text. */
     public static class OutOfStock extends IOException {
         private final int left;
 
@@ -174,7 +176,7 @@ public final class PortableErrors {
         }
     }
 
-    /** Tells of which class something was. */
+    /** Holds a class as a field. */
     public static class Stale extends RuntimeException {
         private final Class<?> type;
 

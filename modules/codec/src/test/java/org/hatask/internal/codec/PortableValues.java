@@ -99,26 +99,26 @@ import org.springframework.util.LinkedMultiValueMap;
 import org.springframework.util.MultiValueMap;
 import org.springframework.util.unit.DataSize;
 
-/** Values of every kind that must arrive as they were, wherever a task runs. A new type is one more line. */
+/** Sample values that must be copied without loss, on whichever node a task runs. To cover another type, add a line. */
 public final class PortableValues {
 
     private static final ZoneId BERLIN = ZoneId.of("Europe/Berlin");
 
     private PortableValues() {}
 
-    /** All of them, made anew. */
+    /** Returns new instances of all samples. */
     public static List<Object> all() {
         return Stream.of(jdk(), times(), containers(), views(), domain(), web(), graphs())
                 .flatMap(Collection::stream)
                 .toList();
     }
 
-    /** Makes sure that two values are the same in class and state, at every depth. */
+    /** Asserts that two values have the same class and state, at every depth. */
     public static void assertSame(Object actual, Object expected, String description) {
         if (Modifier.isPublic(expected.getClass().getModifiers())) {
             assertThat(actual).as(description).hasSameClassAs(expected);
         }
-        // What stands at the top is compared by its own rules alone.
+        // The top-level value would otherwise be compared only by its own rules.
         assertThat(new Object[] {actual})
                 .as(description)
                 .usingRecursiveComparison()
@@ -319,7 +319,7 @@ public final class PortableValues {
                 Map.entry("a", 1L));
     }
 
-    /** What the JDK shows of other collections. */
+    /** Views of JDK collections. */
     private static List<Object> views() {
         Map<String, Integer> counts = new LinkedHashMap<>(Map.of("a", 3));
         counts.put("b", 1);
@@ -366,7 +366,7 @@ public final class PortableValues {
                 JsonNodeFactory.instance.objectNode().put("a", 5L).put("b", 0.5).putNull("c"));
     }
 
-    /** What frameworks have, where the application declares it. */
+    /** Framework types that the application declares. */
     private static List<Object> web() {
         MultiValueMap<String, String> form = new LinkedMultiValueMap<>(Map.of("a", List.of("b", "c")));
         HttpHeaders headers = new HttpHeaders();
@@ -397,7 +397,7 @@ public final class PortableValues {
         return List.of(owner, department, first, new Links(first, first.next, List.of(first)));
     }
 
-    /** An enum whose constants have classes of their own. */
+    /** An enum whose constants have bodies. */
     public enum Side {
         BUY {
             @Override
@@ -415,7 +415,7 @@ public final class PortableValues {
         public abstract int sign();
     }
 
-    /** An order of points that can be named. */
+    /** A comparator of points that is a named class. */
     public enum ByX implements Comparator<Point> {
         DESCENDING;
 
@@ -429,7 +429,7 @@ public final class PortableValues {
 
     public record Trade(String id, Side side, double price, Optional<BigInteger> size, List<Long> parts) {}
 
-    /** A class with what web pages must not show, and without getters. */
+    /** A class without getters, with data that is hidden from web responses. */
     public static class Contract {
         private final String id;
 
@@ -458,7 +458,7 @@ public final class PortableValues {
         }
     }
 
-    /** What it holds only the value tells. */
+    /** A class whose declared field types do not imply the classes of the values. */
     public static class Order<T> {
         private final long id;
         private final List<T> items;
@@ -500,7 +500,7 @@ public final class PortableValues {
         }
     }
 
-    /** A collection that computes what it holds. */
+    /** A collection that computes its elements. */
     public static class Steps extends AbstractList<Integer> {
         private final int size;
 
@@ -519,21 +519,21 @@ public final class PortableValues {
         }
     }
 
-    /** Names within names. */
+    /** A recursive structure of names. */
     public static class Nested {
         static class Deep {
             record Value(int number) {}
         }
     }
 
-    /** A record whose constructor has a say. */
+    /** A record with logic in its constructor. */
     public record Trimmed(String text) {
         public Trimmed {
             text = text.trim();
         }
     }
 
-    /** Holds what points back at it. */
+    /** Holds objects that refer back to their owner. */
     public static class Owner {
         private final String name;
         private final Set<Pet> pets = new HashSet<>();
@@ -544,7 +544,7 @@ public final class PortableValues {
         }
     }
 
-    /** Found by its name and that of its owner, which must be there first. */
+    /** Hashed by its own name and its owner's name, so the owner's fields must be read first. */
     public static class Pet {
         private final Owner owner;
         private final String name;

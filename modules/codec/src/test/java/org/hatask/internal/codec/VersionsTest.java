@@ -9,7 +9,10 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** Two versions of an application read each other's values: here they are classes whose names are exchanged in the JSON. */
+/**
+ * Checks that two versions of an application can read each other's values. Two classes simulate the versions; the test
+ * swaps their names in the JSON.
+ */
 class VersionsTest {
 
     static class OldPet {
@@ -27,7 +30,7 @@ class VersionsTest {
         Object last;
     }
 
-    /** Holds something new, in front of what is known. */
+    /** Has a new field before the existing fields. */
     static class NewOwner {
         List<Object> history = new ArrayList<>();
         NewPet favourite;
@@ -51,7 +54,7 @@ class VersionsTest {
 
     private final StateFormat format = new StateFormat(1024 * 1024, List.of());
 
-    /** Writes as one version, and reads as the other. */
+    /** Writes a value with one version of a class and reads it with the other version. */
     private Object read(Object value, Class<?> as) throws NotPortableException {
         byte[] json = format.values(Map.of("value", value.getClass()), VersionsTest.class)
                 .write(value);

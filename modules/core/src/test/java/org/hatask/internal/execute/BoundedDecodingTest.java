@@ -187,7 +187,7 @@ class BoundedDecodingTest {
         assertThatExceptionOfType(CodecException.class)
                 .isThrownBy(() -> read(value))
                 .withMessageMatching(
-                        ".*(too long to (hash|print)|contains itself|is no (reference|java.sql)|is a Pattern).*");
+                        ".*(too long to (hash|print)|contains itself|is not a valid (reference|java.sql)|is a Pattern).*");
     }
 
     @Test

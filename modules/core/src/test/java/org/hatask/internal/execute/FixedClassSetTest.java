@@ -81,7 +81,7 @@ class FixedClassSetTest {
 
         assertThatExceptionOfType(CodecException.class)
                 .isThrownBy(() -> Tasks.CODEC.readArguments(ANY, json(value)))
-                .withMessageContaining("neither the signature");
+                .withMessageContaining("neither in the task's signature");
         assertThat(readError("ClientException", error)).isInstanceOf(RemoteTaskException.class);
     }
 
@@ -121,7 +121,7 @@ class FixedClassSetTest {
         assertThat(readError("NosyException", nosy).getClass()).isEqualTo(Vendor.NosyException.class);
         assertThatExceptionOfType(CodecException.class)
                 .isThrownBy(() -> Tasks.CODEC.readArguments(ANY, json(inSet)))
-                .withMessageContaining("foreign exception");
+                .withMessageContaining("library exception");
     }
 
     @Test
@@ -198,7 +198,7 @@ class FixedClassSetTest {
         assertThatExceptionOfType(CodecException.class)
                 .isThrownBy(() -> Tasks.CODEC.readArguments(
                         ANY, json("[[" + named + "},{'.type':'com.vendor.model.Model$Stranger'}]]")))
-                .withMessageContaining("neither the signature");
+                .withMessageContaining("neither in the task's signature");
         assertThatExceptionOfType(CodecException.class)
                 .isThrownBy(() -> Tasks.CODEC.readArguments(ANY, json("[" + named + ",'client':{}}]")))
                 .withMessageContaining("Client.worker is a java.lang.Thread");

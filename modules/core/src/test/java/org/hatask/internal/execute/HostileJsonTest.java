@@ -176,7 +176,7 @@ class HostileJsonTest {
     void aNamedClassThatDoesNotFitIsNotInitialized() {
         String gadget = "{\".type\":\"" + Gadget.class.getName() + "\",\"name\":\"x\"}";
 
-        assertRefused("leaf", gadget, "leaf is no org.hatask.internal.execute.HostileJsonTest$Leaf");
+        assertRefused("leaf", gadget, "leaf is not a valid org.hatask.internal.execute.HostileJsonTest$Leaf");
         assertRefused("text", gadget, "");
         read("leaf", "{\"unknown\":" + gadget + "}");
 

@@ -333,10 +333,10 @@ class TaskDefinitionFactoryTest {
                 Arguments.of(InputType.class, "in is a java.io.InputStream"),
                 Arguments.of(FileType.class, "file is a org.springframework.web.multipart.MultipartFile"),
                 Arguments.of(RequestType.class, "request is a jakarta.servlet.http.HttpServletRequest"),
-                Arguments.of(LambdaType.class, "code is a java.lang.Runnable, which is code"),
+                Arguments.of(LambdaType.class, "code is a java.lang.Runnable, which is a function"),
                 Arguments.of(FutureType.class, "returns java.util.concurrent.Future"),
                 Arguments.of(DeepType.class, "folder.uploads[1][].content is a java.io.InputStream"),
-                Arguments.of(BeanType.class, "what it returns.prices[] is a " + Prices.class.getName() + ", a bean"));
+                Arguments.of(BeanType.class, "what it returns.prices[] is a " + Prices.class.getName() + ", which is a Spring bean"));
     }
 
     @ParameterizedTest
