@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.hatask.internal.codec.PortableErrors;
-import org.hatask.internal.codec.PortableValues;
+import org.hatask.internal.codec.SampleExceptions;
+import org.hatask.internal.codec.SampleValues;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -43,7 +43,7 @@ class SameEverywhereTest {
 
         @HaTask(role = Role.MASTER)
         public void fail(int error) throws Throwable {
-            throw PortableErrors.all().get(error);
+            throw SampleExceptions.all().get(error);
         }
 
         @HaTask(role = Role.MASTER)
@@ -93,30 +93,30 @@ class SameEverywhereTest {
     @Test
     void valuesArriveAsTheyWere() {
         for (Desk desk : desks) {
-            for (Object value : PortableValues.all()) {
-                PortableValues.assertSame(desk.echo(value), value, "a call");
+            for (Object value : SampleValues.all()) {
+                SampleValues.assertSame(desk.echo(value), value, "a call");
             }
         }
     }
 
     @Test
     void valuesOfDurableTasksArriveAsTheyWere() {
-        List<Object> values = PortableValues.all();
+        List<Object> values = SampleValues.all();
         List<CompletableFuture<Object>> results =
                 values.stream().map(desks.get(1)::echoLater).toList();
 
         for (int i = 0; i < values.size(); i++) {
-            PortableValues.assertSame(results.get(i).join(), values.get(i), "a durable task");
+            SampleValues.assertSame(results.get(i).join(), values.get(i), "a durable task");
         }
     }
 
     @Test
     void exceptionsArriveAsWhatTheyWere() {
-        List<Throwable> errors = PortableErrors.all();
+        List<Throwable> errors = SampleExceptions.all();
         for (Desk desk : desks) {
             for (int i = 0; i < errors.size(); i++) {
                 int index = i;
-                PortableErrors.assertSame(catchThrowable(() -> desk.fail(index)), errors.get(i));
+                SampleExceptions.assertSame(catchThrowable(() -> desk.fail(index)), errors.get(i));
             }
         }
     }

@@ -298,7 +298,8 @@ class HostileRowsTest {
 
     private static boolean isRefusedForItsClass(String value) {
         String refusal = refusal(value);
-        return refusal.contains("neither in the task's signature") || refusal.contains("not on the class path of this node");
+        return refusal.contains("neither in the task's signature")
+                || refusal.contains("not on the class path of this node");
     }
 
     private static String refusal(String value) {

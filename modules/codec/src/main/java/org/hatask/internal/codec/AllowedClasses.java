@@ -59,7 +59,7 @@ final class AllowedClasses {
             "org.springframework.validation.beanvalidation.SpringValidatorAdapter$ViolationFieldError",
             "org.springframework.validation.beanvalidation.SpringValidatorAdapter$ViolationObjectError");
 
-    private enum Origin {
+    private enum ClassCategory {
         JDK,
         APPLICATION,
         /** Declared by the signature, a subtype of such a class in the same package, or a JSON tree. */
@@ -78,7 +78,7 @@ final class AllowedClasses {
     private final ClassLoader loader;
     private final Collection<String> roots;
     private final Map<String, List<Class<?>>> signatureByPackage;
-    private final Map<Class<?>, Origin> origins = new ConcurrentHashMap<>();
+    private final Map<Class<?>, ClassCategory> categories = new ConcurrentHashMap<>();
 
     /**
      * Creates the rules for one signature.
@@ -100,7 +100,7 @@ final class AllowedClasses {
      * @param restricted whether the object itself is in a restricted field
      */
     boolean restrictsFieldsOf(Class<?> owner, boolean restricted) {
-        return switch (origin(owner)) {
+        return switch (category(owner)) {
             case APPLICATION -> false;
             case FOREIGN_EXCEPTION, LIBRARY_VALUE, LIBRARY_VALUE_OF_SIGNATURE -> true;
             default -> restricted;
@@ -108,54 +108,54 @@ final class AllowedClasses {
     }
 
     boolean isForeignException(Class<?> type) {
-        return origin(type) == Origin.FOREIGN_EXCEPTION;
+        return category(type) == ClassCategory.FOREIGN_EXCEPTION;
     }
 
     /** Throws unless a value at this position may have this class. */
-    void require(Place position, Class<?> type, boolean restricted) throws NotPortableException {
+    void require(ValuePosition position, Class<?> type, boolean restricted) throws ValueCodecException {
         Class<?> declared = element(position.declared().raw());
         Class<?> actual = element(type);
         boolean allowed =
-                switch (origin(actual)) {
+                switch (category(actual)) {
                     case JDK, APPLICATION, SIGNATURE, LIBRARY_VALUE_OF_SIGNATURE -> true;
-                    case LIBRARY_VALUE -> restricted || !JdkTypes.isOfJdk(declared);
+                    case LIBRARY_VALUE -> restricted || !JdkTypes.isJdkClass(declared);
                     case FOREIGN_EXCEPTION -> isError(declared);
                     case FOREIGN_VALUE -> restricted ? actual == declared && actual.isEnum() : covers(declared, actual);
                     case FOREIGN_SERVICE -> false;
                 };
         if (!allowed) {
-            NotPortableException problem = restricted || !covers(declared, actual) ? null : problem(actual);
+            ValueCodecException problem = restricted || !covers(declared, actual) ? null : findProblem(actual);
             throw problem == null
-                    ? refused(actual.getName())
-                    : new NotPortableException(
+                    ? notAllowed(actual.getName())
+                    : new ValueCodecException(
                             "cannot be serialized, because " + problem.getMessage() + "; make that field transient");
         }
     }
 
     /** Returns the shape for a class name that was read from the input. */
-    Shape find(Place position, String name, boolean restricted) throws NotPortableException {
-        JdkType known = JdkTypes.named(name);
+    Shape find(ValuePosition position, String name, boolean restricted) throws ValueCodecException {
+        JdkType known = JdkTypes.byName(name);
         Class<?> type = known != null ? known.key() : load(position, name, restricted);
         if (type == null) {
-            return new UnknownError(name, shapes);
+            return new TextOnlyExceptionShape(name, shapes);
         }
         if (!position.accepts(type)) {
-            throw new NotPortableException("is not a valid " + position);
+            throw new ValueCodecException("is not a valid " + position);
         }
         return position.shape(type);
     }
 
     /** Loads an allowed class without initializing it. Returns null for an exception class that this node does not have. */
     @Nullable
-    Class<?> load(Place position, String name, boolean restricted) throws NotPortableException {
+    Class<?> load(ValuePosition position, String name, boolean restricted) throws ValueCodecException {
         Matcher array = ARRAY.matcher(name);
         String element = array.matches() ? Objects.requireNonNullElse(array.group(1), "java.") : name;
         if (!CLASS_NAME.matcher(element).matches()) {
             // The message omits the name, because an attacker could use the name to forge a log line.
-            throw new NotPortableException("has an invalid class name");
+            throw new ValueCodecException("has an invalid class name");
         }
         if (!mayBeAllowed(element(position.declared().raw()), element)) {
-            throw refused(element);
+            throw notAllowed(element);
         }
         Class<?> type;
         try {
@@ -164,7 +164,8 @@ final class AllowedClasses {
             if (isError(position.declared().raw())) {
                 return null;
             }
-            throw new NotPortableException("has the class " + element + ", which is not on the class path of this node", e);
+            throw new ValueCodecException(
+                    "has the class " + element + ", which is not on the class path of this node", e);
         }
         require(position, type, restricted);
         return type;
@@ -175,49 +176,49 @@ final class AllowedClasses {
         String packageName = name.substring(0, Math.max(0, name.lastIndexOf('.')));
         return name.startsWith("java.")
                 || isError(declared)
-                || isOfApplication(packageName)
+                || isApplicationPackage(packageName)
                 || signatureByPackage.containsKey(packageName)
                 || declared.getPackageName().equals(packageName)
                 || isLibraryValue(name)
-                || JsonTree.isTree(name);
+                || JsonNodeShape.isTree(name);
     }
 
-    private Origin origin(Class<?> type) {
-        Origin known = origins.get(type);
+    private ClassCategory category(Class<?> type) {
+        ClassCategory known = categories.get(type);
         if (known == null) {
             known = classify(type);
-            origins.put(type, known);
+            categories.put(type, known);
         }
         return known;
     }
 
-    private Origin classify(Class<?> type) {
-        if (JdkTypes.isOfJdk(type) || JdkTypes.of(type) != null) {
-            return Origin.JDK;
+    private ClassCategory classify(Class<?> type) {
+        if (JdkTypes.isJdkClass(type) || JdkTypes.of(type) != null) {
+            return ClassCategory.JDK;
         }
-        if (isOfApplication(type.getPackageName())) {
-            return Origin.APPLICATION;
+        if (isApplicationPackage(type.getPackageName())) {
+            return ClassCategory.APPLICATION;
         }
         List<Class<?>> declared = signatureByPackage.getOrDefault(type.getPackageName(), List.of());
         boolean isSubtype = declared.stream().anyMatch(each -> covers(each, type));
         if (isLibraryValue(type.getName())) {
-            return isSubtype ? Origin.LIBRARY_VALUE_OF_SIGNATURE : Origin.LIBRARY_VALUE;
+            return isSubtype ? ClassCategory.LIBRARY_VALUE_OF_SIGNATURE : ClassCategory.LIBRARY_VALUE;
         }
-        if (declared.contains(type) || JsonTree.isTree(type.getName())) {
-            return Origin.SIGNATURE;
+        if (declared.contains(type) || JsonNodeShape.isTree(type.getName())) {
+            return ClassCategory.SIGNATURE;
         }
         if (isError(type)) {
-            return Origin.FOREIGN_EXCEPTION;
+            return ClassCategory.FOREIGN_EXCEPTION;
         }
-        if (problem(type) != null) {
-            return Origin.FOREIGN_SERVICE;
+        if (findProblem(type) != null) {
+            return ClassCategory.FOREIGN_SERVICE;
         }
-        return isSubtype ? Origin.SIGNATURE : Origin.FOREIGN_VALUE;
+        return isSubtype ? ClassCategory.SIGNATURE : ClassCategory.FOREIGN_VALUE;
     }
 
-    private @Nullable NotPortableException problem(Class<?> type) {
-        Survey scanner = new Survey(shapes);
-        scanner.look(type.getName(), shapes.position(type));
+    private @Nullable ValueCodecException findProblem(Class<?> type) {
+        DeclaredTypeScanner scanner = new DeclaredTypeScanner(shapes);
+        scanner.scan(type.getName(), shapes.position(type));
         return scanner.problem();
     }
 
@@ -225,7 +226,7 @@ final class AllowedClasses {
         return declared.isAssignableFrom(type) && declared.getPackageName().equals(type.getPackageName());
     }
 
-    private boolean isOfApplication(String name) {
+    private boolean isApplicationPackage(String name) {
         return roots.stream().anyMatch(root -> name.equals(root) || name.startsWith(root + "."));
     }
 
@@ -242,10 +243,10 @@ final class AllowedClasses {
         return Throwable.class.isAssignableFrom(type);
     }
 
-    private static NotPortableException refused(String className) {
-        return new NotPortableException("has the class " + className
+    private static ValueCodecException notAllowed(String className) {
+        return new ValueCodecException("has the class " + className
                 + ", which is not allowed because it is neither in the task's signature nor in the "
-                        + "application's packages; declare the class in the signature, or add its package with "
-                        + "@AutoConfigurationPackage");
+                + "application's packages; declare the class in the signature, or add its package with "
+                + "@AutoConfigurationPackage");
     }
 }

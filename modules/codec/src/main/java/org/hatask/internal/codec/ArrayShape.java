@@ -9,17 +9,17 @@ import java.util.Map;
 final class ArrayShape extends Shape {
 
     private final Class<?> component;
-    private final Place elementPosition;
+    private final ValuePosition elementPosition;
 
-    ArrayShape(Class<?> type, Place elementPosition) {
+    ArrayShape(Class<?> type, ValuePosition elementPosition) {
         super(type.getName(), type);
         this.component = type.getComponentType();
         this.elementPosition = elementPosition;
     }
 
     @Override
-    Map<String, Place> held() {
-        return Place.each(elementPosition);
+    Map<String, ValuePosition> childPositions() {
+        return ValuePosition.byPathName(elementPosition);
     }
 
     @Override
@@ -49,9 +49,9 @@ final class ArrayShape extends Shape {
         int length = Array.getLength(value);
         for (int i = 0; i < length; i++) {
             try {
-                out.value(elementPosition, Array.get(value, i));
-            } catch (NotPortableException e) {
-                throw e.in("[" + i + "]");
+                out.writeValue(elementPosition, Array.get(value, i));
+            } catch (ValueCodecException e) {
+                throw e.prependPath("[" + i + "]");
             }
         }
     }
@@ -62,13 +62,13 @@ final class ArrayShape extends Shape {
         if (component == byte.class) {
             return bytes(in, number);
         }
-        return in.made(number, in.items(false, elementPosition), parts -> {
+        return in.assemble(number, in.readItems(false, elementPosition), parts -> {
             Object array = Array.newInstance(component, parts.length);
             for (int i = 0; i < parts.length; i++) {
                 try {
                     Array.set(array, i, parts[i]);
                 } catch (IllegalArgumentException e) {
-                    throw in.misfit(component.getTypeName());
+                    throw in.typeMismatch(component.getTypeName());
                 }
             }
             return array;
@@ -77,13 +77,13 @@ final class ArrayShape extends Shape {
 
     private Object bytes(StateReader in, int number) throws IOException {
         if (in.json().nextToken() != JsonToken.VALUE_STRING) {
-            throw in.misfit("byte[]");
+            throw in.typeMismatch("byte[]");
         }
         byte[] bytes = in.json().getBinaryValue();
         if (in.json().nextToken() != JsonToken.END_ARRAY) {
-            throw in.misfit("byte[]");
+            throw in.typeMismatch("byte[]");
         }
-        in.there(number, bytes);
+        in.register(number, bytes);
         return bytes;
     }
 }

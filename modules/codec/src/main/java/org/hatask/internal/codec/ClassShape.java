@@ -11,7 +11,7 @@ import org.springframework.util.ClassUtils;
  */
 final class ClassShape extends Shape {
 
-    private final Place any;
+    private final ValuePosition any;
 
     ClassShape(Shapes shapes) {
         super(Class.class.getName(), Class.class);
@@ -33,7 +33,7 @@ final class ClassShape extends Shape {
     @Override
     Object read(StateReader in, int number) throws IOException {
         if (in.json().currentToken() != JsonToken.VALUE_STRING) {
-            throw in.misfit("class");
+            throw in.typeMismatch("class");
         }
         String name = in.json().getText();
         Class<?> primitive = ClassUtils.resolvePrimitiveClassName(name);

@@ -16,7 +16,7 @@ final class EnumContainers {
 
     /** Returns the shape of a set. An arbitrary constant follows the elements and identifies the enum class. */
     static Shape set(Shapes shapes, DeclaredType declared) {
-        return new Parts<EnumSet>(
+        return new CompositeShape<EnumSet>(
                 EnumSet.class.getName(),
                 EnumSet.class,
                 set -> {
@@ -37,12 +37,12 @@ final class EnumContainers {
 
     static Shape map(Shapes shapes, DeclaredType declared) {
         Class<?> key = declared.argumentOf(Map.class, 0).raw();
-        return new Parts<EnumMap>(
+        return new CompositeShape<EnumMap>(
                 EnumMap.class.getName(),
                 EnumMap.class,
                 map -> {
                     if (map.isEmpty() && !key.isEnum()) {
-                        throw new NotPortableException("is an empty EnumMap whose key type is not declared");
+                        throw new ValueCodecException("is an empty EnumMap whose key type is not declared");
                     }
                     return JdkContainers.items(map);
                 },
@@ -56,6 +56,6 @@ final class EnumContainers {
                     }
                     return map;
                 },
-                Container.positions(shapes, Container.withDeclaredArguments(EnumMap.class, declared)));
+                ContainerShape.positions(shapes, ContainerShape.withDeclaredArguments(EnumMap.class, declared)));
     }
 }

@@ -40,7 +40,7 @@ final class EnumShape extends Shape {
                 in.json().currentToken() == JsonToken.VALUE_STRING ? in.json().getText() : "";
         Object constant = constants.get().get(name);
         if (constant == null) {
-            throw new NotPortableException("is a constant that " + type().getName()
+            throw new ValueCodecException("is a constant that " + type().getName()
                     + " does not have on this node, which may run another version of the application");
         }
         return constant;

@@ -13,7 +13,7 @@ final class Immutability {
     private Immutability() {}
 
     /** Returns whether all instances of exactly this class are deeply immutable. */
-    static boolean isDeep(DeclaredType type) {
+    static boolean isDeeplyImmutable(DeclaredType type) {
         return isImmutable(type, new HashSet<>(), true);
     }
 
@@ -21,19 +21,19 @@ final class Immutability {
      * Returns whether the class is deeply immutable and not recursive. Such a value is finite when it is written
      * without references.
      */
-    static boolean isTree(DeclaredType type) {
+    static boolean isImmutableTree(DeclaredType type) {
         return isImmutable(type, new HashSet<>(), false);
     }
 
     private static boolean isImmutable(DeclaredType type, Set<Class<?>> enclosing, boolean allowRecursion) {
         Class<?> raw = type.raw();
         if (raw == Optional.class) {
-            return isAlways(type.argumentOf(Optional.class, 0), enclosing, allowRecursion);
+            return isAlwaysImmutable(type.argumentOf(Optional.class, 0), enclosing, allowRecursion);
         }
         if (raw.isPrimitive() || raw.isEnum()) {
             return true;
         }
-        if (JdkTypes.isOfJdk(raw)) {
+        if (JdkTypes.isJdkClass(raw)) {
             JdkType known = JdkTypes.of(raw);
             return known != null && known.isImmutable();
         }
@@ -50,21 +50,23 @@ final class Immutability {
         return isImmutable;
     }
 
-    private static boolean isImmutable(DeclaredType owner, Field field, Set<Class<?>> enclosing, boolean allowRecursion) {
+    private static boolean isImmutable(
+            DeclaredType owner, Field field, Set<Class<?>> enclosing, boolean allowRecursion) {
         return Modifier.isFinal(field.getModifiers())
-                && isAlways(owner.resolve(field.getGenericType()), enclosing, allowRecursion);
+                && isAlwaysImmutable(owner.resolve(field.getGenericType()), enclosing, allowRecursion);
     }
 
     /** Returns whether every value of the declared type is immutable, including the instances of subclasses. */
-    private static boolean isAlways(DeclaredType type, Set<Class<?>> enclosing, boolean allowRecursion) {
+    private static boolean isAlwaysImmutable(DeclaredType type, Set<Class<?>> enclosing, boolean allowRecursion) {
         Class<?> raw = type.raw();
         Class<?>[] permitted = raw.getPermittedSubclasses();
-        boolean known = JdkTypes.isOfJdk(raw) || Modifier.isFinal(raw.getModifiers()) || raw.isEnum();
+        boolean known = JdkTypes.isJdkClass(raw) || Modifier.isFinal(raw.getModifiers()) || raw.isEnum();
         if (known) {
             return isImmutable(type, enclosing, allowRecursion);
         }
         return permitted != null
                 && (Modifier.isAbstract(raw.getModifiers()) || isImmutable(type, enclosing, allowRecursion))
-                && Arrays.stream(permitted).allMatch(each -> isAlways(DeclaredType.of(each), enclosing, allowRecursion));
+                && Arrays.stream(permitted)
+                        .allMatch(each -> isAlwaysImmutable(DeclaredType.of(each), enclosing, allowRecursion));
     }
 }

@@ -73,74 +73,78 @@ final class JdkContainers {
     private static final int MAX_PROBED = 1000;
 
     static {
-        filled(ArrayList.class, ArrayList::new);
-        filled(LinkedList.class, LinkedList::new);
-        filled(Vector.class, Vector::new);
-        filled(Stack.class, Stack::new);
-        filled(ArrayDeque.class, ArrayDeque::new);
-        filled(CopyOnWriteArrayList.class, CopyOnWriteArrayList::new);
-        filled(ConcurrentLinkedQueue.class, ConcurrentLinkedQueue::new);
-        filled(ConcurrentLinkedDeque.class, ConcurrentLinkedDeque::new);
-        filled(LinkedBlockingQueue.class, LinkedBlockingQueue::new);
-        filled(LinkedBlockingDeque.class, LinkedBlockingDeque::new);
-        filled(HashSet.class, HashSet::new);
-        filled(LinkedHashSet.class, LinkedHashSet::new);
-        filled(CopyOnWriteArraySet.class, CopyOnWriteArraySet::new);
-        filled(ConcurrentHashMap.KeySetView.class, ConcurrentHashMap::newKeySet);
-        sorted(TreeSet.class, TreeSet::new);
-        sorted(ConcurrentSkipListSet.class, ConcurrentSkipListSet::new);
-        sorted(PriorityQueue.class, PriorityQueue::new);
+        addMutable(ArrayList.class, ArrayList::new);
+        addMutable(LinkedList.class, LinkedList::new);
+        addMutable(Vector.class, Vector::new);
+        addMutable(Stack.class, Stack::new);
+        addMutable(ArrayDeque.class, ArrayDeque::new);
+        addMutable(CopyOnWriteArrayList.class, CopyOnWriteArrayList::new);
+        addMutable(ConcurrentLinkedQueue.class, ConcurrentLinkedQueue::new);
+        addMutable(ConcurrentLinkedDeque.class, ConcurrentLinkedDeque::new);
+        addMutable(LinkedBlockingQueue.class, LinkedBlockingQueue::new);
+        addMutable(LinkedBlockingDeque.class, LinkedBlockingDeque::new);
+        addMutable(HashSet.class, HashSet::new);
+        addMutable(LinkedHashSet.class, LinkedHashSet::new);
+        addMutable(CopyOnWriteArraySet.class, CopyOnWriteArraySet::new);
+        addMutable(ConcurrentHashMap.KeySetView.class, ConcurrentHashMap::newKeySet);
+        addSorted(TreeSet.class, TreeSet::new);
+        addSorted(ConcurrentSkipListSet.class, ConcurrentSkipListSet::new);
+        addSorted(PriorityQueue.class, PriorityQueue::new);
 
-        filled(HashMap.class, HashMap::new);
-        filled(LinkedHashMap.class, LinkedHashMap::new);
+        addMutable(HashMap.class, HashMap::new);
+        addMutable(LinkedHashMap.class, LinkedHashMap::new);
         // A Hashtable chains the keys of a bucket, so input must not be able to predict the number of buckets.
-        filled(
+        addMutable(
                 Hashtable.class,
                 () -> new Hashtable<>(ThreadLocalRandom.current().nextInt(11, 64)));
-        filled(Properties.class, Properties::new);
-        filled(IdentityHashMap.class, IdentityHashMap::new);
-        filled(ConcurrentHashMap.class, ConcurrentHashMap::new);
-        sorted(TreeMap.class, TreeMap::new);
-        sorted(ConcurrentSkipListMap.class, ConcurrentSkipListMap::new);
+        addMutable(Properties.class, Properties::new);
+        addMutable(IdentityHashMap.class, IdentityHashMap::new);
+        addMutable(ConcurrentHashMap.class, ConcurrentHashMap::new);
+        addSorted(TreeMap.class, TreeMap::new);
+        addSorted(ConcurrentSkipListMap.class, ConcurrentSkipListMap::new);
 
-        made("java.util.Arrays.asList", Arrays.asList(0), Arrays::asList, null);
-        same(
-                made("java.util.List.of", List.of(), JdkContainers::listOf, null),
+        addComposite("java.util.Arrays.asList", Arrays.asList(0), Arrays::asList, null);
+        addAliases(
+                addComposite("java.util.List.of", List.of(), JdkContainers::listOf, null),
                 List.of(0),
                 List.of(0, 1).subList(0, 1));
-        same(
-                made("java.util.Set.of", Set.of(), JdkContainers::setOf, (budget, items) -> {
-                    budget.allKeys(items.length > MAX_PROBED ? new HashSet<>() : Set.of(), null, items);
+        addAliases(
+                addComposite("java.util.Set.of", Set.of(), JdkContainers::setOf, (budget, items) -> {
+                    budget.chargeAllKeys(items.length > MAX_PROBED ? new HashSet<>() : Set.of(), null, items);
                 }),
                 Set.of(0));
-        same(
-                made("java.util.Map.of", Map.of(), JdkContainers::mapOf, (budget, items) -> {
-                    budget.allKeys(items.length > 2 * MAX_PROBED ? new HashSet<>() : Set.of(), null, keys(items));
+        addAliases(
+                addComposite("java.util.Map.of", Map.of(), JdkContainers::mapOf, (budget, items) -> {
+                    budget.chargeAllKeys(items.length > 2 * MAX_PROBED ? new HashSet<>() : Set.of(), null, keys(items));
                 }),
                 Map.of(0, 0));
         add(EnumSet.class, EnumSet.class.getName(), EnumContainers::set);
         add(EnumMap.class, EnumMap.class.getName(), EnumContainers::map);
         add(LinkedCaseInsensitiveMap.class, LinkedCaseInsensitiveMap.class.getName(), JdkContainers::caseInsensitive);
 
-        view("unmodifiableCollection", ANY, ArrayList::new, Collections::unmodifiableCollection);
-        same(
-                view("unmodifiableList", List.of(), ArrayList::new, Collections::unmodifiableList),
+        addView("unmodifiableCollection", ANY, ArrayList::new, Collections::unmodifiableCollection);
+        addAliases(
+                addView("unmodifiableList", List.of(), ArrayList::new, Collections::unmodifiableList),
                 Collections.unmodifiableList(new LinkedList<>()),
                 Collections.emptyList(),
                 Collections.singletonList(0),
                 Collections.nCopies(1, 0));
-        same(
-                view("unmodifiableSet", Set.of(), LinkedHashSet::new, Collections::unmodifiableSet),
+        addAliases(
+                addView("unmodifiableSet", Set.of(), LinkedHashSet::new, Collections::unmodifiableSet),
                 Collections.emptySet(),
                 Collections.singleton(0));
-        same(
-                view("unmodifiableMap", Map.of(), LinkedHashMap::new, Collections::unmodifiableMap),
+        addAliases(
+                addView("unmodifiableMap", Map.of(), LinkedHashMap::new, Collections::unmodifiableMap),
                 Collections.emptyMap(),
                 Collections.singletonMap(0, 0));
-        view("unmodifiableSortedSet", NO_ELEMENTS, TreeSet::new, Collections::unmodifiableSortedSet);
-        view("unmodifiableNavigableSet", NO_ELEMENTS, TreeSet::new, set -> Collections.unmodifiableNavigableSet(set));
-        view("unmodifiableSortedMap", NO_ENTRIES, TreeMap::new, Collections::unmodifiableSortedMap);
-        view("unmodifiableNavigableMap", NO_ENTRIES, TreeMap::new, map -> Collections.unmodifiableNavigableMap(map));
+        addView("unmodifiableSortedSet", NO_ELEMENTS, TreeSet::new, Collections::unmodifiableSortedSet);
+        addView(
+                "unmodifiableNavigableSet",
+                NO_ELEMENTS,
+                TreeSet::new,
+                set -> Collections.unmodifiableNavigableSet(set));
+        addView("unmodifiableSortedMap", NO_ENTRIES, TreeMap::new, Collections::unmodifiableSortedMap);
+        addView("unmodifiableNavigableMap", NO_ENTRIES, TreeMap::new, map -> Collections.unmodifiableNavigableMap(map));
     }
 
     private JdkContainers() {}
@@ -156,7 +160,7 @@ final class JdkContainers {
      *
      * @return null if the class is neither a collection nor a map
      */
-    static @Nullable Class<?> plain(Class<?> type) {
+    static @Nullable Class<?> standardClass(Class<?> type) {
         if (Map.class.isAssignableFrom(type)) {
             return SortedMap.class.isAssignableFrom(type) ? TreeMap.class : LinkedHashMap.class;
         }
@@ -170,7 +174,7 @@ final class JdkContainers {
     }
 
     /** Returns the default implementation of a declared container type. Any other type is returned unchanged. */
-    static Class<?> usual(Class<?> declared) {
+    static Class<?> defaultImplementation(Class<?> declared) {
         boolean isContainer = Iterable.class.isAssignableFrom(declared) || Map.class.isAssignableFrom(declared);
         return DEFAULT_IMPLEMENTATIONS.stream()
                 .filter(candidate -> isContainer && declared.isAssignableFrom(candidate))
@@ -178,61 +182,64 @@ final class JdkContainers {
                 .orElse(declared);
     }
 
-    private static JdkType add(Class<?> key, String name, JdkType.Maker factory) {
+    private static JdkType add(Class<?> key, String name, JdkType.ShapeFactory factory) {
         JdkType added = new JdkType(name, key, false, factory);
         ALL.put(key, added);
         return added;
     }
 
     /** Registers further JDK implementation classes for the same type. */
-    private static void same(JdkType type, Object... samples) {
+    private static void addAliases(JdkType type, Object... samples) {
         for (Object sample : samples) {
             ALL.put(sample.getClass(), type);
         }
     }
 
-    private static <T> void filled(Class<T> type, Supplier<T> empty) {
+    private static <T> void addMutable(Class<T> type, Supplier<T> empty) {
         add(
                 type,
                 type.getName(),
-                (shapes, declared) -> new Container(type, order -> empty.get(), false, shapes, declared));
+                (shapes, declared) -> new ContainerShape(type, order -> empty.get(), false, shapes, declared));
     }
 
-    private static <T> void sorted(Class<T> type, Function<@Nullable Comparator<Object>, T> empty) {
-        add(type, type.getName(), (shapes, declared) -> new Container(type, empty::apply, true, shapes, declared));
+    private static <T> void addSorted(Class<T> type, Function<@Nullable Comparator<Object>, T> empty) {
+        add(type, type.getName(), (shapes, declared) -> new ContainerShape(type, empty::apply, true, shapes, declared));
     }
 
-    private static JdkType made(
-            String name, Object sample, Function<@Nullable Object[], Object> factory, Parts.@Nullable Cost cost) {
+    private static JdkType addComposite(
+            String name,
+            Object sample,
+            Function<@Nullable Object[], Object> factory,
+            CompositeShape.@Nullable AssemblyCost cost) {
         Class<?> key = sample.getClass();
         return add(
                 key,
                 name,
-                (shapes, declared) -> new Parts<>(
+                (shapes, declared) -> new CompositeShape<>(
                         name,
                         key,
                         JdkContainers::items,
                         factory::apply,
                         cost,
-                        Container.positions(shapes, Container.withDeclaredArguments(key, declared))));
+                        ContainerShape.positions(shapes, ContainerShape.withDeclaredArguments(key, declared))));
     }
 
     /**
      * Registers an unmodifiable view. The view is serialized as a copy of its content, which the reader wraps again.
      */
-    private static <V, C> JdkType view(String name, V empty, Function<V, C> copy, Function<C, V> wrap) {
+    private static <V, C> JdkType addView(String name, V empty, Function<V, C> copy, Function<C, V> wrap) {
         Class<?> inner = copy.apply(empty).getClass();
         Class<?> key = wrap.apply(copy.apply(empty)).getClass();
         String fullName = "java.util.Collections." + name;
         return add(
                 key,
                 fullName,
-                (shapes, declared) -> new Parts<V>(
+                (shapes, declared) -> new CompositeShape<V>(
                         fullName,
                         key,
                         value -> new Object[] {copy.apply(value)},
                         parts -> wrap.apply(JdkValues.get(parts, 0)),
-                        shapes.position(Container.withDeclaredArguments(inner, declared))));
+                        shapes.position(ContainerShape.withDeclaredArguments(inner, declared))));
     }
 
     /**
@@ -240,7 +247,7 @@ final class JdkContainers {
      * case-insensitive views.
      */
     private static Shape caseInsensitive(Shapes shapes, DeclaredType declared) {
-        return new Parts<LinkedCaseInsensitiveMap<?>>(
+        return new CompositeShape<LinkedCaseInsensitiveMap<?>>(
                 LinkedCaseInsensitiveMap.class.getName(),
                 LinkedCaseInsensitiveMap.class,
                 map -> new Object[] {map.getLocale(), new LinkedHashMap<>(map)},
@@ -258,7 +265,7 @@ final class JdkContainers {
                     }
                 },
                 shapes.position(Locale.class),
-                shapes.position(Container.withDeclaredArguments(LinkedHashMap.class, declared)));
+                shapes.position(ContainerShape.withDeclaredArguments(LinkedHashMap.class, declared)));
     }
 
     static @Nullable Object[] items(Object container) {

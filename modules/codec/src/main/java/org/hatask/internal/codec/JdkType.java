@@ -7,12 +7,12 @@ package org.hatask.internal.codec;
  * @param name the type name in the serialized form
  * @param key the class under which the shape is cached; one of the implementation classes if the type has several
  * @param isImmutable whether the values are deeply immutable
- * @param maker creates the shape
+ * @param factory creates the shape
  */
-record JdkType(String name, Class<?> key, boolean isImmutable, Maker maker) {
+record JdkType(String name, Class<?> key, boolean isImmutable, ShapeFactory factory) {
 
     /** Creates the shape of a JDK type for a declared type. */
-    interface Maker {
-        Shape make(Shapes shapes, DeclaredType declared);
+    interface ShapeFactory {
+        Shape create(Shapes shapes, DeclaredType declared);
     }
 }

@@ -28,10 +28,10 @@ final class JdkTypes {
     /** Returns the type as which instances of this class are serialized, or null if there is none. */
     static @Nullable JdkType of(Class<?> type) {
         JdkType exact = BY_CLASS.get(type);
-        if (exact != null || !isOfJdk(type)) {
+        if (exact != null || !isJdkClass(type)) {
             return exact;
         }
-        Class<?> plain = JdkContainers.plain(type);
+        Class<?> plain = JdkContainers.standardClass(type);
         return FAMILIES.entrySet().stream()
                 .filter(family -> family.getKey().isAssignableFrom(type))
                 .map(Map.Entry::getValue)
@@ -39,7 +39,7 @@ final class JdkTypes {
                 .orElse(plain == null ? null : BY_CLASS.get(plain));
     }
 
-    static @Nullable JdkType named(String name) {
+    static @Nullable JdkType byName(String name) {
         return BY_NAME.get(name);
     }
 
@@ -48,7 +48,7 @@ final class JdkTypes {
         return BY_CLASS.values().stream().anyMatch(known -> type.isAssignableFrom(known.key()));
     }
 
-    static boolean isOfJdk(Class<?> type) {
+    static boolean isJdkClass(Class<?> type) {
         ClassLoader loader = type.getClassLoader();
         return loader == null || loader == ClassLoader.getPlatformClassLoader();
     }

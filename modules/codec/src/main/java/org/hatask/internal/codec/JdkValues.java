@@ -90,22 +90,22 @@ final class JdkValues {
 
     private static final List<JdkType> ALL = new ArrayList<>();
     private static final Map<Class<?>, JdkType> FAMILIES = new LinkedHashMap<>();
-    private static final At TEXT = always(String.class);
+    private static final PartPosition TEXT = fixedType(String.class);
 
     static {
         scalar(String.class, (json, value) -> json.writeString(value), JdkValues::text);
         scalar(Boolean.class, (json, value) -> json.writeBoolean(value), (json, token) -> json.getBooleanValue());
         scalar(Character.class, (json, value) -> json.writeString(value.toString()), JdkValues::character);
         scalar(Byte.class, (json, value) -> json.writeNumber((short) value), (json, token) ->
-                (byte) whole(json, token, Byte.MIN_VALUE, Byte.MAX_VALUE));
+                (byte) readInteger(json, token, Byte.MIN_VALUE, Byte.MAX_VALUE));
         scalar(Short.class, (json, value) -> json.writeNumber((short) value), (json, token) ->
-                (short) whole(json, token, Short.MIN_VALUE, Short.MAX_VALUE));
+                (short) readInteger(json, token, Short.MIN_VALUE, Short.MAX_VALUE));
         scalar(Integer.class, (json, value) -> json.writeNumber((int) value), (json, token) ->
-                (int) whole(json, token, Integer.MIN_VALUE, Integer.MAX_VALUE));
+                (int) readInteger(json, token, Integer.MIN_VALUE, Integer.MAX_VALUE));
         scalar(
                 Long.class,
                 (json, value) -> json.writeNumber((long) value),
-                (json, token) -> whole(json, token, Long.MIN_VALUE, Long.MAX_VALUE));
+                (json, token) -> readInteger(json, token, Long.MIN_VALUE, Long.MAX_VALUE));
         scalar(
                 Float.class,
                 (json, value) -> json.writeNumber((float) value),
@@ -140,88 +140,88 @@ final class JdkValues {
         FAMILIES.put(Path.class, text(Path.class, Path::toString, Path::of));
         FAMILIES.put(Charset.class, text(Charset.class, Charset::name, Charset::forName));
 
-        parts(Object.class, value -> new Object[0], parts -> new Object());
-        parts(
+        composite(Object.class, value -> new Object[0], parts -> new Object());
+        composite(
                 Optional.class,
                 value -> value.isPresent() ? new Object[] {value.get()} : new Object[0],
                 parts -> parts.length == 0 ? Optional.empty() : Optional.of(get(parts, 0)),
-                held(Optional.class));
-        parts(
+                typeArgumentOf(Optional.class));
+        composite(
                 OptionalInt.class,
                 value -> value.isPresent() ? new Object[] {value.getAsInt()} : new Object[0],
                 parts -> parts.length == 0 ? OptionalInt.empty() : OptionalInt.of(get(parts, 0)),
-                always(int.class));
-        parts(
+                fixedType(int.class));
+        composite(
                 OptionalLong.class,
                 value -> value.isPresent() ? new Object[] {value.getAsLong()} : new Object[0],
                 parts -> parts.length == 0 ? OptionalLong.empty() : OptionalLong.of(get(parts, 0)),
-                always(long.class));
-        parts(
+                fixedType(long.class));
+        composite(
                 OptionalDouble.class,
                 value -> value.isPresent() ? new Object[] {value.getAsDouble()} : new Object[0],
                 parts -> parts.length == 0 ? OptionalDouble.empty() : OptionalDouble.of(get(parts, 0)),
-                always(double.class));
-        parts(
+                fixedType(double.class));
+        composite(
                 AtomicReference.class,
                 value -> new Object[] {value.get()},
                 parts -> new AtomicReference<>(parts[0]),
-                held(AtomicReference.class));
-        holder(AtomicBoolean.class, AtomicBoolean::get, AtomicBoolean::new, always(boolean.class));
-        holder(AtomicInteger.class, AtomicInteger::get, AtomicInteger::new, always(int.class));
-        holder(AtomicLong.class, AtomicLong::get, AtomicLong::new, always(long.class));
-        holder(LongAdder.class, LongAdder::sum, JdkValues::adder, always(long.class));
+                typeArgumentOf(AtomicReference.class));
+        holder(AtomicBoolean.class, AtomicBoolean::get, AtomicBoolean::new, fixedType(boolean.class));
+        holder(AtomicInteger.class, AtomicInteger::get, AtomicInteger::new, fixedType(int.class));
+        holder(AtomicLong.class, AtomicLong::get, AtomicLong::new, fixedType(long.class));
+        holder(LongAdder.class, LongAdder::sum, JdkValues::adder, fixedType(long.class));
         holder(StringBuilder.class, StringBuilder::toString, (String text) -> new StringBuilder(text), TEXT);
         holder(StringBuffer.class, StringBuffer::toString, (String text) -> new StringBuffer(text), TEXT);
         add(new JdkType(
                 BitSet.class.getName(),
                 BitSet.class,
                 false,
-                (shapes, declared) -> new Parts<BitSet>(
+                (shapes, declared) -> new CompositeShape<BitSet>(
                         BitSet.class.getName(),
                         BitSet.class,
                         bits -> new Object[] {bits.toByteArray()},
                         parts -> BitSet.valueOf(JdkValues.<byte[]>get(parts, 0)),
-                        (budget, parts) -> budget.copy(parts[0]),
+                        (budget, parts) -> budget.chargeCopy(parts[0]),
                         shapes.position(byte[].class))));
-        parts(
+        composite(
                 Pattern.class,
-                value -> new Object[] {checked(value.pattern(), value.flags()), value.flags()},
-                parts -> Pattern.compile(checked(get(parts, 0), get(parts, 1)), get(parts, 1)),
+                value -> new Object[] {requireCheapPattern(value.pattern(), value.flags()), value.flags()},
+                parts -> Pattern.compile(requireCheapPattern(get(parts, 0), get(parts, 1)), get(parts, 1)),
                 TEXT,
-                always(int.class));
+                fixedType(int.class));
 
-        parts(
+        composite(
                 IntSummaryStatistics.class,
                 value -> new Object[] {value.getCount(), value.getMin(), value.getMax(), value.getSum()},
                 parts -> new IntSummaryStatistics(get(parts, 0), get(parts, 1), get(parts, 2), get(parts, 3)),
-                always(long.class),
-                always(int.class),
-                always(int.class),
-                always(long.class));
-        parts(
+                fixedType(long.class),
+                fixedType(int.class),
+                fixedType(int.class),
+                fixedType(long.class));
+        composite(
                 LongSummaryStatistics.class,
                 value -> new Object[] {value.getCount(), value.getMin(), value.getMax(), value.getSum()},
                 parts -> new LongSummaryStatistics(get(parts, 0), get(parts, 1), get(parts, 2), get(parts, 3)),
-                always(long.class));
-        parts(
+                fixedType(long.class));
+        composite(
                 DoubleSummaryStatistics.class,
                 value -> new Object[] {value.getCount(), value.getMin(), value.getMax(), value.getSum()},
                 parts -> new DoubleSummaryStatistics(get(parts, 0), get(parts, 1), get(parts, 2), get(parts, 3)),
-                always(long.class),
-                always(double.class),
-                always(double.class),
-                always(double.class));
+                fixedType(long.class),
+                fixedType(double.class),
+                fixedType(double.class),
+                fixedType(double.class));
 
-        holder(Date.class, Date::getTime, Date::new, always(long.class));
-        holder(java.sql.Date.class, Date::getTime, java.sql.Date::new, always(long.class));
-        holder(java.sql.Time.class, Date::getTime, java.sql.Time::new, always(long.class));
-        parts(
+        holder(Date.class, Date::getTime, Date::new, fixedType(long.class));
+        holder(java.sql.Date.class, Date::getTime, java.sql.Date::new, fixedType(long.class));
+        holder(java.sql.Time.class, Date::getTime, java.sql.Time::new, fixedType(long.class));
+        composite(
                 Timestamp.class,
                 value -> new Object[] {value.getTime(), value.getNanos()},
                 parts -> timestamp(get(parts, 0), get(parts, 1)),
-                always(long.class),
-                always(int.class));
-        parts(
+                fixedType(long.class),
+                fixedType(int.class));
+        composite(
                 GregorianCalendar.class,
                 value -> new Object[] {
                     value.getTimeInMillis(),
@@ -232,36 +232,36 @@ final class JdkValues {
                     value.isLenient()
                 },
                 JdkValues::calendar,
-                always(long.class),
-                always(TimeZone.class),
-                always(Date.class),
-                always(int.class),
-                always(int.class),
-                always(boolean.class));
+                fixedType(long.class),
+                fixedType(TimeZone.class),
+                fixedType(Date.class),
+                fixedType(int.class),
+                fixedType(int.class),
+                fixedType(boolean.class));
         FAMILIES.put(
                 TimeZone.class,
-                parts(
+                composite(
                         TimeZone.class,
                         JdkValues::idOf,
                         parts -> TimeZone.getTimeZone(JdkValues.<String>get(parts, 0)),
                         TEXT));
         FAMILIES.put(
                 InetAddress.class,
-                parts(
+                composite(
                         InetAddress.class,
                         value -> new Object[] {hostOf(value), value.getAddress()},
                         parts -> InetAddress.getByAddress((String) parts[0], get(parts, 1)),
                         TEXT,
-                        always(byte[].class)));
-        parts(
+                        fixedType(byte[].class)));
+        composite(
                 InetSocketAddress.class,
                 value -> new Object[] {value.getAddress(), value.getHostString(), value.getPort()},
                 parts -> parts[0] == null
                         ? InetSocketAddress.createUnresolved(get(parts, 1), get(parts, 2))
                         : new InetSocketAddress((InetAddress) parts[0], get(parts, 2)),
-                always(InetAddress.class),
+                fixedType(InetAddress.class),
                 TEXT,
-                always(int.class));
+                fixedType(int.class));
 
         FAMILIES.put(Map.Entry.class, entry(SimpleEntry.class.getName(), SimpleEntry.class, SimpleEntry::new));
         entry(SimpleImmutableEntry.class.getName(), SimpleImmutableEntry.class, SimpleImmutableEntry::new);
@@ -269,9 +269,9 @@ final class JdkValues {
 
         add(new JdkType(Class.class.getName(), Class.class, false, (shapes, declared) -> new ClassShape(shapes)));
 
-        single("java.util.Comparator.naturalOrder", Comparator.naturalOrder());
-        single("java.util.Comparator.reverseOrder", Comparator.reverseOrder());
-        single("java.lang.String.CASE_INSENSITIVE_ORDER", String.CASE_INSENSITIVE_ORDER);
+        singleton("java.util.Comparator.naturalOrder", Comparator.naturalOrder());
+        singleton("java.util.Comparator.reverseOrder", Comparator.reverseOrder());
+        singleton("java.lang.String.CASE_INSENSITIVE_ORDER", String.CASE_INSENSITIVE_ORDER);
     }
 
     private JdkValues() {}
@@ -287,8 +287,9 @@ final class JdkValues {
 
     // Scalars
 
-    private static <T> JdkType scalar(Class<T> type, Scalar.Writer<T> writer, Scalar.Reader<T> reader) {
-        Scalar<T> shape = new Scalar<>(type.getName(), type, writer, reader);
+    private static <T> JdkType scalar(
+            Class<T> type, ScalarShape.ScalarWriter<T> writer, ScalarShape.ScalarReader<T> reader) {
+        ScalarShape<T> shape = new ScalarShape<>(type.getName(), type, writer, reader);
         return add(new JdkType(type.getName(), type, true, (shapes, declared) -> shape));
     }
 
@@ -303,9 +304,9 @@ final class JdkValues {
         return text(type, T::toString, reader);
     }
 
-    private static <T> void single(String name, T instance) {
-        Scalar<T> shape =
-                new Scalar<>(name, instance.getClass(), (json, value) -> json.writeBoolean(true), (json, token) -> instance);
+    private static <T> void singleton(String name, T instance) {
+        ScalarShape<T> shape = new ScalarShape<>(
+                name, instance.getClass(), (json, value) -> json.writeBoolean(true), (json, token) -> instance);
         add(new JdkType(name, instance.getClass(), true, (shapes, declared) -> shape));
     }
 
@@ -322,7 +323,7 @@ final class JdkValues {
     }
 
     private static Locale locale(String tag) {
-        if (tag.length() > Shape.SHORT) {
+        if (tag.length() > Shape.MAX_SCALAR_LENGTH) {
             throw new IllegalArgumentException("language tag too long");
         }
         return Locale.forLanguageTag(tag);
@@ -336,7 +337,7 @@ final class JdkValues {
         return text.charAt(0);
     }
 
-    private static long whole(JsonParser json, JsonToken token, long min, long max) throws IOException {
+    private static long readInteger(JsonParser json, JsonToken token, long min, long max) throws IOException {
         long number = token == JsonToken.VALUE_NUMBER_INT ? json.getLongValue() : min - 1;
         if (token != JsonToken.VALUE_NUMBER_INT || number < min || number > max) {
             throw new IllegalArgumentException("not an integer in the allowed range");
@@ -350,10 +351,10 @@ final class JdkValues {
                 (json, value) -> {
                     String digits = value.toString();
                     if (digits.length() > MAX_DIGITS) {
-                        throw new NotPortableException("is a number of more than " + MAX_DIGITS + " digits");
+                        throw new ValueCodecException("is a number of more than " + MAX_DIGITS + " digits");
                     }
                     if (hasHugeExponent(value)) {
-                        throw new NotPortableException(
+                        throw new ValueCodecException(
                                 "is a number with an exponent beyond " + MAX_EXPONENT + "; pass it as a string");
                     }
                     json.writeString(digits);
@@ -376,9 +377,9 @@ final class JdkValues {
     }
 
     /** Returns the pattern if compiling it is cheap enough. Canonical equivalence makes compiling exponential. */
-    private static String checked(String pattern, int flags) throws NotPortableException {
+    private static String requireCheapPattern(String pattern, int flags) throws ValueCodecException {
         if (pattern.length() > MAX_PATTERN || (flags & Pattern.CANON_EQ) != 0) {
-            throw new NotPortableException(
+            throw new ValueCodecException(
                     "is a Pattern with CANON_EQ or more than " + MAX_PATTERN + " characters; pass it as a string");
         }
         return pattern;
@@ -387,33 +388,38 @@ final class JdkValues {
     // Composite values
 
     /** Returns the position of one part, given the declared type of the composite value. */
-    private interface At extends BiFunction<Shapes, DeclaredType, Place> {}
+    private interface PartPosition extends BiFunction<Shapes, DeclaredType, ValuePosition> {}
 
-    private static At always(Class<?> type) {
+    private static PartPosition fixedType(Class<?> type) {
         return (shapes, declared) -> shapes.position(type);
     }
 
-    private static At held(Class<?> generic) {
+    private static PartPosition typeArgumentOf(Class<?> generic) {
         return (shapes, declared) -> shapes.position(declared.argumentOf(generic, 0));
     }
 
-    private static <T> JdkType parts(Class<T> type, Parts.Taker<T> extractor, StateReader.Maker factory, At... positions) {
+    private static <T> JdkType composite(
+            Class<T> type,
+            CompositeShape.PartExtractor<T> extractor,
+            StateReader.Assembler factory,
+            PartPosition... positions) {
         return add(new JdkType(
                 type.getName(),
                 type,
                 IMMUTABLE.contains(type),
-                (shapes, declared) -> new Parts<>(
+                (shapes, declared) -> new CompositeShape<>(
                         type.getName(),
                         type,
                         extractor,
                         factory,
                         Arrays.stream(positions)
                                 .map(position -> position.apply(shapes, declared))
-                                .toArray(Place[]::new))));
+                                .toArray(ValuePosition[]::new))));
     }
 
-    private static <T, P> JdkType holder(Class<T> type, Function<T, P> getter, Function<P, T> factory, At position) {
-        return parts(
+    private static <T, P> JdkType holder(
+            Class<T> type, Function<T, P> getter, Function<P, T> factory, PartPosition position) {
+        return composite(
                 type,
                 value -> new @Nullable Object[] {getter.apply(value)},
                 parts -> factory.apply(part(parts, 0)),
@@ -426,7 +432,7 @@ final class JdkValues {
                 name,
                 key,
                 false,
-                (shapes, declared) -> new Parts<Map.Entry<?, ?>>(
+                (shapes, declared) -> new CompositeShape<Map.Entry<?, ?>>(
                         name,
                         key,
                         entry -> new @Nullable Object[] {entry.getKey(), entry.getValue()},
@@ -458,9 +464,9 @@ final class JdkValues {
     }
 
     /** Returns the id of a time zone. Another node can recreate only a zone that has the standard rules for its id. */
-    private static Object[] idOf(TimeZone zone) throws NotPortableException {
+    private static Object[] idOf(TimeZone zone) throws ValueCodecException {
         if (!TimeZone.getTimeZone(zone.getID()).hasSameRules(zone)) {
-            throw new NotPortableException("is a time zone with custom rules");
+            throw new ValueCodecException("is a time zone with custom rules");
         }
         return new Object[] {zone.getID()};
     }

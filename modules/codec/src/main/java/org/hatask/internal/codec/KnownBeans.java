@@ -24,7 +24,7 @@ import org.springframework.core.PriorityOrdered;
 public final class KnownBeans implements BeanPostProcessor, PriorityOrdered {
 
     private final BeanFactory factory;
-    private final Set<Identity> beans = ConcurrentHashMap.newKeySet();
+    private final Set<WeakIdentity> beans = ConcurrentHashMap.newKeySet();
     private final ReferenceQueue<Object> collected = new ReferenceQueue<>();
 
     /** The number of singletons when the registries were last read completely. */
@@ -54,7 +54,7 @@ public final class KnownBeans implements BeanPostProcessor, PriorityOrdered {
     /** Returns whether this instance is a bean, or the target of a bean that is a proxy. */
     public boolean contains(Object object) {
         addSingletons();
-        return beans.contains(new Identity(object, null));
+        return beans.contains(new WeakIdentity(object, null));
     }
 
     private void addSingletons() {
@@ -89,7 +89,7 @@ public final class KnownBeans implements BeanPostProcessor, PriorityOrdered {
         for (Object each = bean;
                 each != null && !isSharedConstant(each);
                 each = AopProxyUtils.getSingletonTarget(each)) {
-            beans.add(new Identity(each, collected));
+            beans.add(new WeakIdentity(each, collected));
         }
     }
 
@@ -104,11 +104,11 @@ public final class KnownBeans implements BeanPostProcessor, PriorityOrdered {
                         || bean instanceof Map<?, ?> entries && entries.isEmpty());
     }
 
-    private static final class Identity extends WeakReference<Object> {
+    private static final class WeakIdentity extends WeakReference<Object> {
 
         private final int hash;
 
-        Identity(Object object, @Nullable ReferenceQueue<Object> queue) {
+        WeakIdentity(Object object, @Nullable ReferenceQueue<Object> queue) {
             super(object, queue);
             this.hash = System.identityHashCode(object);
         }
@@ -121,7 +121,7 @@ public final class KnownBeans implements BeanPostProcessor, PriorityOrdered {
         @Override
         public boolean equals(@Nullable Object other) {
             Object object = get();
-            return other == this || object != null && other instanceof Identity that && that.refersTo(object);
+            return other == this || object != null && other instanceof WeakIdentity that && that.refersTo(object);
         }
     }
 }

@@ -31,16 +31,16 @@ final class ObjectShape extends Shape {
             AbstractMap.class);
 
     private final List<StateField> fields;
-    private final BareConstructor constructor;
-    private final @Nullable Container items;
+    private final SerializationConstructor constructor;
+    private final @Nullable ContainerShape items;
 
-    ObjectShape(DeclaredType type, Shapes shapes) throws NotPortableException {
+    ObjectShape(DeclaredType type, Shapes shapes) throws ValueCodecException {
         super(type.raw().getName(), type.raw());
         this.fields = StateField.of(type, shapes);
         DeclaredType ancestor = ancestor(type);
         this.items = STATELESS.contains(ancestor.raw()) ? null : items(ancestor, shapes);
         try {
-            this.constructor = BareConstructor.of(type.raw(), ancestor.raw());
+            this.constructor = SerializationConstructor.of(type.raw(), ancestor.raw());
         } catch (NoSuchMethodException e) {
             throw new IllegalStateException("A supported JDK superclass has no constructor without parameters", e);
         }
@@ -51,28 +51,28 @@ final class ObjectShape extends Shape {
         if (parent == null) {
             throw new IllegalArgumentException(type + " has no superclass");
         }
-        return JdkTypes.isOfJdk(parent.raw()) ? parent : ancestor(parent);
+        return JdkTypes.isJdkClass(parent.raw()) ? parent : ancestor(parent);
     }
 
-    private static Container items(DeclaredType ancestor, Shapes shapes) throws NotPortableException {
+    private static ContainerShape items(DeclaredType ancestor, Shapes shapes) throws ValueCodecException {
         if (JdkTypes.of(ancestor.raw()) != null
-                && shapes.position(ancestor).shape(ancestor.raw()) instanceof Container own) {
+                && shapes.position(ancestor).shape(ancestor.raw()) instanceof ContainerShape own) {
             return own;
         }
-        throw new NotPortableException("extends " + ancestor + ", whose fields are not accessible");
+        throw new ValueCodecException("extends " + ancestor + ", whose fields are not accessible");
     }
 
-    static Map<String, Place> fieldPositions(List<StateField> fields) {
-        Map<String, Place> positions = new LinkedHashMap<>();
+    static Map<String, ValuePosition> fieldPositions(List<StateField> fields) {
+        Map<String, ValuePosition> positions = new LinkedHashMap<>();
         fields.forEach(field -> positions.put(field.name(), field.position()));
         return positions;
     }
 
     @Override
-    Map<String, Place> held() {
-        Map<String, Place> positions = fieldPositions(fields);
+    Map<String, ValuePosition> childPositions() {
+        Map<String, ValuePosition> positions = fieldPositions(fields);
         if (items != null) {
-            positions.putAll(items.held());
+            positions.putAll(items.childPositions());
         }
         return positions;
     }
@@ -83,8 +83,8 @@ final class ObjectShape extends Shape {
     }
 
     @Override
-    long roomAfter(Object value, long room) throws NotPortableException {
-        return StateField.roomAfter(fields, value, room);
+    long remainingAfter(Object value, long room) throws ValueCodecException {
+        return StateField.remainingAfter(fields, value, room);
     }
 
     @Override
@@ -98,15 +98,15 @@ final class ObjectShape extends Shape {
 
     @Override
     Object read(StateReader in, int number) throws IOException {
-        Object object = constructor.make();
-        in.begun(number, object);
+        Object object = constructor.newInstance();
+        in.openObject(number, object);
         if (items != null && ITEMS.equals(in.json().currentName())) {
             in.json().nextToken();
             items.read(in, number, object);
             in.json().nextToken();
         }
         StateField.readAll(in, fields, (index, value) -> fields.get(index).set(object, value));
-        in.ended(number);
+        in.closeObject(number);
         return object;
     }
 }

@@ -22,29 +22,29 @@ final class RecordShape extends Shape {
     private final boolean hasIdentity;
     private final boolean copiesComponents;
 
-    RecordShape(DeclaredType type, Shapes shapes) throws NotPortableException {
+    RecordShape(DeclaredType type, Shapes shapes) throws ValueCodecException {
         super(type.raw().getName(), type.raw());
         this.fields = StateField.of(type, shapes);
         Class<?>[] components = Arrays.stream(type.raw().getRecordComponents())
                 .map(RecordComponent::getType)
                 .toArray(Class<?>[]::new);
-        this.defaults = Arrays.stream(components).map(RecordShape::none).toArray();
+        this.defaults = Arrays.stream(components).map(RecordShape::defaultValue).toArray();
         try {
             this.constructor = type.raw().getDeclaredConstructor(components);
         } catch (NoSuchMethodException e) {
             throw new IllegalStateException("Every record has a canonical constructor", e);
         }
         this.constructor.setAccessible(true);
-        this.hasIdentity = !Immutability.isTree(type);
-        this.copiesComponents = hasIdentity && Operation.copiesComponents(type.raw());
+        this.hasIdentity = !Immutability.isImmutableTree(type);
+        this.copiesComponents = hasIdentity && ObjectMethod.copiesComponents(type.raw());
     }
 
-    private static @Nullable Object none(Class<?> type) {
+    private static @Nullable Object defaultValue(Class<?> type) {
         return type.isPrimitive() ? Array.get(Array.newInstance(type, 1), 0) : null;
     }
 
     @Override
-    Map<String, Place> held() {
+    Map<String, ValuePosition> childPositions() {
         return ObjectShape.fieldPositions(fields);
     }
 
@@ -59,16 +59,16 @@ final class RecordShape extends Shape {
     }
 
     @Override
-    long roomAfter(Object value, long available) throws NotPortableException {
-        return StateField.roomAfter(fields, value, available);
+    long remainingAfter(Object value, long available) throws ValueCodecException {
+        return StateField.remainingAfter(fields, value, available);
     }
 
     @Override
     void write(StateWriter out, Object value) throws IOException {
         if (copiesComponents) {
-            out.costs(budget -> {
+            out.addReadCost(budget -> {
                 for (StateField field : fields) {
-                    budget.copy(field.get(value));
+                    budget.chargeCopy(field.get(value));
                 }
             });
         }
@@ -83,23 +83,23 @@ final class RecordShape extends Shape {
                 values[index] = value;
             }
         });
-        return in.made(number, new StateReader.Items(values, null), parts -> make(in.budget(), parts));
+        return in.assemble(number, new StateReader.Items(values, null), parts -> instantiate(in.budget(), parts));
     }
 
-    private Object make(Budget budget, @Nullable Object[] values) throws NotPortableException {
+    private Object instantiate(DecodingBudget budget, @Nullable Object[] values) throws ValueCodecException {
         for (int i = 0; copiesComponents && i < values.length; i++) {
-            budget.copy(values[i]);
+            budget.chargeCopy(values[i]);
         }
         try {
             return constructor.newInstance(values);
         } catch (InvocationTargetException e) {
             Throwable cause = e.getTargetException();
-            throw new NotPortableException(
+            throw new ValueCodecException(
                     "was rejected by the constructor of " + type().getName() + " with "
                             + cause.getClass().getName(),
                     cause);
         } catch (ReflectiveOperationException | IllegalArgumentException e) {
-            throw new NotPortableException("is not a valid " + type().getName(), e);
+            throw new ValueCodecException("is not a valid " + type().getName(), e);
         }
     }
 }

@@ -7,7 +7,7 @@ import java.util.Map;
 abstract class Shape {
 
     /** An upper bound, in bytes, for the serialized length of a number, a time or an enum constant. */
-    static final long SHORT = 1024;
+    static final long MAX_SCALAR_LENGTH = 1024;
 
     /** The type name that is written if the declared type does not imply this shape. */
     private final String name;
@@ -19,7 +19,7 @@ abstract class Shape {
     Shape(String name, Class<?> type) {
         this.name = name;
         this.type = type;
-        this.isAlwaysAllowed = type.isArray() || JdkTypes.isOfJdk(type);
+        this.isAlwaysAllowed = type.isArray() || JdkTypes.isJdkClass(type);
     }
 
     final String name() {
@@ -56,12 +56,12 @@ abstract class Shape {
     }
 
     /** Returns whether the JSON token alone determines the value's class, so that no type name is needed. */
-    boolean isNatural(Object value) {
+    boolean isNativeJson(Object value) {
         return false;
     }
 
     /** Returns the positions of the declared fields or elements, keyed by the field name or by {@code []}. */
-    Map<String, Place> held() {
+    Map<String, ValuePosition> childPositions() {
         return Map.of();
     }
 
@@ -71,8 +71,8 @@ abstract class Shape {
      *
      * @return the remaining bytes; negative if the value may be too long, or cannot be written
      */
-    long roomAfter(Object value, long available) throws NotPortableException {
-        return available - SHORT;
+    long remainingAfter(Object value, long available) throws ValueCodecException {
+        return available - MAX_SCALAR_LENGTH;
     }
 
     /** Writes one JSON value, or the members of an object if {@link #hasMembers} is true. */
@@ -83,7 +83,7 @@ abstract class Shape {
      * last token.
      *
      * @param number the number by which references identify the object
-     * @return the object, or a {@link Later} if the object depends on an object that does not exist yet
+     * @return the object, or a {@link ForwardReference} if the object depends on an object that does not exist yet
      */
     abstract Object read(StateReader in, int number) throws IOException;
 }

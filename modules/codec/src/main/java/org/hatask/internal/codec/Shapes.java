@@ -16,15 +16,15 @@ import org.springframework.util.ClassUtils;
  */
 final class Shapes {
 
-    private final Map<DeclaredType, Place> positions = new ConcurrentHashMap<>();
+    private final Map<DeclaredType, ValuePosition> positions = new ConcurrentHashMap<>();
 
-    Place position(Type type) {
+    ValuePosition position(Type type) {
         return position(DeclaredType.of(type));
     }
 
-    Place position(DeclaredType type) {
-        Place known = positions.get(type);
-        return known != null ? known : positions.computeIfAbsent(type, declared -> new Place(declared, this));
+    ValuePosition position(DeclaredType type) {
+        ValuePosition known = positions.get(type);
+        return known != null ? known : positions.computeIfAbsent(type, declared -> new ValuePosition(declared, this));
     }
 
     static Class<?> boxed(Class<?> type) {
@@ -33,22 +33,27 @@ final class Shapes {
 
     /** Returns the shape that the position's declared type implies, or null if the type is too general. */
     @Nullable
-    Shape expected(Place position) throws NotPortableException {
+    Shape expectedShape(ValuePosition position) throws ValueCodecException {
         Class<?> declared = boxed(position.declared().raw());
-        Class<?> implementation = JdkTypes.isOfJdk(declared) ? JdkContainers.usual(declared) : declared;
-        boolean needsTypeName = implementation == Object.class || Modifier.isAbstract(implementation.getModifiers()) && !isConcrete(implementation);
+        Class<?> implementation =
+                JdkTypes.isJdkClass(declared) ? JdkContainers.defaultImplementation(declared) : declared;
+        boolean needsTypeName = implementation == Object.class
+                || Modifier.isAbstract(implementation.getModifiers()) && !isConcrete(implementation);
         return needsTypeName ? null : position.shape(implementation);
     }
 
     /** Returns whether the class has a shape even if the class is declared abstract. */
     private static boolean isConcrete(Class<?> type) {
-        return type.isEnum() || type.isArray() || JdkTypes.of(type) != null || JsonTree.nodeOf(type) == type;
+        return type.isEnum()
+                || type.isArray()
+                || JdkTypes.of(type) != null
+                || JsonNodeShape.findNodeClass(type) == type;
     }
 
     /** Selects the shape for instances of this class at this position. */
-    Shape at(Place position, Class<?> type) throws NotPortableException {
-        if (StandIn.covers(type)) {
-            return StandIn.of(type);
+    Shape selectShape(ValuePosition position, Class<?> type) throws ValueCodecException {
+        if (HibernateProxyShape.isProxy(type)) {
+            return HibernateProxyShape.of(type);
         }
         if (type.isArray()) {
             return new ArrayShape(type, position(component(position.declared(), type)));
@@ -59,25 +64,28 @@ final class Shapes {
         }
         JdkType known = JdkTypes.of(type);
         if (known != null) {
-            return known.key() == type ? known.maker().make(this, position.declared()) : position.shape(known.key());
+            return known.key() == type
+                    ? known.factory().create(this, position.declared())
+                    : position.shape(known.key());
         }
-        Class<?> node = JsonTree.nodeOf(type);
+        Class<?> node = JsonNodeShape.findNodeClass(type);
         if (node != null) {
-            return node == type ? JsonTree.shape(node, this) : position.shape(node);
+            return node == type ? JsonNodeShape.shape(node, this) : position.shape(node);
         }
-        String reason = StaysBehind.reason(type);
+        String reason = NonSerializableTypes.findProblem(type);
         if (reason != null) {
-            throw new NotPortableException(reason);
+            throw new ValueCodecException(reason);
         }
-        Class<?> plain = JdkContainers.plain(type);
-        if (plain != null && (type.isAnonymousClass() || hidesItsState(type)) && position.accepts(plain)) {
+        Class<?> plain = JdkContainers.standardClass(type);
+        if (plain != null && (type.isAnonymousClass() || needsCustomSerialization(type)) && position.accepts(plain)) {
             return position.shape(plain);
         }
-        if (hidesItsState(type)) {
-            throw new NotPortableException("is a " + type.getName()
+        if (needsCustomSerialization(type)) {
+            throw new ValueCodecException("is a " + type.getName()
                     + ", which stores its state in transient fields and relies on custom Java serialization");
         }
-        DeclaredType declared = type == position.declared().raw() ? position.declared() : new DeclaredType(type, List.of());
+        DeclaredType declared =
+                type == position.declared().raw() ? position.declared() : new DeclaredType(type, List.of());
         if (declared != position.declared()) {
             return position(declared).shape(type);
         }
@@ -94,14 +102,14 @@ final class Shapes {
     }
 
     /** Returns whether the class has state that only its own serialization code can write. */
-    private static boolean hidesItsState(Class<?> type) {
+    private static boolean needsCustomSerialization(Class<?> type) {
         if (type.getName().startsWith("org.hibernate.collection.")) {
             return true;
         }
-        boolean isContainer = JdkContainers.plain(type) != null;
+        boolean isContainer = JdkContainers.standardClass(type) != null;
         boolean replaces = false;
         boolean hides = false;
-        for (Class<?> each = type; each != null && !JdkTypes.isOfJdk(each); each = each.getSuperclass()) {
+        for (Class<?> each = type; each != null && !JdkTypes.isJdkClass(each); each = each.getSuperclass()) {
             replaces |= declares(each, "writeReplace") || isContainer && declares(each, "writeObject");
             hides |= Arrays.stream(each.getDeclaredFields())
                     .map(Field::getModifiers)

@@ -24,16 +24,16 @@ final class StateField {
 
     private final SerializedString name;
     private final Field field;
-    private final Place position;
+    private final ValuePosition position;
 
-    private StateField(String name, Field field, Place position) throws NotPortableException {
+    private StateField(String name, Field field, ValuePosition position) throws ValueCodecException {
         this.name = new SerializedString(name);
         this.field = field;
         this.position = position;
         try {
             field.setAccessible(true);
         } catch (InaccessibleObjectException e) {
-            throw new NotPortableException(
+            throw new ValueCodecException(
                     "is a " + field.getDeclaringClass().getName() + ", whose module does not open its fields", e);
         }
     }
@@ -42,9 +42,9 @@ final class StateField {
      * Returns the fields that are neither static nor transient, superclass fields first. If a subclass hides a field,
      * the name of the hidden field is prefixed with the simple name of its class.
      */
-    static List<StateField> of(DeclaredType type, Shapes shapes) throws NotPortableException {
+    static List<StateField> of(DeclaredType type, Shapes shapes) throws ValueCodecException {
         List<DeclaredType> hierarchy = new ArrayList<>();
-        for (DeclaredType each = type; each != null && !JdkTypes.isOfJdk(each.raw()); each = each.parent()) {
+        for (DeclaredType each = type; each != null && !JdkTypes.isJdkClass(each.raw()); each = each.parent()) {
             hierarchy.add(each);
         }
         List<StateField> fields = new ArrayList<>();
@@ -66,7 +66,7 @@ final class StateField {
         return Collections.unmodifiableList(fields);
     }
 
-    static StateField of(Field field, Shapes shapes) throws NotPortableException {
+    static StateField of(Field field, Shapes shapes) throws ValueCodecException {
         return new StateField(field.getName(), field, shapes.position(field.getGenericType()));
     }
 
@@ -74,7 +74,7 @@ final class StateField {
         return name.getValue();
     }
 
-    Place position() {
+    ValuePosition position() {
         return position;
     }
 
@@ -88,11 +88,11 @@ final class StateField {
     }
 
     @Nullable
-    Object get(Object owner) throws NotPortableException {
+    Object get(Object owner) throws ValueCodecException {
         try {
             return field.get(owner);
         } catch (IllegalAccessException e) {
-            throw Unreadable.because(e);
+            throw AccessFailures.translate(e);
         }
     }
 
@@ -102,23 +102,23 @@ final class StateField {
             Object value = get(owner);
             if (value != null) {
                 out.json().writeFieldName(name);
-                out.field(field.getDeclaringClass(), position, value);
+                out.writeField(field.getDeclaringClass(), position, value);
             }
-        } catch (NotPortableException | RuntimeException e) {
-            NotPortableException problem = e instanceof NotPortableException known ? known : Unreadable.because(e);
+        } catch (ValueCodecException | RuntimeException e) {
+            ValueCodecException problem = e instanceof ValueCodecException known ? known : AccessFailures.translate(e);
             if (out.isInError()) {
-                problem.mayOmit(this, owner instanceof Throwable);
+                problem.recordOmittableField(this, owner instanceof Throwable);
             }
-            throw problem.in(name());
+            throw problem.prependPath(name());
         }
     }
 
-    static long roomAfter(List<StateField> fields, Object owner, long available) throws NotPortableException {
-        long left = available - Shape.SHORT;
+    static long remainingAfter(List<StateField> fields, Object owner, long available) throws ValueCodecException {
+        long left = available - Shape.MAX_SCALAR_LENGTH;
         for (StateField field : fields) {
             Object value = field.get(owner);
             if (value != null && left >= 0) {
-                left = field.position.shape(value.getClass()).roomAfter(value, left);
+                left = field.position.shape(value.getClass()).remainingAfter(value, left);
             }
         }
         return left;
@@ -128,35 +128,35 @@ final class StateField {
     @Nullable
     Object read(StateReader in) throws IOException {
         try {
-            return in.field(field.getDeclaringClass(), position);
-        } catch (NotPortableException e) {
-            throw e.in(name());
+            return in.readField(field.getDeclaringClass(), position);
+        } catch (ValueCodecException e) {
+            throw e.prependPath(name());
         }
     }
 
     /** Sets the field. If the value is a forward reference, the field is set when the reference is resolved. */
     void set(Object owner, @Nullable Object value) throws IOException {
-        if (value instanceof Later reference) {
-            reference.then(resolved -> set(owner, resolved));
+        if (value instanceof ForwardReference reference) {
+            reference.whenResolved(resolved -> set(owner, resolved));
             return;
         }
         try {
             field.set(owner, value);
         } catch (IllegalAccessException | IllegalArgumentException e) {
-            throw new NotPortableException("is not a valid " + position, e).in(name());
+            throw new ValueCodecException("is not a valid " + position, e).prependPath(name());
         }
     }
 
     /** Receives the value of the field at an index. */
-    interface Taker {
-        void take(int index, @Nullable Object value) throws IOException;
+    interface FieldValueConsumer {
+        void accept(int index, @Nullable Object value) throws IOException;
     }
 
     /**
      * Reads the members up to the end of the JSON object. Skips unknown members, which another version of the
      * application may have written.
      */
-    static void readAll(StateReader in, List<StateField> fields, Taker consumer) throws IOException {
+    static void readAll(StateReader in, List<StateField> fields, FieldValueConsumer consumer) throws IOException {
         JsonParser json = in.json();
         int expected = 0;
         for (JsonToken token = json.currentToken(); token != JsonToken.END_OBJECT; token = json.nextToken()) {
@@ -165,7 +165,7 @@ final class StateField {
             if (index < 0) {
                 in.skip();
             } else {
-                consumer.take(index, fields.get(index).read(in));
+                consumer.accept(index, fields.get(index).read(in));
                 expected = index + 1;
             }
         }

@@ -81,10 +81,10 @@ public final class StateFormat {
      * @return the reason why they cannot, as a sentence that starts with the field's path and has no final period;
      *     null if no problem was found
      */
-    public @Nullable String problem(String name, Type type) {
-        Survey scanner = new Survey(shapes);
-        scanner.look(name, shapes.position(type));
-        NotPortableException problem = scanner.problem();
+    public @Nullable String findProblem(String name, Type type) {
+        DeclaredTypeScanner scanner = new DeclaredTypeScanner(shapes);
+        scanner.scan(name, shapes.position(type));
+        ValueCodecException problem = scanner.problem();
         return problem == null ? null : problem.getMessage();
     }
 
@@ -98,18 +98,18 @@ public final class StateFormat {
         }
         Optional<Shape> shape = immutableShapes.computeIfAbsent(value.getClass(), this::immutableShape);
         try {
-            return shape.isPresent() && shape.get().roomAfter(value, maxLength) >= 0;
-        } catch (NotPortableException | StackOverflowError e) {
+            return shape.isPresent() && shape.get().remainingAfter(value, maxLength) >= 0;
+        } catch (ValueCodecException | StackOverflowError e) {
             return false;
         }
     }
 
     private Optional<Shape> immutableShape(Class<?> type) {
         try {
-            return Immutability.isDeep(new DeclaredType(type, List.of()))
+            return Immutability.isDeeplyImmutable(new DeclaredType(type, List.of()))
                     ? Optional.of(shapes.position(type).shape(type))
                     : Optional.empty();
-        } catch (NotPortableException e) {
+        } catch (ValueCodecException e) {
             return Optional.empty();
         }
     }
@@ -140,34 +140,35 @@ public final class StateFormat {
     public final class Values {
 
         private final String[] names;
-        private final Place[] positions;
+        private final ValuePosition[] positions;
         private final AllowedClasses allowed;
 
         private Values(Map<String, Type> types, Class<?> declaringClass, Collection<Type> signature) {
             this.names = types.keySet().toArray(String[]::new);
-            this.positions = types.values().stream().map(shapes::position).toArray(Place[]::new);
+            this.positions = types.values().stream().map(shapes::position).toArray(ValuePosition[]::new);
             List<Type> declared = new ArrayList<>(signature);
             declared.addAll(types.values());
             Set<String> roots = new HashSet<>(packages);
             roots.add(declaringClass.getPackageName());
-            this.allowed = new AllowedClasses(shapes, declaringClass.getClassLoader(), roots, Survey.classes(shapes, declared));
+            this.allowed = new AllowedClasses(
+                    shapes, declaringClass.getClassLoader(), roots, DeclaredTypeScanner.classes(shapes, declared));
         }
 
         /**
          * Writes the values as a JSON array. Omits the fields of exceptions that cannot be serialized or that hold a
          * bean.
          *
-         * @throws NotPortableException if a value cannot be serialized, or if {@link #read} would reject the output
+         * @throws ValueCodecException if a value cannot be serialized, or if {@link #read} would reject the output
          *     as too expensive
          */
-        public byte[] write(@Nullable Object... values) throws NotPortableException {
-            ErrorPlan plan = new ErrorPlan();
+        public byte[] write(@Nullable Object... values) throws ValueCodecException {
+            ExceptionWritePlan plan = new ExceptionWritePlan();
             while (true) {
                 Output output;
                 try {
                     output = write(values, plan, false);
                 } catch (IOException | RuntimeException | LinkageError | StackOverflowError e) {
-                    NotPortableException problem = notPortable(e);
+                    ValueCodecException problem = translate(e);
                     if (plan.omit(problem)) {
                         continue;
                     }
@@ -183,11 +184,12 @@ public final class StateFormat {
          * Reads the output back if reading might fail or change a message. Returns false if the plan has changed, so
          * that the values must be written again.
          */
-        private boolean isFinal(Output output, ErrorPlan plan) throws NotPortableException {
+        private boolean isFinal(Output output, ExceptionWritePlan plan) throws ValueCodecException {
             List<Throwable> errors = output.writer().errors();
             boolean computesMessage = false;
             for (Throwable error : errors) {
-                computesMessage |= Operation.PRINT.reads(error.getClass()).isOverridden();
+                computesMessage |=
+                        ObjectMethod.PRINT.fieldUsage(error.getClass()).isOverridden();
             }
             if (!computesMessage && !plan.omitsAny() && !output.writer().mayBeTooExpensive(output.json().length)) {
                 return true;
@@ -195,7 +197,7 @@ public final class StateFormat {
             List<Throwable> copies = new ArrayList<>();
             try {
                 read(output.json(), null, false, copies);
-            } catch (NotPortableException e) {
+            } catch (ValueCodecException e) {
                 if (plan.omitWholeFields()) {
                     return false;
                 }
@@ -204,7 +206,7 @@ public final class StateFormat {
             return !plan.correctMessages(errors, copies);
         }
 
-        private Output write(@Nullable Object[] values, ErrorPlan plan, boolean escaped) throws IOException {
+        private Output write(@Nullable Object[] values, ExceptionWritePlan plan, boolean escaped) throws IOException {
             ByteArrayBuilder bytes = new ByteArrayBuilder(256);
             StateWriter writer;
             try (JsonGenerator json = factory.createGenerator(bytes)) {
@@ -213,9 +215,9 @@ public final class StateFormat {
                 writer.startArray();
                 for (int i = 0; i < positions.length; i++) {
                     try {
-                        writer.value(positions[i], values[i]);
-                    } catch (NotPortableException e) {
-                        throw e.in(names[i]);
+                        writer.writeValue(positions[i], values[i]);
+                    } catch (ValueCodecException e) {
+                        throw e.prependPath(names[i]);
                     }
                 }
                 json.writeEndArray();
@@ -227,7 +229,7 @@ public final class StateFormat {
                 return write(values, plan, true);
             }
             if (bytes.size() > maxLength) {
-                throw new StateWriter.TooLong();
+                throw new StateWriter.OutputTooLongException();
             }
             return new Output(bytes.toByteArray(), writer);
         }
@@ -236,9 +238,9 @@ public final class StateFormat {
          * Reads the values.
          *
          * @param origin the id of the node that threw the exceptions in the input, or null for the local node
-         * @throws NotPortableException if the input is not valid output of {@link #write} for these types
+         * @throws ValueCodecException if the input is not valid output of {@link #write} for these types
          */
-        public @Nullable Object[] read(byte[] json, @Nullable String origin) throws NotPortableException {
+        public @Nullable Object[] read(byte[] json, @Nullable String origin) throws ValueCodecException {
             return read(json, origin, false, new ArrayList<>());
         }
 
@@ -246,18 +248,18 @@ public final class StateFormat {
          * Reads like {@link #read}, and appends the caller's frames to the stack traces of exceptions. If a value
          * cannot be read, that value, all later values and all exceptions are returned as null.
          */
-        public @Nullable Object[] readErrors(byte[] json, String origin) throws NotPortableException {
+        public @Nullable Object[] readErrors(byte[] json, String origin) throws ValueCodecException {
             @Nullable Object[] values = read(json, origin, true, new ArrayList<>());
             for (Object value : values) {
                 if (value instanceof Throwable error) {
-                    Frames.addCaller(error);
+                    StackTraceCodec.appendCallerFrames(error);
                 }
             }
             return values;
         }
 
         private @Nullable Object[] read(byte[] json, @Nullable String origin, boolean leniently, List<Throwable> errors)
-                throws NotPortableException {
+                throws ValueCodecException {
             try {
                 StateReader reader = new StateReader(factory, json, allowed, origin);
                 try (JsonParser parser = reader.json()) {
@@ -268,19 +270,21 @@ public final class StateFormat {
                     try {
                         for (; index < positions.length; index++) {
                             parser.nextToken();
-                            values[index] = reader.value(positions[index]);
+                            values[index] = reader.readValue(positions[index]);
                         }
                         if (parser.nextToken() != JsonToken.END_ARRAY || parser.nextToken() != null) {
-                            throw new NotPortableException("the number of values is greater than " + positions.length);
+                            throw new ValueCodecException("the number of values is greater than " + positions.length);
                         }
                         reader.finish(values);
-                    } catch (NotPortableException e) {
+                    } catch (ValueCodecException e) {
                         if (!leniently) {
-                            throw index < positions.length ? e.in(names[index]) : e;
+                            throw index < positions.length ? e.prependPath(names[index]) : e;
                         }
                         Arrays.setAll(
                                 values,
-                                i -> values[i] instanceof Later || values[i] instanceof Throwable ? null : values[i]);
+                                i -> values[i] instanceof ForwardReference || values[i] instanceof Throwable
+                                        ? null
+                                        : values[i]);
                     }
                     for (Throwable error : reader.errors()) {
                         if (error != null) {
@@ -290,23 +294,26 @@ public final class StateFormat {
                     return values;
                 }
             } catch (IOException | RuntimeException | LinkageError | StackOverflowError e) {
-                throw notPortable(e);
+                throw translate(e);
             }
         }
 
-        private NotPortableException notPortable(Throwable e) {
-            if (e instanceof StateWriter.TooLong) {
-                return new NotPortableException("the serialized data is longer than the limit of " + maxLength
+        private ValueCodecException translate(Throwable e) {
+            if (e instanceof StateWriter.OutputTooLongException) {
+                return new ValueCodecException("the serialized data is longer than the limit of " + maxLength
                         + " bytes; pass less data, or raise ha.link.max-message-size on all nodes");
             }
-            if (e instanceof NotPortableException known) {
+            if (e instanceof ValueCodecException known) {
                 return known;
             }
             if (e instanceof StreamConstraintsException limit) {
-                return new NotPortableException("the serialized data is too large: " + limit.getOriginalMessage(), e);
+                return new ValueCodecException("the serialized data is too large: " + limit.getOriginalMessage(), e);
             }
-            return new NotPortableException(
-                    e instanceof StackOverflowError ? "the value is nested too deeply" : "the data is not valid JSON for the declared types", e);
+            return new ValueCodecException(
+                    e instanceof StackOverflowError
+                            ? "the value is nested too deeply"
+                            : "the data is not valid JSON for the declared types",
+                    e);
         }
     }
 }

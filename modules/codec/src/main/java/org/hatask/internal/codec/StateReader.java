@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 final class StateReader {
 
     /**
-     * The {@link Budget} steps for creating an exception. Each level of nesting adds steps, because the stack
+     * The {@link DecodingBudget} steps for creating an exception. Each level of nesting adds steps, because the stack
      * trace grows.
      */
     private static final int STEPS_PER_ERROR = 1000;
@@ -38,7 +38,7 @@ final class StateReader {
     private final @Nullable String origin;
     private JsonParser json;
     private final AllowedClasses allowed;
-    private final Budget budget;
+    private final DecodingBudget budget;
     private final List<@Nullable Throwable> errors = new ArrayList<>();
 
     /** Whether the current field is restricted, see {@link AllowedClasses}. */
@@ -52,14 +52,14 @@ final class StateReader {
     /** The offset in the input at which the current parser started. */
     private long parserOffset;
 
-    /** By structure number: the object, or a {@link Later}. */
+    /** By structure number: the object, or a {@link ForwardReference}. */
     private @Nullable Object[] objects = new @Nullable Object[8];
 
     private final List<String> names = new ArrayList<>();
 
     private final Map<Lookup, Shape> shapesByLookup = new HashMap<>();
 
-    private record Lookup(Place position, String name, boolean restricted) {}
+    private record Lookup(ValuePosition position, String name, boolean restricted) {}
 
     /** By structure number: the offset of a skipped structure, or 0. */
     private int[] skipped = {};
@@ -73,10 +73,10 @@ final class StateReader {
     private int lowestOpen = Integer.MAX_VALUE;
 
     /** By the number of an open object: a reference that is resolved when all fields of the object have been read. */
-    private final Map<Integer, Later> completions = new HashMap<>();
+    private final Map<Integer, ForwardReference> completions = new HashMap<>();
 
     /** The containers that are still empty, keyed by the reference that is resolved when the container is filled. */
-    private final Map<Later, Object> unfilled = new LinkedHashMap<>();
+    private final Map<ForwardReference, Object> unfilled = new LinkedHashMap<>();
 
     /**
      * Creates a reader for one input.
@@ -88,11 +88,11 @@ final class StateReader {
         this.bytes = bytes;
         this.json = factory.createParser(bytes);
         this.allowed = allowed;
-        this.budget = new Budget(allowed, bytes.length, 1);
+        this.budget = new DecodingBudget(allowed, bytes.length, 1);
         this.origin = origin;
     }
 
-    Budget budget() {
+    DecodingBudget budget() {
         return budget;
     }
 
@@ -102,7 +102,7 @@ final class StateReader {
     }
 
     /** Charges one more exception, and returns its index in {@link #errors}. */
-    int startError() throws NotPortableException {
+    int startError() throws ValueCodecException {
         budget.charge(STEPS_PER_ERROR
                 + (long) STEPS_PER_LEVEL * json.getParsingContext().getNestingDepth());
         errors.add(null);
@@ -119,40 +119,40 @@ final class StateReader {
     }
 
     @Nullable
-    Class<?> load(Place position, String name) throws NotPortableException {
+    Class<?> load(ValuePosition position, String name) throws ValueCodecException {
         return allowed.load(position, name, restricted);
     }
 
     /** Reads the value of a field that <code>owner</code> declares. */
     @Nullable
-    Object field(Class<?> owner, Place position) throws IOException {
+    Object readField(Class<?> owner, ValuePosition position) throws IOException {
         boolean before = restricted;
         restricted = allowed.restrictsFieldsOf(owner, before);
-        Object value = value(position);
+        Object value = readValue(position);
         restricted = before;
         return value;
     }
 
     /** Reads the rest of an array in which references are not allowed. */
     @Nullable
-    Object[] tree(Place position) throws IOException {
+    Object[] readTree(ValuePosition position) throws IOException {
         if (inTree) {
-            throw misfit("JSON value");
+            throw typeMismatch("JSON value");
         }
         inTree = true;
-        @Nullable Object[] parts = items(false, position).parts();
+        @Nullable Object[] parts = readItems(false, position).parts();
         inTree = false;
         return parts;
     }
 
-    NotPortableException misfit(String expected) {
-        return new NotPortableException("is not a valid " + expected);
+    ValueCodecException typeMismatch(String expected) {
+        return new ValueCodecException("is not a valid " + expected);
     }
 
     /** Checks that an array starts at the current token, and returns the array's structure number. */
     int startArray(String expected) throws IOException {
         if (json.currentToken() != JsonToken.START_ARRAY) {
-            throw misfit(expected);
+            throw typeMismatch(expected);
         }
         return structures++;
     }
@@ -160,94 +160,96 @@ final class StateReader {
     /**
      * The content of a JSON array.
      *
-     * @param parts the elements; an element may be a {@link Later}
+     * @param parts the elements; an element may be a {@link ForwardReference}
      * @param awaited resolved when the elements have all their fields; null if there is no need to wait
      */
-    record Items(@Nullable Object[] parts, @Nullable Later awaited) {}
+    record Items(@Nullable Object[] parts, @Nullable ForwardReference awaited) {}
 
     /**
      * Reads the values up to the end of the array. The positions apply to the values in rotation.
      *
      * @param needsFields whether the values will be hashed or compared, which requires all their fields
      */
-    Items items(boolean needsFields, Place... positions) throws IOException {
+    Items readItems(boolean needsFields, ValuePosition... positions) throws IOException {
         int mark = lowestOpen;
         lowestOpen = Integer.MAX_VALUE;
         List<@Nullable Object> items = new ArrayList<>();
         while (json.nextToken() != JsonToken.END_ARRAY) {
             int index = items.size();
             try {
-                items.add(value(positions[index % positions.length]));
-            } catch (NotPortableException e) {
-                throw e.in("[" + index / positions.length + "]");
+                items.add(readValue(positions[index % positions.length]));
+            } catch (ValueCodecException e) {
+                throw e.prependPath("[" + index / positions.length + "]");
             }
         }
         int awaited = lowestOpen;
         lowestOpen = Math.min(mark, awaited);
         boolean incomplete = needsFields && awaited != Integer.MAX_VALUE;
-        return new Items(items.toArray(), incomplete ? completions.computeIfAbsent(awaited, number -> new Later()) : null);
+        return new Items(
+                items.toArray(),
+                incomplete ? completions.computeIfAbsent(awaited, number -> new ForwardReference()) : null);
     }
 
-    /** Reads the value that starts at the current token. The result may be a {@link Later}. */
+    /** Reads the value that starts at the current token. The result may be a {@link ForwardReference}. */
     @Nullable
-    Object value(Place position) throws IOException {
+    Object readValue(ValuePosition position) throws IOException {
         JsonToken token = json.currentToken();
         if (token == JsonToken.VALUE_NULL) {
             if (position.declared().raw().isPrimitive()) {
-                throw new NotPortableException("is null, but declared as " + position);
+                throw new ValueCodecException("is null, but declared as " + position);
             }
             return null;
         }
         if (token == JsonToken.START_OBJECT) {
-            return object(position);
+            return readObject(position);
         }
-        Shape shape = position.expected();
+        Shape shape = position.expectedShape();
         if (shape == null) {
-            shape = position.natural(token);
+            shape = position.shapeForToken(token);
         }
         if (shape.hasMembers()) {
-            throw misfit(position.toString());
+            throw typeMismatch(position.toString());
         }
-        return declared(position, shape).read(this, structures);
+        return requireAllowed(position, shape).read(this, structures);
     }
 
-    private Shape declared(Place position, Shape shape) throws NotPortableException {
+    private Shape requireAllowed(ValuePosition position, Shape shape) throws ValueCodecException {
         if (!shape.isAlwaysAllowed()) {
             allowed.require(position, shape.type(), restricted);
         }
         return shape;
     }
 
-    private Object object(Place position) throws IOException {
+    private Object readObject(ValuePosition position) throws IOException {
         int number = structures++;
         String member = json.nextFieldName();
         if (StateWriter.REFERENCE.equals(member)) {
-            return reference(position);
+            return readReference(position);
         }
         if (!StateWriter.TYPE.equals(member)) {
-            Shape shape = position.expected();
+            Shape shape = position.expectedShape();
             if (shape == null || !shape.hasMembers()) {
-                throw misfit(position.toString());
+                throw typeMismatch(position.toString());
             }
-            return declared(position, shape).read(this, number);
+            return requireAllowed(position, shape).read(this, number);
         }
-        Shape shape = type(position);
+        Shape shape = readType(position);
         String next = json.nextFieldName();
         if (shape.hasMembers()) {
             return shape.read(this, number);
         }
         if (!StateWriter.VALUE.equals(next)) {
-            throw misfit(shape.name());
+            throw typeMismatch(shape.name());
         }
         json.nextToken();
         Object value = shape.read(this, number);
         if (json.nextToken() != JsonToken.END_OBJECT) {
-            throw misfit(shape.name());
+            throw typeMismatch(shape.name());
         }
         return value;
     }
 
-    private Shape type(Place position) throws IOException {
+    private Shape readType(ValuePosition position) throws IOException {
         JsonToken token = json.nextToken();
         if (token == JsonToken.VALUE_STRING) {
             names.add(json.getText());
@@ -255,59 +257,59 @@ final class StateReader {
         }
         int number = token == JsonToken.VALUE_NUMBER_INT ? json.getIntValue() : -1;
         if (number < 0 || number >= names.size()) {
-            throw misfit("type");
+            throw typeMismatch("type");
         }
         return find(position, names.get(number));
     }
 
-    private Shape find(Place position, String name) throws NotPortableException {
+    private Shape find(ValuePosition position, String name) throws ValueCodecException {
         Lookup lookup = new Lookup(position, name, restricted);
         Shape shape = shapesByLookup.get(lookup);
         if (shape == null) {
             shape = allowed.find(position, name, restricted);
-            budget.charge(shape instanceof UnknownError ? STEPS_PER_SEARCH : 0);
+            budget.charge(shape instanceof TextOnlyExceptionShape ? STEPS_PER_SEARCH : 0);
             shapesByLookup.put(lookup, shape);
         }
         return shape;
     }
 
-    private Object reference(Place position) throws IOException {
+    private Object readReference(ValuePosition position) throws IOException {
         int number = json.nextToken() == JsonToken.VALUE_NUMBER_INT ? json.getIntValue() : -1;
         if (number < 0 || number >= structures || inTree) {
-            throw misfit("reference");
+            throw typeMismatch("reference");
         }
         Shape shape = null;
         if (json.nextToken() == JsonToken.FIELD_NAME && json.currentName().equals(StateWriter.TYPE)) {
-            shape = type(position);
+            shape = readType(position);
             json.nextToken();
         }
         if (json.currentToken() != JsonToken.END_OBJECT) {
-            throw misfit("reference");
+            throw typeMismatch("reference");
         }
-        Object known = known(number);
+        Object known = objectAt(number);
         if (known == null && number < skipped.length && skipped[number] != 0) {
             known = readSkipped(number, skipped[number], position, shape);
         }
         if (known == null) {
-            known = new Later();
-            keep(number, known);
+            known = new ForwardReference();
+            store(number, known);
         }
         if (open.get(number)) {
             lowestOpen = Math.min(lowestOpen, number);
         }
-        Later.then(known, object -> {
+        ForwardReference.whenResolved(known, object -> {
             if (!position.accepts(object.getClass())) {
-                throw misfit(position.toString());
+                throw typeMismatch(position.toString());
             }
         });
         return known;
     }
 
-    private @Nullable Object known(int number) {
+    private @Nullable Object objectAt(int number) {
         return number < objects.length ? objects[number] : null;
     }
 
-    private void keep(int number, Object object) {
+    private void store(int number, Object object) {
         if (number >= objects.length) {
             objects = Arrays.copyOf(objects, Math.max(number + 1, objects.length * 2));
         }
@@ -341,7 +343,7 @@ final class StateReader {
      * Reads a skipped structure with a second parser, as a value at the given position, and then restores the first
      * parser.
      */
-    private @Nullable Object readSkipped(int number, int offset, Place position, @Nullable Shape shape)
+    private @Nullable Object readSkipped(int number, int offset, ValuePosition position, @Nullable Shape shape)
             throws IOException {
         if (!rereadSkipped.add(number)) {
             return null;
@@ -355,14 +357,14 @@ final class StateReader {
             parserOffset = offset;
             structures = number;
             parser.nextToken();
-            Object read = value(shape == null ? position : position.of(shape.type()));
+            Object read = readValue(shape == null ? position : position.forClass(shape.type()));
             // Skipped structures can be nested, so the same bytes may be parsed many times.
             budget.charge(STEPS_PER_ERROR / 10 + 8 * parser.currentLocation().getByteOffset());
-            if (read == null || known(number) == null) {
+            if (read == null || objectAt(number) == null) {
                 // The writer never refers to a string. A shared string would be compared again for each reference.
-                throw misfit("reference");
+                throw typeMismatch("reference");
             }
-            keep(number, read);
+            store(number, read);
             return read;
         } finally {
             json = before;
@@ -375,60 +377,60 @@ final class StateReader {
     // Reference cycles
 
     /** Registers an object under its number, and resolves the forward references to the object. */
-    void there(int number, Object object) throws IOException {
-        Object before = known(number);
-        keep(number, object);
-        if (before instanceof Later reference) {
-            reference.complete(object);
+    void register(int number, Object object) throws IOException {
+        Object before = objectAt(number);
+        store(number, object);
+        if (before instanceof ForwardReference reference) {
+            reference.resolve(object);
         }
     }
 
     /** Registers an object whose fields are read next. */
-    void begun(int number, Object object) throws IOException {
+    void openObject(int number, Object object) throws IOException {
         open.set(number);
-        there(number, object);
+        register(number, object);
     }
 
     /** Records that all fields of the object have been read. */
-    void ended(int number) throws IOException {
+    void closeObject(int number) throws IOException {
         open.clear(number);
         if (lowestOpen == number) {
             lowestOpen = Integer.MAX_VALUE;
         }
-        Later awaited = completions.remove(number);
+        ForwardReference awaited = completions.remove(number);
         if (awaited != null) {
-            awaited.complete(number);
+            awaited.resolve(number);
         }
     }
 
     /** Creates an object from its parts, after all parts are resolved. */
-    interface Maker {
-        Object make(@Nullable Object[] parts) throws IOException;
+    interface Assembler {
+        Object assemble(@Nullable Object[] parts) throws IOException;
     }
 
-    Object made(int number, Items items, Maker assembler) throws IOException {
-        Later result = new Later();
-        whenThere(items, () -> {
-            Object object = assembler.make(items.parts());
-            Object before = known(number);
-            keep(number, object);
-            result.complete(object);
-            if (before instanceof Later referred) {
-                referred.complete(object);
+    Object assemble(int number, Items items, Assembler assembler) throws IOException {
+        ForwardReference result = new ForwardReference();
+        runWhenResolved(items, () -> {
+            Object object = assembler.assemble(items.parts());
+            Object before = objectAt(number);
+            store(number, object);
+            result.resolve(object);
+            if (before instanceof ForwardReference referred) {
+                referred.resolve(object);
             }
         });
         Object object = result.object();
         if (object != null) {
             return object;
         }
-        if (!(known(number) instanceof Later)) {
-            keep(number, result);
+        if (!(objectAt(number) instanceof ForwardReference)) {
+            store(number, result);
         }
         return result;
     }
 
     /** An action that runs after all items are resolved. */
-    interface Step {
+    interface DeferredAction {
         void run() throws IOException;
     }
 
@@ -436,12 +438,12 @@ final class StateReader {
      * Fills a container as soon as all its items are resolved. Returns a forward reference until then, because a
      * constructor that receives the container may copy its content.
      */
-    Object filled(Object container, Items items, Step fill) throws IOException {
-        Later filled = new Later();
-        whenThere(items, () -> {
+    Object fillWhenResolved(Object container, Items items, DeferredAction fill) throws IOException {
+        ForwardReference filled = new ForwardReference();
+        runWhenResolved(items, () -> {
             fill.run();
             unfilled.remove(filled);
-            filled.complete(container);
+            filled.resolve(container);
         });
         if (filled.object() != null) {
             return container;
@@ -450,23 +452,23 @@ final class StateReader {
         return filled;
     }
 
-    private static void whenThere(Items items, Step action) throws IOException {
+    private static void runWhenResolved(Items items, DeferredAction action) throws IOException {
         int[] missing = {1};
-        Step arrived = () -> {
+        DeferredAction arrived = () -> {
             if (--missing[0] == 0) {
                 action.run();
             }
         };
         if (items.awaited() != null) {
             missing[0]++;
-            items.awaited().then(object -> arrived.run());
+            items.awaited().whenResolved(object -> arrived.run());
         }
         @Nullable Object[] parts = items.parts();
         for (int i = 0; i < parts.length; i++) {
-            if (parts[i] instanceof Later reference) {
+            if (parts[i] instanceof ForwardReference reference) {
                 int index = i;
                 missing[0]++;
-                reference.then(object -> {
+                reference.whenResolved(object -> {
                     parts[index] = object;
                     arrived.run();
                 });
@@ -481,19 +483,20 @@ final class StateReader {
      */
     void finish(@Nullable Object[] values) throws IOException {
         while (!unfilled.isEmpty()) {
-            Map.Entry<Later, Object> first = unfilled.entrySet().iterator().next();
+            Map.Entry<ForwardReference, Object> first =
+                    unfilled.entrySet().iterator().next();
             unfilled.remove(first.getKey());
-            first.getKey().complete(first.getValue());
+            first.getKey().resolve(first.getValue());
         }
         for (Throwable error : errors) {
             // The code that catches an exception usually prints it, and the message may be computed from its fields.
-            budget.print(error);
+            budget.chargePrint(error);
         }
         for (int i = 0; i < values.length; i++) {
-            if (values[i] instanceof Later reference) {
+            if (values[i] instanceof ForwardReference reference) {
                 values[i] = reference.object();
                 if (values[i] == null) {
-                    throw new NotPortableException("is part of a reference cycle that cannot be recreated");
+                    throw new ValueCodecException("is part of a reference cycle that cannot be recreated");
                 }
             }
         }

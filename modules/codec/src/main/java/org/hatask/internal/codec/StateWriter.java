@@ -23,23 +23,23 @@ final class StateWriter {
     static final String REFERENCE = ".ref";
 
     /** The work that reading one part of the output will cause. */
-    interface Cost {
-        void charge(Budget budget) throws NotPortableException;
+    interface ReadCost {
+        void charge(DecodingBudget budget) throws ValueCodecException;
     }
 
     /**
-     * Thrown if the output exceeds the size limit. This is not a {@link NotPortableException}, because no single field
+     * Thrown if the output exceeds the size limit. This is not a {@link ValueCodecException}, because no single field
      * is the cause.
      */
-    static final class TooLong extends IOException {}
+    static final class OutputTooLongException extends IOException {}
 
     private final JsonGenerator json;
     private final BooleanSupplier isTooLong;
     private final AllowedClasses allowed;
     private final Predicate<Object> isBean;
-    private final ErrorPlan plan;
+    private final ExceptionWritePlan plan;
     private final List<Throwable> errors = new ArrayList<>();
-    private final List<Cost> costs = new ArrayList<>();
+    private final List<ReadCost> addReadCost = new ArrayList<>();
     private int structures;
     private @Nullable Map<Object, Integer> written;
     private @Nullable Map<String, Integer> names;
@@ -55,7 +55,7 @@ final class StateWriter {
             BooleanSupplier isTooLong,
             AllowedClasses allowed,
             Predicate<Object> isBean,
-            ErrorPlan plan) {
+            ExceptionWritePlan plan) {
         this.json = json;
         this.isTooLong = isTooLong;
         this.allowed = allowed;
@@ -67,7 +67,7 @@ final class StateWriter {
         return json;
     }
 
-    ErrorPlan plan() {
+    ExceptionWritePlan plan() {
         return plan;
     }
 
@@ -84,18 +84,18 @@ final class StateWriter {
         return isInError() && plan.omits(field);
     }
 
-    void require(Place position, Class<?> type) throws NotPortableException {
+    void require(ValuePosition position, Class<?> type) throws ValueCodecException {
         allowed.require(position, type, restricted);
     }
 
-    void refuseBean(@Nullable Object value) throws NotPortableException {
+    void rejectBean(@Nullable Object value) throws ValueCodecException {
         if (isInError() && value != null && isBean.test(value)) {
-            throw new NotPortableException("is a bean");
+            throw new ValueCodecException("is a bean");
         }
     }
 
-    void costs(Cost cost) {
-        costs.add(cost);
+    void addReadCost(ReadCost cost) {
+        addReadCost.add(cost);
     }
 
     /**
@@ -103,22 +103,22 @@ final class StateWriter {
      * exact result.
      */
     boolean mayBeTooExpensive(int length) {
-        Budget half = new Budget(allowed, length, 2);
+        DecodingBudget half = new DecodingBudget(allowed, length, 2);
         try {
-            for (Cost cost : costs) {
+            for (ReadCost cost : addReadCost) {
                 cost.charge(half);
             }
             return false;
-        } catch (NotPortableException | RuntimeException | StackOverflowError e) {
+        } catch (ValueCodecException | RuntimeException | StackOverflowError e) {
             return true;
         }
     }
 
     /** Writes the value of a field that <code>owner</code> declares. */
-    void field(Class<?> owner, Place position, Object value) throws IOException {
+    void writeField(Class<?> owner, ValuePosition position, Object value) throws IOException {
         boolean before = restricted;
         restricted = allowed.restrictsFieldsOf(owner, before);
-        value(position, value);
+        writeValue(position, value);
         restricted = before;
     }
 
@@ -133,52 +133,52 @@ final class StateWriter {
     }
 
     /** Writes an array of values. The positions apply to the values in rotation. */
-    void items(@Nullable Object[] values, Place... positions) throws IOException {
+    void writeItems(@Nullable Object[] values, ValuePosition... positions) throws IOException {
         startArray();
         for (int i = 0; i < values.length; i++) {
             try {
-                value(positions[i % positions.length], values[i]);
-            } catch (NotPortableException e) {
-                throw e.in("[" + i / positions.length + "]");
+                writeValue(positions[i % positions.length], values[i]);
+            } catch (ValueCodecException e) {
+                throw e.prependPath("[" + i / positions.length + "]");
             }
         }
         json.writeEndArray();
     }
 
-    void value(Place position, @Nullable Object value) throws IOException {
+    void writeValue(ValuePosition position, @Nullable Object value) throws IOException {
         if (value == null) {
             json.writeNull();
             return;
         }
         if (isTooLong.getAsBoolean()) {
-            throw new TooLong();
+            throw new OutputTooLongException();
         }
         Shape shape = position.shape(value.getClass());
-        if (shape instanceof StandIn proxyShape) {
-            value(position, proxyShape.original(value));
+        if (shape instanceof HibernateProxyShape proxyShape) {
+            writeValue(position, proxyShape.unwrap(value));
             return;
         }
         if (shape.hasIdentity() || shape.hasMembers()) {
-            refuseBean(value);
+            rejectBean(value);
         }
         int isError = 0;
         if (value instanceof Throwable error) {
             isError = 1;
-            if (plan.message(error) == ErrorPlan.Message.TEXT_ONLY) {
-                shape = position.textOnly(error.getClass());
+            if (plan.messageMode(error) == ExceptionWritePlan.MessageMode.TEXT_ONLY) {
+                shape = position.textOnlyShape(error.getClass());
             }
         }
-        Shape expected = position.expected();
-        boolean isTypeImplied = shape == expected || expected == null && shape.isNatural(value);
+        Shape expected = position.expectedShape();
+        boolean isTypeImplied = shape == expected || expected == null && shape.isNativeJson(value);
         if (!isTypeImplied || !shape.isAlwaysAllowed()) {
             require(position, shape.type());
         }
         if (shape.hasIdentity() && isWritten(value)) {
-            reference(value, shape, isTypeImplied);
+            writeReference(value, shape, isTypeImplied);
         } else if (shape.hasMembers()) {
             startObject();
             if (!isTypeImplied) {
-                type(shape);
+                writeType(shape);
             }
             errorDepth += isError;
             shape.write(this, value);
@@ -188,7 +188,7 @@ final class StateWriter {
             shape.write(this, value);
         } else {
             startObject();
-            type(shape);
+            writeType(shape);
             json.writeFieldName(VALUE);
             shape.write(this, value);
             json.writeEndObject();
@@ -209,18 +209,18 @@ final class StateWriter {
     }
 
     @SuppressWarnings("NullAway") // Called only for an object that was already written.
-    private void reference(Object value, Shape shape, boolean isTypeImplied) throws IOException {
+    private void writeReference(Object value, Shape shape, boolean isTypeImplied) throws IOException {
         int number = written.get(value);
         startObject();
         json.writeNumberField(REFERENCE, number);
         if (!isTypeImplied) {
-            type(shape);
+            writeType(shape);
         }
         json.writeEndObject();
     }
 
     /** Writes the type name in full the first time, and as an index afterwards. */
-    private void type(Shape shape) throws IOException {
+    private void writeType(Shape shape) throws IOException {
         Map<String, Integer> known = names;
         if (known == null) {
             known = new HashMap<>();

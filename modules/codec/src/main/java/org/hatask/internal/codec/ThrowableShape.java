@@ -26,23 +26,26 @@ final class ThrowableShape extends Shape {
     private static final String TRACE = ".trace";
 
     private final List<StateField> fields;
-    private final ErrorRecipe jdkConstructor;
-    private final Place[] parameters;
-    private final Place errors;
-    private final Place frames;
-    private final BareConstructor constructor;
+    private final ExceptionConstructor jdkConstructor;
+    private final ValuePosition[] parameters;
+    private final ValuePosition errors;
+    private final ValuePosition frames;
+    private final SerializationConstructor constructor;
 
-    ThrowableShape(DeclaredType type, Shapes shapes) throws NotPortableException {
+    ThrowableShape(DeclaredType type, Shapes shapes) throws ValueCodecException {
         super(type.raw().getName(), type.raw());
-        this.jdkConstructor = ErrorRecipe.of(type.raw());
-        this.parameters = jdkConstructor.parameters().stream().map(shapes::position).toArray(Place[]::new);
+        this.jdkConstructor = ExceptionConstructor.of(type.raw());
+        this.parameters =
+                jdkConstructor.parameters().stream().map(shapes::position).toArray(ValuePosition[]::new);
         this.errors = shapes.position(Throwable.class);
         this.frames = shapes.position(Object.class);
-        this.fields = new ArrayList<>(fieldsOfTheJdk(type.raw(), shapes));
+        this.fields = new ArrayList<>(publicJdkFields(type.raw(), shapes));
         fields.addAll(StateField.of(type, shapes));
         try {
-            this.constructor = BareConstructor.of(
-                    type.raw(), jdkConstructor.type(), jdkConstructor.parameters().toArray(Class<?>[]::new));
+            this.constructor = SerializationConstructor.of(
+                    type.raw(),
+                    jdkConstructor.type(),
+                    jdkConstructor.parameters().toArray(Class<?>[]::new));
         } catch (NoSuchMethodException e) {
             throw new IllegalStateException("This JDK lacks an exception constructor that HA Task requires", e);
         }
@@ -52,13 +55,14 @@ final class ThrowableShape extends Shape {
      * Returns the public fields of JDK superclasses that the constructor does not set. Throws if such a superclass has
      * inaccessible state.
      */
-    private List<StateField> fieldsOfTheJdk(Class<?> type, Shapes shapes) throws NotPortableException {
+    private List<StateField> publicJdkFields(Class<?> type, Shapes shapes) throws ValueCodecException {
         List<StateField> open = new ArrayList<>();
         for (Class<?> each = type; each != jdkConstructor.type(); each = each.getSuperclass()) {
-            if (ErrorRecipe.isClosed(each)) {
-                throw new NotPortableException("is a " + each.getName() + ", which is an unsupported JDK class with inaccessible fields");
+            if (ExceptionConstructor.hasInaccessibleState(each)) {
+                throw new ValueCodecException(
+                        "is a " + each.getName() + ", which is an unsupported JDK class with inaccessible fields");
             }
-            for (Field field : JdkTypes.isOfJdk(each) ? each.getDeclaredFields() : new Field[0]) {
+            for (Field field : JdkTypes.isJdkClass(each) ? each.getDeclaredFields() : new Field[0]) {
                 if (!Modifier.isStatic(field.getModifiers()) && !Modifier.isTransient(field.getModifiers())) {
                     open.add(StateField.of(field, shapes));
                 }
@@ -68,7 +72,7 @@ final class ThrowableShape extends Shape {
     }
 
     @Override
-    Map<String, Place> held() {
+    Map<String, ValuePosition> childPositions() {
         return ObjectShape.fieldPositions(fields);
     }
 
@@ -82,26 +86,27 @@ final class ThrowableShape extends Shape {
         Throwable error = (Throwable) value;
         out.errors().add(error);
         out.json().writeFieldName(ARGUMENTS);
-        @Nullable Object[] arguments = jdkConstructor.extractor().take(error);
-        if (out.plan().message(error) == ErrorPlan.Message.COMPUTED && parameters[0].accepts(String.class)) {
-            arguments[0] = ErrorPlan.text(error);
+        @Nullable Object[] arguments = jdkConstructor.extractor().extract(error);
+        if (out.plan().messageMode(error) == ExceptionWritePlan.MessageMode.COMPUTED
+                && parameters[0].accepts(String.class)) {
+            arguments[0] = ExceptionWritePlan.messageOrNull(error);
         }
-        out.items(arguments, parameters);
-        Throwable cause = OwnState.cause(error);
+        out.writeItems(arguments, parameters);
+        Throwable cause = ThrowableAccess.cause(error);
         if (cause != null) {
             out.json().writeFieldName(CAUSE);
-            out.value(errors, cause);
+            out.writeValue(errors, cause);
         }
         if (error instanceof SQLException sql && sql.getNextException() != null) {
             out.json().writeFieldName(NEXT);
-            out.value(errors, sql.getNextException());
+            out.writeValue(errors, sql.getNextException());
         }
         if (error.getSuppressed().length > 0) {
             out.json().writeFieldName(SUPPRESSED);
-            out.items(error.getSuppressed(), errors);
+            out.writeItems(error.getSuppressed(), errors);
         }
         out.json().writeFieldName(TRACE);
-        out.items(Frames.taken(error), frames);
+        out.writeItems(StackTraceCodec.toItems(error), frames);
         StateField.writeAll(out, fields, error);
     }
 
@@ -110,40 +115,42 @@ final class ThrowableShape extends Shape {
         int errorIndex = in.startError();
         JsonParser json = in.json();
         if (!ARGUMENTS.equals(json.currentName())) {
-            throw in.misfit(type().getName());
+            throw in.typeMismatch(type().getName());
         }
         @Nullable Object[] arguments = items(in, parameters);
         long characters = 0;
         for (Object argument : arguments) {
             // The constructor may copy or print the argument.
-            characters += in.budget().print(argument instanceof Throwable ? null : argument);
+            characters += in.budget().chargePrint(argument instanceof Throwable ? null : argument);
         }
-        Throwable error = (Throwable) constructor.make(arguments);
-        in.budget().message(error, characters);
+        Throwable error = (Throwable) constructor.newInstance(arguments);
+        in.budget().recordMessageLength(error, characters);
         in.errors().set(errorIndex, error);
         boolean hasNext = false;
-        in.begun(number, error);
+        in.openObject(number, error);
         while (json.nextToken() == JsonToken.FIELD_NAME && json.currentName().startsWith(".")) {
             switch (json.currentName()) {
                 case CAUSE -> {
                     json.nextToken();
-                    Later.then(in.value(errors), cause -> OwnState.setCause(error, cause));
+                    ForwardReference.whenResolved(
+                            in.readValue(errors), cause -> ThrowableAccess.setCause(error, cause));
                 }
                 case NEXT -> {
                     if (hasNext) {
                         // The JDK would search for the end of the chain, which may be a cycle.
-                        throw in.misfit(type().getName());
+                        throw in.typeMismatch(type().getName());
                     }
                     hasNext = true;
                     json.nextToken();
-                    Later.then(in.value(errors), next -> OwnState.setNext(error, next));
+                    ForwardReference.whenResolved(in.readValue(errors), next -> ThrowableAccess.setNext(error, next));
                 }
                 case SUPPRESSED -> {
                     for (Object each : items(in, errors)) {
-                        Later.then(each, suppressed -> error.addSuppressed((Throwable) suppressed));
+                        ForwardReference.whenResolved(each, suppressed -> error.addSuppressed((Throwable) suppressed));
                     }
                 }
-                case TRACE -> OwnState.setTrace(error, Frames.made(items(in, frames), in.origin()));
+                case TRACE ->
+                    ThrowableAccess.setTrace(error, StackTraceCodec.fromItems(items(in, frames), in.origin()));
                 default -> {
                     json.nextToken();
                     in.skip();
@@ -151,13 +158,13 @@ final class ThrowableShape extends Shape {
             }
         }
         StateField.readAll(in, fields, (index, value) -> fields.get(index).set(error, value));
-        in.ended(number);
+        in.closeObject(number);
         return error;
     }
 
-    private @Nullable Object[] items(StateReader in, Place... positions) throws IOException {
+    private @Nullable Object[] items(StateReader in, ValuePosition... positions) throws IOException {
         in.json().nextToken();
         in.startArray(type().getName());
-        return in.items(false, positions).parts();
+        return in.readItems(false, positions).parts();
     }
 }

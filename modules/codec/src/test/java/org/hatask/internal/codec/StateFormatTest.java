@@ -12,7 +12,7 @@ class StateFormatTest {
     private final StateFormat format = new StateFormat(1024 * 1024, List.of());
 
     static List<Object> values() {
-        return PortableValues.all();
+        return SampleValues.all();
     }
 
     @ParameterizedTest
@@ -28,10 +28,10 @@ class StateFormatTest {
     }
 
     private void assertArrives(Type declared, Object value) throws Exception {
-        StateFormat.Values values = format.values(Map.of("value", declared), PortableValues.class);
+        StateFormat.Values values = format.values(Map.of("value", declared), SampleValues.class);
         byte[] json = values.write(value);
         Object arrived = values.read(json, null)[0];
 
-        PortableValues.assertSame(arrived, value, new String(json, StandardCharsets.UTF_8));
+        SampleValues.assertSame(arrived, value, new String(json, StandardCharsets.UTF_8));
     }
 }

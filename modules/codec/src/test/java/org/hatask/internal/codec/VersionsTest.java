@@ -55,7 +55,7 @@ class VersionsTest {
     private final StateFormat format = new StateFormat(1024 * 1024, List.of());
 
     /** Writes a value with one version of a class and reads it with the other version. */
-    private Object read(Object value, Class<?> as) throws NotPortableException {
+    private Object read(Object value, Class<?> as) throws ValueCodecException {
         byte[] json = format.values(Map.of("value", value.getClass()), VersionsTest.class)
                 .write(value);
         String text = new String(json, StandardCharsets.UTF_8);
@@ -103,7 +103,7 @@ class VersionsTest {
     @Test
     void aConstantThatIsNotHereIsToldClearly() throws Exception {
         assertThat(read(NewSide.BUY, OldSide.class)).isEqualTo(OldSide.BUY);
-        assertThatExceptionOfType(NotPortableException.class)
+        assertThatExceptionOfType(ValueCodecException.class)
                 .isThrownBy(() -> read(NewSide.SELL, OldSide.class))
                 .withMessageContaining("another version of the application");
     }

@@ -19,8 +19,8 @@ import java.util.regex.Pattern;
 import org.hatask.RemoteTaskException;
 import org.hatask.TaskArgumentException;
 import org.hatask.TaskResultException;
-import org.hatask.internal.codec.NotPortableException;
 import org.hatask.internal.codec.StateFormat;
+import org.hatask.internal.codec.ValueCodecException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -102,7 +102,7 @@ public final class StateCodec implements ArgumentCodec {
     public byte[] writeArguments(TaskDefinition task, @Nullable Object[] arguments) {
         try {
             return forms(task).arguments().write(arguments);
-        } catch (NotPortableException e) {
+        } catch (ValueCodecException e) {
             throw new TaskArgumentException(
                     "Task " + task + " was not started on any node, as what it gets cannot travel: " + e.getMessage()
                             + ".",
@@ -114,7 +114,7 @@ public final class StateCodec implements ArgumentCodec {
     public @Nullable Object[] readArguments(TaskDefinition task, byte[] json) {
         try {
             return forms(task).arguments().read(json, null);
-        } catch (NotPortableException e) {
+        } catch (ValueCodecException e) {
             throw new CodecException(
                     "The arguments of task " + task + " do not fit its parameters: " + e.getMessage(), e);
         }
@@ -134,7 +134,7 @@ public final class StateCodec implements ArgumentCodec {
         }
         try {
             return forms(task).result().write(result);
-        } catch (NotPortableException e) {
+        } catch (ValueCodecException e) {
             log.debug("The result of task {} is lost", task, e);
             return writeLostResult("Task " + task + " was executed and is not executed again, but what it returned"
                     + " cannot travel: " + e.getMessage() + ".");
@@ -170,7 +170,7 @@ public final class StateCodec implements ArgumentCodec {
         }
         try {
             return isVoid(task) ? null : forms(task).result().read(json, null)[0];
-        } catch (NotPortableException e) {
+        } catch (ValueCodecException e) {
             throw new TaskResultException(
                     "Task " + task
                             + " was executed and is not executed again, but what it returned cannot be read here: "
@@ -185,7 +185,7 @@ public final class StateCodec implements ArgumentCodec {
     public byte[] writeCheckpoint(TaskDefinition task, Object value) {
         try {
             return forms(task).checkpoint().write(value);
-        } catch (NotPortableException e) {
+        } catch (ValueCodecException e) {
             throw new CodecException("The checkpoint of task " + task + " cannot be kept: " + e.getMessage(), e);
         }
     }
@@ -196,7 +196,7 @@ public final class StateCodec implements ArgumentCodec {
             StateFormat.Values form =
                     format.values(Map.of("checkpoint", type), task.method().getDeclaringClass(), signature(task));
             return type.cast(form.read(json, null)[0]);
-        } catch (NotPortableException | ClassCastException e) {
+        } catch (ValueCodecException | ClassCastException e) {
             throw new CodecException(
                     "The checkpoint of task " + task + " is no " + type.getName() + ": " + e.getMessage(), e);
         }
@@ -211,12 +211,12 @@ public final class StateCodec implements ArgumentCodec {
         String[] types = failure.typeNames().toArray(String[]::new);
         try {
             return errors.write(types, text(error), error);
-        } catch (NotPortableException e) {
+        } catch (ValueCodecException e) {
             log.debug("An exception travels as its text alone", e);
         }
         try {
             return errors.write(types, text(error), null);
-        } catch (NotPortableException e) {
+        } catch (ValueCodecException e) {
             throw new IllegalStateException("Texts can always be written", e);
         }
     }
@@ -236,7 +236,7 @@ public final class StateCodec implements ArgumentCodec {
         @Nullable Object[] parts;
         try {
             parts = forms(task).errors().readErrors(json, nodeId);
-        } catch (NotPortableException e) {
+        } catch (ValueCodecException e) {
             throw new CodecException("The error of task " + task + " from node " + nodeId + " cannot be read", e);
         }
         List<String> types = typeNames((String[]) parts[0]);

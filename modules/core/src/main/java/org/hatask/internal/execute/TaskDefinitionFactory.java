@@ -599,7 +599,7 @@ public final class TaskDefinitionFactory {
     }
 
     private void requireTravel(String where, String what, Type type) {
-        String problem = format.problem(what, type);
+        String problem = format.findProblem(what, type);
         if (problem != null) {
             throw new InvalidTaskException(
                     where + " cannot be called on another node: " + problem + ".",

@@ -21,7 +21,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.hatask.HaTask;
 import org.hatask.RemoteTaskException;
-import org.hatask.internal.codec.PortableErrors.OrderNotFound;
+import org.hatask.internal.codec.SampleExceptions.OrderNotFound;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.Tasks;
@@ -45,7 +45,7 @@ class ErrorsTravelTest {
     private static final TaskDefinition TASK = Tasks.of(Desk.class, "task");
 
     static List<Throwable> errors() {
-        return PortableErrors.all();
+        return SampleExceptions.all();
     }
 
     @ParameterizedTest
@@ -53,7 +53,7 @@ class ErrorsTravelTest {
     void itArrivesAsWhatItWas(Throwable error) {
         Throwable arrived = overTheWire(error).error();
 
-        PortableErrors.assertSame(arrived, error);
+        SampleExceptions.assertSame(arrived, error);
     }
 
     /** All that anybody can make of a message and a cause. */

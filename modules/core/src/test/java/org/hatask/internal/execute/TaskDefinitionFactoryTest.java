@@ -336,7 +336,9 @@ class TaskDefinitionFactoryTest {
                 Arguments.of(LambdaType.class, "code is a java.lang.Runnable, which is a function"),
                 Arguments.of(FutureType.class, "returns java.util.concurrent.Future"),
                 Arguments.of(DeepType.class, "folder.uploads[1][].content is a java.io.InputStream"),
-                Arguments.of(BeanType.class, "what it returns.prices[] is a " + Prices.class.getName() + ", which is a Spring bean"));
+                Arguments.of(
+                        BeanType.class,
+                        "what it returns.prices[] is a " + Prices.class.getName() + ", which is a Spring bean"));
     }
 
     @ParameterizedTest

@@ -12,12 +12,12 @@ import org.jspecify.annotations.Nullable;
  * Records how the exceptions within one value are written. Writing is repeated with an adjusted plan until the
  * exceptions can be written and read back. An instance is used by one thread.
  */
-final class ErrorPlan {
+final class ExceptionWritePlan {
 
     /**
      * How the message of an exception is written. The mode matters if {@code getMessage} uses fields that are omitted.
      */
-    enum Message {
+    enum MessageMode {
         /** Writes the message that was passed to the constructor. */
         OWN,
         /** Writes the result of {@code getMessage} as the constructor's argument. */
@@ -31,7 +31,7 @@ final class ErrorPlan {
     }
 
     private final Set<StateField> omitted = new HashSet<>();
-    private final Map<Throwable, Message> messages = new IdentityHashMap<>(0);
+    private final Map<Throwable, MessageMode> messages = new IdentityHashMap<>(0);
     private boolean wholeFields;
 
     boolean omits(StateField field) {
@@ -46,8 +46,8 @@ final class ErrorPlan {
      * Omits the field in which writing failed. Returns false if there is no such field, or if the field is already
      * omitted.
      */
-    boolean omit(NotPortableException problem) {
-        StateField field = problem.omittable(wholeFields);
+    boolean omit(ValueCodecException problem) {
+        StateField field = problem.omittableField(wholeFields);
         return field != null && omitted.add(field);
     }
 
@@ -64,8 +64,8 @@ final class ErrorPlan {
         return true;
     }
 
-    Message message(Throwable error) {
-        return messages.getOrDefault(error, Message.OWN);
+    MessageMode messageMode(Throwable error) {
+        return messages.getOrDefault(error, MessageMode.OWN);
     }
 
     /** Compares the messages of exceptions and their copies. Returns whether the plan has changed. */
@@ -73,9 +73,9 @@ final class ErrorPlan {
         boolean changed = false;
         for (int i = 0; i < Math.min(originals.size(), copies.size()); i++) {
             Throwable original = originals.get(i);
-            Message before = message(original);
-            if (before == Message.OWN || before == Message.COMPUTED) {
-                Message after = corrected(before, original, copies.get(i));
+            MessageMode before = messageMode(original);
+            if (before == MessageMode.OWN || before == MessageMode.COMPUTED) {
+                MessageMode after = nextMode(before, original, copies.get(i));
                 changed |= after != before;
                 messages.put(original, after);
             }
@@ -83,19 +83,19 @@ final class ErrorPlan {
         return changed;
     }
 
-    private static Message corrected(Message before, Throwable original, Throwable copy) {
+    private static MessageMode nextMode(MessageMode before, Throwable original, Throwable copy) {
         try {
-            if (Objects.equals(copy.getMessage(), text(original))) {
+            if (Objects.equals(copy.getMessage(), messageOrNull(original))) {
                 return before;
             }
-            return before == Message.OWN ? Message.COMPUTED : Message.DIFFERENT;
+            return before == MessageMode.OWN ? MessageMode.COMPUTED : MessageMode.DIFFERENT;
         } catch (RuntimeException e) {
-            return before == Message.OWN ? Message.COMPUTED : Message.TEXT_ONLY;
+            return before == MessageMode.OWN ? MessageMode.COMPUTED : MessageMode.TEXT_ONLY;
         }
     }
 
     /** Returns the message, or null if <code>getMessage</code> throws. */
-    static @Nullable String text(Throwable error) {
+    static @Nullable String messageOrNull(Throwable error) {
         try {
             return error.getMessage();
         } catch (RuntimeException e) {

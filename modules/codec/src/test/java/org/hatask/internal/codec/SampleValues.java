@@ -100,11 +100,11 @@ import org.springframework.util.MultiValueMap;
 import org.springframework.util.unit.DataSize;
 
 /** Sample values that must be copied without loss, on whichever node a task runs. To cover another type, add a line. */
-public final class PortableValues {
+public final class SampleValues {
 
     private static final ZoneId BERLIN = ZoneId.of("Europe/Berlin");
 
-    private PortableValues() {}
+    private SampleValues() {}
 
     /** Returns new instances of all samples. */
     public static List<Object> all() {

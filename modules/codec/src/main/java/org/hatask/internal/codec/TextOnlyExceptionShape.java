@@ -10,20 +10,20 @@ import org.jspecify.annotations.Nullable;
  * Serializes an exception that cannot be recreated on the reading node. The exception is read as a {@link
  * RemoteTaskException} with the original class name, message and cause.
  */
-final class UnknownError extends Shape {
+final class TextOnlyExceptionShape extends Shape {
 
     /** Appended to the name of a class that must not be instantiated. No real class has such a name. */
     private static final String TEXT_ONLY = "-text";
 
-    private final Place errors;
+    private final ValuePosition errors;
 
-    UnknownError(String name, Shapes shapes) {
+    TextOnlyExceptionShape(String name, Shapes shapes) {
         super(name, RemoteTaskException.class);
         this.errors = shapes.position(Throwable.class);
     }
 
-    static UnknownError insteadOf(Class<?> type, Shapes shapes) {
-        return new UnknownError(type.getName() + TEXT_ONLY, shapes);
+    static TextOnlyExceptionShape insteadOf(Class<?> type, Shapes shapes) {
+        return new TextOnlyExceptionShape(type.getName() + TEXT_ONLY, shapes);
     }
 
     @Override
@@ -37,10 +37,10 @@ final class UnknownError extends Shape {
         out.errors().add(error);
         out.json().writeFieldName(ThrowableShape.ARGUMENTS);
         out.startArray();
-        out.json().writeString(ErrorPlan.text(error));
+        out.json().writeString(ExceptionWritePlan.messageOrNull(error));
         out.json().writeEndArray();
         out.json().writeFieldName(ThrowableShape.CAUSE);
-        out.value(errors, OwnState.cause(error));
+        out.writeValue(errors, ThrowableAccess.cause(error));
     }
 
     @Override
@@ -54,7 +54,7 @@ final class UnknownError extends Shape {
             if (member.equals(ThrowableShape.ARGUMENTS)) {
                 message = firstText(in);
             } else if (member.equals(ThrowableShape.CAUSE)) {
-                cause = in.value(errors) instanceof Throwable read ? read : null;
+                cause = in.readValue(errors) instanceof Throwable read ? read : null;
             } else {
                 in.skip();
             }
@@ -65,7 +65,7 @@ final class UnknownError extends Shape {
         Throwable error =
                 new RemoteTaskException(type + (message == null ? "" : ": " + message), node, List.of(type), cause);
         in.errors().set(index, error);
-        in.there(number, error);
+        in.register(number, error);
         return error;
     }
 

@@ -18,12 +18,12 @@ import org.jspecify.annotations.Nullable;
  * Serializes a JDK collection or map that is created empty and then filled. The JSON is an array of the elements, or of
  * alternating keys and values. For a sorted container, the array starts with the comparator.
  */
-final class Container extends Shape {
+final class ContainerShape extends Shape {
 
     private final Function<@Nullable Comparator<Object>, Object> factory;
     private final boolean isSorted;
-    private final Place comparators;
-    private final Place[] positions;
+    private final ValuePosition comparators;
+    private final ValuePosition[] positions;
 
     /**
      * Creates the shape of one container class.
@@ -32,7 +32,7 @@ final class Container extends Shape {
      * @param isSorted whether the container can have a comparator
      * @param declared the declared type of the position that holds the container
      */
-    Container(
+    ContainerShape(
             Class<?> type,
             Function<@Nullable Comparator<Object>, Object> factory,
             boolean isSorted,
@@ -55,45 +55,45 @@ final class Container extends Shape {
     }
 
     /** Returns the position of the elements, or the positions of the keys and the values. */
-    static Place[] positions(Shapes shapes, DeclaredType container) {
-        return container.arguments().stream().map(shapes::position).toArray(Place[]::new);
+    static ValuePosition[] positions(Shapes shapes, DeclaredType container) {
+        return container.arguments().stream().map(shapes::position).toArray(ValuePosition[]::new);
     }
 
     @Override
-    Map<String, Place> held() {
-        return Place.each(positions);
+    Map<String, ValuePosition> childPositions() {
+        return ValuePosition.byPathName(positions);
     }
 
     @Override
     void write(StateWriter out, Object value) throws IOException {
-        if (Budget.looksAtKeys(value)) {
+        if (DecodingBudget.hashesOrComparesKeys(value)) {
             Collection<?> keys = value instanceof Map<?, ?> map ? map.keySet() : (Collection<?>) value;
-            out.costs(budget -> budget.allKeys(value, isSorted ? comparator(value) : null, keys.toArray()));
+            out.addReadCost(budget -> budget.chargeAllKeys(value, isSorted ? comparator(value) : null, keys.toArray()));
         }
         out.startArray();
         if (isSorted) {
             try {
-                out.value(comparators, comparator(value));
-            } catch (NotPortableException e) {
-                throw e.in("comparator()");
+                out.writeValue(comparators, comparator(value));
+            } catch (ValueCodecException e) {
+                throw e.prependPath("comparator()");
             }
         }
         int index = 0;
         try {
             if (value instanceof Map<?, ?> map) {
                 for (Map.Entry<?, ?> entry : map.entrySet()) {
-                    out.value(positions[0], entry.getKey());
-                    out.value(positions[1], entry.getValue());
+                    out.writeValue(positions[0], entry.getKey());
+                    out.writeValue(positions[1], entry.getValue());
                     index++;
                 }
             } else {
                 for (Object each : (Iterable<?>) value) {
-                    out.value(positions[0], each);
+                    out.writeValue(positions[0], each);
                     index++;
                 }
             }
-        } catch (NotPortableException e) {
-            throw e.in("[" + index + "]");
+        } catch (ValueCodecException e) {
+            throw e.prependPath("[" + index + "]");
         }
         out.json().writeEndArray();
     }
@@ -117,22 +117,23 @@ final class Container extends Shape {
         Comparator<Object> order = null;
         if (isSorted) {
             in.json().nextToken();
-            order = (Comparator<Object>) in.value(comparators);
+            order = (Comparator<Object>) in.readValue(comparators);
             if (order instanceof Throwable) {
-                throw in.misfit("comparator");
+                throw in.typeMismatch("comparator");
             }
         }
         if (target != null && order != null) {
-            throw new NotPortableException("is a subclass of a sorted collection or map and has a comparator, which is not supported");
+            throw new ValueCodecException(
+                    "is a subclass of a sorted collection or map and has a comparator, which is not supported");
         }
         Object container = target != null ? target : factory.apply(order);
         if (target == null) {
-            in.there(number, container);
+            in.register(number, container);
         }
         boolean comparesItems = isSorted || container instanceof Set || container instanceof Map;
-        StateReader.Items items = in.items(comparesItems, positions);
+        StateReader.Items items = in.readItems(comparesItems, positions);
         Comparator<Object> comparator = order;
-        return in.filled(container, items, () -> fill(in, container, comparator, items.parts()));
+        return in.fillWhenResolved(container, items, () -> fill(in, container, comparator, items.parts()));
     }
 
     @SuppressWarnings("unchecked")
@@ -140,7 +141,7 @@ final class Container extends Shape {
             throws IOException {
         try {
             if (container instanceof Map<?, ?> map) {
-                Budget.Keys keys = in.budget().keys(container, order, JdkContainers.keys(items));
+                DecodingBudget.KeyCharger keys = in.budget().keyCharger(container, order, JdkContainers.keys(items));
                 for (int i = 0; i + 1 < items.length; i += 2) {
                     keys.add(i / 2);
                     ((Map<@Nullable Object, @Nullable Object>) map).put(items[i], items[i + 1]);
@@ -149,14 +150,14 @@ final class Container extends Shape {
                 // Each single add would copy the list.
                 ((Collection<@Nullable Object>) list).addAll(Arrays.asList(items));
             } else {
-                Budget.Keys keys = in.budget().keys(container, order, items);
+                DecodingBudget.KeyCharger keys = in.budget().keyCharger(container, order, items);
                 for (int i = 0; i < items.length; i++) {
                     keys.add(i);
                     ((Collection<@Nullable Object>) container).add(items[i]);
                 }
             }
         } catch (RuntimeException e) {
-            throw in.misfit(type().getName());
+            throw in.typeMismatch(type().getName());
         }
     }
 }

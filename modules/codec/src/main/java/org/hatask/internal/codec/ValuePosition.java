@@ -11,15 +11,15 @@ import org.jspecify.annotations.Nullable;
  * A position that holds a value of a declared type: a parameter, a result, a field or an element of a container. Caches
  * the shapes of the values at this position. Thread-safe.
  */
-final class Place {
+final class ValuePosition {
 
     private final DeclaredType declared;
     private final Shapes shapes;
     private final Map<Class<?>, Shape> byClass = new ConcurrentHashMap<>();
-    private volatile @Nullable Shape expected;
+    private volatile @Nullable Shape expectedShape;
     private volatile boolean isExpectedResolved;
 
-    Place(DeclaredType declared, Shapes shapes) {
+    ValuePosition(DeclaredType declared, Shapes shapes) {
         this.declared = declared;
         this.shapes = shapes;
     }
@@ -33,26 +33,26 @@ final class Place {
      * shape. In that case every value needs a type name, except for the types that JSON represents natively.
      */
     @Nullable
-    Shape expected() throws NotPortableException {
+    Shape expectedShape() throws ValueCodecException {
         if (!isExpectedResolved) {
-            expected = shapes.expected(this);
+            expectedShape = shapes.expectedShape(this);
             isExpectedResolved = true;
         }
-        return expected;
+        return expectedShape;
     }
 
     /** Returns the shape for instances of this class. */
-    Shape shape(Class<?> type) throws NotPortableException {
+    Shape shape(Class<?> type) throws ValueCodecException {
         Shape shape = byClass.get(type);
         if (shape == null) {
-            shape = shapes.at(this, type);
+            shape = shapes.selectShape(this, type);
             byClass.put(type, shape);
         }
         return shape;
     }
 
     /** Returns the shape that a JSON token implies when there is neither an expected shape nor a type name. */
-    Shape natural(JsonToken token) throws NotPortableException {
+    Shape shapeForToken(JsonToken token) throws ValueCodecException {
         Class<?> type =
                 switch (token) {
                     case VALUE_STRING -> String.class;
@@ -60,27 +60,27 @@ final class Place {
                     case VALUE_NUMBER_FLOAT -> Double.class;
                     case VALUE_TRUE, VALUE_FALSE -> Boolean.class;
                     case START_ARRAY -> ArrayList.class;
-                    default -> throw new NotPortableException("is not a valid " + this);
+                    default -> throw new ValueCodecException("is not a valid " + this);
                 };
         if (!accepts(type)) {
-            throw new NotPortableException("is not a valid " + this);
+            throw new ValueCodecException("is not a valid " + this);
         }
         return shape(type);
     }
 
     /** Returns the shape that writes only the class name, message and cause of an exception. */
-    Shape textOnly(Class<?> error) {
-        return UnknownError.insteadOf(error, shapes);
+    Shape textOnlyShape(Class<?> error) {
+        return TextOnlyExceptionShape.insteadOf(error, shapes);
     }
 
     /** Returns the position whose declared type is this class. */
-    Place of(Class<?> type) {
+    ValuePosition forClass(Class<?> type) {
         return shapes.position(type);
     }
 
     /** Returns the element positions of a container, keyed by their names in error paths. */
-    static Map<String, Place> each(Place... positions) {
-        Map<String, Place> byName = new LinkedHashMap<>();
+    static Map<String, ValuePosition> byPathName(ValuePosition... positions) {
+        Map<String, ValuePosition> byName = new LinkedHashMap<>();
         for (int i = 0; i < positions.length; i++) {
             byName.put(positions.length == 1 ? "[]" : "[" + i + "]", positions[i]);
         }

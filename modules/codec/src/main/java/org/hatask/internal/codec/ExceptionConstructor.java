@@ -42,21 +42,23 @@ import org.xml.sax.SAXParseException;
  * @param parameters the parameter types of the constructor
  * @param extractor extracts the constructor arguments from an exception
  */
-record ErrorRecipe(Class<?> type, List<Class<?>> parameters, Taker extractor) {
+record ExceptionConstructor(Class<?> type, List<Class<?>> parameters, ArgumentExtractor extractor) {
 
-    private static final ErrorRecipe PLAIN =
-            new ErrorRecipe(Throwable.class, List.of(String.class), error -> new Object[] {OwnState.message(error)});
+    private static final ExceptionConstructor PLAIN = new ExceptionConstructor(
+            Throwable.class, List.of(String.class), error -> new Object[] {ThrowableAccess.message(error)});
 
     /** The constructors of the JDK exceptions that have state in addition to the message and the cause. */
-    private static final List<ErrorRecipe> SPECIAL = List.of(
-            recipe(
+    private static final List<ExceptionConstructor> SPECIAL = List.of(
+            constructor(
                     BatchUpdateException.class,
-                    e -> new Object[] {OwnState.message(e), e.getSQLState(), e.getErrorCode(), e.getUpdateCounts()},
+                    e -> new Object[] {
+                        ThrowableAccess.message(e), e.getSQLState(), e.getErrorCode(), e.getUpdateCounts()
+                    },
                     String.class,
                     String.class,
                     int.class,
                     int[].class),
-            recipe(
+            constructor(
                     DataTruncation.class,
                     e -> new Object[] {e.getIndex(), e.getParameter(), e.getRead(), e.getDataSize(), e.getTransferSize()
                     },
@@ -65,137 +67,143 @@ record ErrorRecipe(Class<?> type, List<Class<?>> parameters, Taker extractor) {
                     boolean.class,
                     int.class,
                     int.class),
-            recipe(
+            constructor(
                     SQLException.class,
-                    e -> new Object[] {OwnState.message(e), e.getSQLState(), e.getErrorCode()},
+                    e -> new Object[] {ThrowableAccess.message(e), e.getSQLState(), e.getErrorCode()},
                     String.class,
                     String.class,
                     int.class),
-            recipe(
+            constructor(
                     FileSystemException.class,
                     e -> new Object[] {e.getFile(), e.getOtherFile(), e.getReason()},
                     String.class,
                     String.class,
                     String.class),
-            recipe(
+            constructor(
                     DateTimeParseException.class,
-                    e -> new Object[] {OwnState.message(e), e.getParsedString(), e.getErrorIndex()},
+                    e -> new Object[] {ThrowableAccess.message(e), e.getParsedString(), e.getErrorIndex()},
                     String.class,
                     CharSequence.class,
                     int.class),
-            recipe(
+            constructor(
                     ParseException.class,
-                    e -> new Object[] {OwnState.message(e), e.getErrorOffset()},
+                    e -> new Object[] {ThrowableAccess.message(e), e.getErrorOffset()},
                     String.class,
                     int.class),
-            recipe(
+            constructor(
                     URISyntaxException.class,
                     e -> new Object[] {e.getInput(), e.getReason(), e.getIndex()},
                     String.class,
                     String.class,
                     int.class),
-            recipe(
+            constructor(
                     PatternSyntaxException.class,
                     e -> new Object[] {e.getDescription(), e.getPattern(), e.getIndex()},
                     String.class,
                     String.class,
                     int.class),
-            recipe(
+            constructor(
                     MissingResourceException.class,
-                    e -> new Object[] {OwnState.message(e), e.getClassName(), e.getKey()},
+                    e -> new Object[] {ThrowableAccess.message(e), e.getClassName(), e.getKey()},
                     String.class,
                     String.class,
                     String.class),
-            recipe(
+            constructor(
                     InvalidPathException.class,
                     e -> new Object[] {e.getInput(), e.getReason(), e.getIndex()},
                     String.class,
                     String.class,
                     int.class),
-            recipe(
+            constructor(
                     InvocationTargetException.class,
-                    e -> new Object[] {e.getTargetException(), OwnState.message(e)},
+                    e -> new Object[] {e.getTargetException(), ThrowableAccess.message(e)},
                     Throwable.class,
                     String.class),
-            recipe(
+            constructor(
                     SAXParseException.class,
                     e -> new Object[] {
-                        OwnState.message(e), e.getPublicId(), e.getSystemId(), e.getLineNumber(), e.getColumnNumber()
+                        ThrowableAccess.message(e),
+                        e.getPublicId(),
+                        e.getSystemId(),
+                        e.getLineNumber(),
+                        e.getColumnNumber()
                     },
                     String.class,
                     String.class,
                     String.class,
                     int.class,
                     int.class),
-            recipe(IllegalCharsetNameException.class, e -> new Object[] {e.getCharsetName()}, String.class),
-            recipe(UnsupportedCharsetException.class, e -> new Object[] {e.getCharsetName()}, String.class),
-            recipe(MalformedInputException.class, e -> new Object[] {e.getInputLength()}, int.class),
-            recipe(UnmappableCharacterException.class, e -> new Object[] {e.getInputLength()}, int.class),
-            recipe(DuplicateFormatFlagsException.class, e -> new Object[] {e.getFlags()}, String.class),
-            recipe(
+            constructor(IllegalCharsetNameException.class, e -> new Object[] {e.getCharsetName()}, String.class),
+            constructor(UnsupportedCharsetException.class, e -> new Object[] {e.getCharsetName()}, String.class),
+            constructor(MalformedInputException.class, e -> new Object[] {e.getInputLength()}, int.class),
+            constructor(UnmappableCharacterException.class, e -> new Object[] {e.getInputLength()}, int.class),
+            constructor(DuplicateFormatFlagsException.class, e -> new Object[] {e.getFlags()}, String.class),
+            constructor(
                     FormatFlagsConversionMismatchException.class,
                     e -> new Object[] {e.getFlags(), e.getConversion()},
                     String.class,
                     char.class),
-            recipe(IllegalFormatCodePointException.class, e -> new Object[] {e.getCodePoint()}, int.class),
-            recipe(
+            constructor(IllegalFormatCodePointException.class, e -> new Object[] {e.getCodePoint()}, int.class),
+            constructor(
                     IllegalFormatConversionException.class,
                     e -> new Object[] {e.getConversion(), e.getArgumentClass()},
                     char.class,
                     Class.class),
-            recipe(IllegalFormatFlagsException.class, e -> new Object[] {e.getFlags()}, String.class),
-            recipe(IllegalFormatPrecisionException.class, e -> new Object[] {e.getPrecision()}, int.class),
-            recipe(IllegalFormatWidthException.class, e -> new Object[] {e.getWidth()}, int.class),
-            recipe(MissingFormatArgumentException.class, e -> new Object[] {e.getFormatSpecifier()}, String.class),
-            recipe(MissingFormatWidthException.class, e -> new Object[] {e.getFormatSpecifier()}, String.class),
-            recipe(UnknownFormatConversionException.class, e -> new Object[] {e.getConversion()}, String.class),
-            recipe(UnknownFormatFlagsException.class, e -> new Object[] {e.getFlags()}, String.class));
+            constructor(IllegalFormatFlagsException.class, e -> new Object[] {e.getFlags()}, String.class),
+            constructor(IllegalFormatPrecisionException.class, e -> new Object[] {e.getPrecision()}, int.class),
+            constructor(IllegalFormatWidthException.class, e -> new Object[] {e.getWidth()}, int.class),
+            constructor(MissingFormatArgumentException.class, e -> new Object[] {e.getFormatSpecifier()}, String.class),
+            constructor(MissingFormatWidthException.class, e -> new Object[] {e.getFormatSpecifier()}, String.class),
+            constructor(UnknownFormatConversionException.class, e -> new Object[] {e.getConversion()}, String.class),
+            constructor(UnknownFormatFlagsException.class, e -> new Object[] {e.getFlags()}, String.class));
 
     /** Extracts the constructor arguments from an exception. */
-    interface Taker {
+    interface ArgumentExtractor {
         @Nullable
-        Object[] take(Throwable error) throws NotPortableException;
+        Object[] extract(Throwable error) throws ValueCodecException;
     }
 
-    private interface SpecialTaker<T> {
+    private interface TypedArgumentExtractor<T> {
         @Nullable
-        Object[] take(T error) throws NotPortableException;
+        Object[] extract(T error) throws ValueCodecException;
     }
 
-    private static <T extends Throwable> ErrorRecipe recipe(
-            Class<T> type, SpecialTaker<T> extractor, Class<?>... parameters) {
-        return new ErrorRecipe(type, List.of(parameters), error -> extractor.take(type.cast(error)));
+    private static <T extends Throwable> ExceptionConstructor constructor(
+            Class<T> type, TypedArgumentExtractor<T> extractor, Class<?>... parameters) {
+        return new ExceptionConstructor(type, List.of(parameters), error -> extractor.extract(type.cast(error)));
     }
 
-    static ErrorRecipe of(Class<?> error) {
+    static ExceptionConstructor of(Class<?> error) {
         for (Class<?> each = error; each != Throwable.class; each = each.getSuperclass()) {
             Class<?> type = each;
-            Optional<ErrorRecipe> special =
+            Optional<ExceptionConstructor> special =
                     SPECIAL.stream().filter(recipe -> recipe.type == type).findFirst();
             if (special.isPresent()) {
                 return special.get();
             }
-            if (isClosed(type)) {
-                return isMadeOfMessage(type) ? new ErrorRecipe(type, PLAIN.parameters, PLAIN.extractor) : PLAIN;
+            if (hasInaccessibleState(type)) {
+                return hasMessageConstructor(type)
+                        ? new ExceptionConstructor(type, PLAIN.parameters, PLAIN.extractor)
+                        : PLAIN;
             }
         }
         return PLAIN;
     }
 
     /** Returns whether the class belongs to the JDK and has state that cannot be copied by reflection. */
-    static boolean isClosed(Class<?> type) {
-        return JdkTypes.isOfJdk(type)
+    static boolean hasInaccessibleState(Class<?> type) {
+        return JdkTypes.isJdkClass(type)
                 && Arrays.stream(type.getDeclaredFields())
                         .mapToInt(Field::getModifiers)
                         .filter(field -> !Modifier.isStatic(field) && !Modifier.isTransient(field))
-                        .anyMatch(field -> !Modifier.isPublic(field) || OwnState.declares(type, "getMessage"));
+                        .anyMatch(field -> !Modifier.isPublic(field) || ThrowableAccess.declares(type, "getMessage"));
     }
 
     /**
      * Returns whether a constructor that takes only the message can recreate the exception. This is the fallback for
      * JDK exceptions that are not listed here. Their other fields get default values.
      */
-    private static boolean isMadeOfMessage(Class<?> type) {
+    private static boolean hasMessageConstructor(Class<?> type) {
         try {
             Throwable sample = (Throwable) type.getConstructor(String.class).newInstance("?");
             sample.initCause(new Exception());

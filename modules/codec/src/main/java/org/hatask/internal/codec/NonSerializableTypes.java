@@ -34,7 +34,7 @@ import org.springframework.stereotype.Component;
  * Recognizes types that are not serializable because they are bound to one process: streams, threads, connections, code
  * and beans.
  */
-final class StaysBehind {
+final class NonSerializableTypes {
 
     private static final List<Class<?>> PROCESS_BOUND_TYPES = List.of(
             BaseStream.class,
@@ -82,44 +82,44 @@ final class StaysBehind {
             "org.springframework.context.ApplicationEventPublisher",
             "org.springframework.aop.SpringProxy");
 
-    private StaysBehind() {}
+    private NonSerializableTypes() {}
 
     /**
      * Returns why instances of this class are not serializable, as the predicate of a sentence. Returns null if no rule
      * of this class applies.
      */
-    static @Nullable String reason(Class<?> type) {
+    static @Nullable String findProblem(Class<?> type) {
         if (type.isHidden() || type.isSynthetic()) {
             return "is a lambda or other generated code, which cannot be serialized";
         }
         if (AnnotatedElementUtils.hasAnnotation(type, Component.class)) {
             return "is a " + type.getName() + ", which is a Spring bean and cannot be serialized";
         }
-        if (isPart(type)) {
+        if (isProcessBound(type)) {
             return "is a " + type.getName() + ", which is bound to its process and cannot be serialized";
         }
-        return JdkTypes.isOfJdk(type) && !type.isInterface() && !Throwable.class.isAssignableFrom(type)
+        return JdkTypes.isJdkClass(type) && !type.isInterface() && !Throwable.class.isAssignableFrom(type)
                 ? "is a " + type.getName() + ", which is an unsupported JDK class with inaccessible fields"
                 : null;
     }
 
-    private static boolean isPart(Class<?> type) {
-        return PROCESS_BOUND_TYPES.stream().anyMatch(part -> part.isAssignableFrom(type)) || isNamed(type);
+    private static boolean isProcessBound(Class<?> type) {
+        return PROCESS_BOUND_TYPES.stream().anyMatch(part -> part.isAssignableFrom(type)) || hasProcessBoundName(type);
     }
 
-    private static boolean isNamed(@Nullable Class<?> type) {
+    private static boolean hasProcessBoundName(@Nullable Class<?> type) {
         return type != null
                 && (PROCESS_BOUND_NAMES.contains(type.getName())
-                        || isNamed(type.getSuperclass())
-                        || Arrays.stream(type.getInterfaces()).anyMatch(StaysBehind::isNamed));
+                        || hasProcessBoundName(type.getSuperclass())
+                        || Arrays.stream(type.getInterfaces()).anyMatch(NonSerializableTypes::hasProcessBoundName));
     }
 
-    /** Checks a declared type like {@link #reason}, but considers that the values may be instances of subtypes. */
-    static @Nullable String reasonAsDeclared(Class<?> type) {
+    /** Checks a declared type like {@link #findProblem}, but considers that the values may be instances of subtypes. */
+    static @Nullable String findProblemOfDeclaredType(Class<?> type) {
         if (type.getPackageName().equals("java.util.function") || type == Runnable.class || type == Callable.class) {
             return "is a " + type.getName() + ", which is a function and cannot be serialized";
         }
-        boolean isOpen = JdkTypes.isOfJdk(type) && (type.isInterface() || JdkTypes.isSupertype(type));
-        return isOpen && !isPart(type) ? null : reason(type);
+        boolean isOpen = JdkTypes.isJdkClass(type) && (type.isInterface() || JdkTypes.isSupertype(type));
+        return isOpen && !isProcessBound(type) ? null : findProblem(type);
     }
 }

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * Reads and sets the state that the JDK stores in an exception, bypassing overriding methods. An overridden getter may
  * add text that the copy would add again. In addition, library code must not run on untrusted input.
  */
-final class OwnState {
+final class ThrowableAccess {
 
     private static final ClassValue<Map<String, MethodHandle>> METHODS = new ClassValue<>() {
         @Override
@@ -23,38 +23,38 @@ final class OwnState {
         }
     };
 
-    private OwnState() {}
+    private ThrowableAccess() {}
 
-    static @Nullable String message(Throwable error) throws NotPortableException {
+    static @Nullable String message(Throwable error) throws ValueCodecException {
         return (String) call(error, "getMessage", MethodType.methodType(String.class), error);
     }
 
-    static @Nullable Throwable cause(Throwable error) throws NotPortableException {
+    static @Nullable Throwable cause(Throwable error) throws ValueCodecException {
         return (Throwable) call(error, "getCause", MethodType.methodType(Throwable.class), error);
     }
 
-    static void setCause(Throwable error, Object cause) throws NotPortableException {
+    static void setCause(Throwable error, Object cause) throws ValueCodecException {
         if (cause(error) != cause) {
             call(error, "initCause", MethodType.methodType(Throwable.class, Throwable.class), error, cause);
         }
     }
 
-    static void setNext(Throwable error, Object next) throws NotPortableException {
+    static void setNext(Throwable error, Object next) throws ValueCodecException {
         call(error, "setNextException", MethodType.methodType(void.class, SQLException.class), error, next);
     }
 
     @SuppressWarnings("NullAway") // Throwable never returns null.
-    static StackTraceElement[] trace(Throwable error) throws NotPortableException {
+    static StackTraceElement[] trace(Throwable error) throws ValueCodecException {
         return (StackTraceElement[])
                 call(error, "getStackTrace", MethodType.methodType(StackTraceElement[].class), error);
     }
 
-    static void setTrace(Throwable error, StackTraceElement[] trace) throws NotPortableException {
+    static void setTrace(Throwable error, StackTraceElement[] trace) throws ValueCodecException {
         call(error, "setStackTrace", MethodType.methodType(void.class, StackTraceElement[].class), error, trace);
     }
 
     private static @Nullable Object call(Throwable error, String name, MethodType type, Object... arguments)
-            throws NotPortableException {
+            throws ValueCodecException {
         try {
             Map<String, MethodHandle> known = METHODS.get(error.getClass());
             MethodHandle method = known.get(name);
@@ -64,14 +64,14 @@ final class OwnState {
             }
             return method.invokeWithArguments(arguments);
         } catch (Throwable e) {
-            throw Unreadable.because(e);
+            throw AccessFailures.translate(e);
         }
     }
 
     /** Finds the JDK's implementation, as the topmost overriding class would call it with <code>super</code>. */
     private static MethodHandle find(Class<?> error, String name, MethodType type) throws ReflectiveOperationException {
         Class<?> topmost = null;
-        for (Class<?> each = error; !JdkTypes.isOfJdk(each); each = each.getSuperclass()) {
+        for (Class<?> each = error; !JdkTypes.isJdkClass(each); each = each.getSuperclass()) {
             topmost = declares(each, name) ? each : topmost;
         }
         if (topmost == null) {

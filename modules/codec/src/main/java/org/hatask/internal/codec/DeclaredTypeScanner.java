@@ -12,26 +12,26 @@ import org.jspecify.annotations.Nullable;
  * Walks declared types at any depth. Collects their classes, and the first reason why a value could never be
  * serialized. An instance is used by one thread.
  */
-final class Survey {
+final class DeclaredTypeScanner {
 
     private final Shapes shapes;
-    private final Set<Place> seen = new HashSet<>();
+    private final Set<ValuePosition> seen = new HashSet<>();
     private final Set<Class<?>> classes = new HashSet<>();
-    private @Nullable NotPortableException problem;
+    private @Nullable ValueCodecException problem;
 
-    Survey(Shapes shapes) {
+    DeclaredTypeScanner(Shapes shapes) {
         this.shapes = shapes;
     }
 
     /** Returns the classes outside the JDK that these types declare, including those that occur only as type arguments. */
     static Set<Class<?>> classes(Shapes shapes, Collection<Type> types) {
-        Survey scanner = new Survey(shapes);
-        types.forEach(type -> scanner.look("", shapes.position(type)));
+        DeclaredTypeScanner scanner = new DeclaredTypeScanner(shapes);
+        types.forEach(type -> scanner.scan("", shapes.position(type)));
         int known;
         do {
             known = scanner.seen.size();
-            for (Place position : List.copyOf(scanner.seen)) {
-                position.declared().arguments().forEach(argument -> scanner.look("", shapes.position(argument)));
+            for (ValuePosition position : List.copyOf(scanner.seen)) {
+                position.declared().arguments().forEach(argument -> scanner.scan("", shapes.position(argument)));
             }
         } while (known < scanner.seen.size());
         return scanner.classes;
@@ -39,34 +39,35 @@ final class Survey {
 
     /** Returns the first problem that was found, or null. */
     @Nullable
-    NotPortableException problem() {
+    ValueCodecException problem() {
         return problem;
     }
 
     /** Scans the type of a position. Error paths start with the given name. */
-    void look(String name, Place position) {
-        look(position, new Path(null, name));
+    void scan(String name, ValuePosition position) {
+        scan(position, new MemberPath(null, name));
     }
 
-    private void look(Place position, @Nullable Path path) {
+    private void scan(ValuePosition position, @Nullable MemberPath path) {
         if (!seen.add(position)) {
             return;
         }
         Class<?> type = position.declared().raw();
-        if (!JdkTypes.isOfJdk(type) && !type.isArray()) {
+        if (!JdkTypes.isJdkClass(type) && !type.isArray()) {
             classes.add(type);
         }
         try {
-            Shape shape = position.expected();
+            Shape shape = position.expectedShape();
             if (shape != null) {
-                for (Map.Entry<String, Place> child : shape.held().entrySet()) {
-                    look(child.getValue(), new Path(path, child.getKey()));
+                for (Map.Entry<String, ValuePosition> child :
+                        shape.childPositions().entrySet()) {
+                    scan(child.getValue(), new MemberPath(path, child.getKey()));
                 }
             } else {
-                lookAtWhatMayCome(type, path);
+                scanAbstractType(type, path);
             }
-        } catch (NotPortableException e) {
-            found(e, path);
+        } catch (ValueCodecException e) {
+            recordProblem(e, path);
         }
     }
 
@@ -74,27 +75,27 @@ final class Survey {
      * Scans a type that implies no shape. Rejects the type only if no instance can be serializable, and scans the
      * subclasses of a sealed type.
      */
-    private void lookAtWhatMayCome(Class<?> type, @Nullable Path path) throws NotPortableException {
-        String reason = StaysBehind.reasonAsDeclared(type);
+    private void scanAbstractType(Class<?> type, @Nullable MemberPath path) throws ValueCodecException {
+        String reason = NonSerializableTypes.findProblemOfDeclaredType(type);
         if (reason != null) {
-            throw new NotPortableException(reason);
+            throw new ValueCodecException(reason);
         }
         Class<?>[] permitted = type.getPermittedSubclasses();
         if (permitted != null) {
             for (Class<?> each : permitted) {
-                look(shapes.position(each), path);
+                scan(shapes.position(each), path);
             }
         }
     }
 
-    private void found(NotPortableException e, @Nullable Path path) {
+    private void recordProblem(ValueCodecException e, @Nullable MemberPath path) {
         if (problem == null) {
             problem = e;
-            for (Path each = path; each != null; each = each.outer()) {
-                e.in(each.member());
+            for (MemberPath each = path; each != null; each = each.outer()) {
+                e.prependPath(each.member());
             }
         }
     }
 
-    private record Path(@Nullable Path outer, String member) {}
+    private record MemberPath(@Nullable MemberPath outer, String member) {}
 }

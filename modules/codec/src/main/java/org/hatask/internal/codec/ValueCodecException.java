@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
  * Thrown if a value cannot be serialized or deserialized. The message starts with the path to the part of the value
  * that failed.
  */
-public final class NotPortableException extends IOException {
+public final class ValueCodecException extends IOException {
 
     private final String reason;
     private String path = "";
@@ -18,30 +18,30 @@ public final class NotPortableException extends IOException {
     /** The innermost field on the path that an exception declares. */
     private transient @Nullable StateField exceptionField;
 
-    NotPortableException(String reason) {
+    ValueCodecException(String reason) {
         this(reason, null);
     }
 
-    NotPortableException(String reason, @Nullable Throwable cause) {
+    ValueCodecException(String reason, @Nullable Throwable cause) {
         super(reason, cause);
         this.reason = reason;
     }
 
     /** Prepends a member, such as {@code name} or {@code [3]}, to the path. Returns this exception. */
-    NotPortableException in(String member) {
+    ValueCodecException prependPath(String member) {
         path = path.isEmpty() || path.startsWith("[") ? member + path : member + "." + path;
         return this;
     }
 
     /** Records a field on the path that is within an exception. Called for the innermost field first. */
-    void mayOmit(StateField field, boolean isOfException) {
+    void recordOmittableField(StateField field, boolean isOfException) {
         innermost = innermost == null ? field : innermost;
         exceptionField = exceptionField == null && isOfException ? field : exceptionField;
     }
 
     /** Returns the field without which writing may succeed, or null if the problem is not in a field of an exception. */
     @Nullable
-    StateField omittable(boolean wholeField) {
+    StateField omittableField(boolean wholeField) {
         return wholeField ? exceptionField : innermost;
     }
 

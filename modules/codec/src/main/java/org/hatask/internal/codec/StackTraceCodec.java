@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * Serializes and joins stack traces. The frames of the node that threw the exception come first, followed by the
  * caller's frames. Each remote frame is prefixed with the id of its node.
  */
-final class Frames {
+final class StackTraceCodec {
 
     /** Limits the frames per exception. More frames rarely help, and durable tasks store them. */
     private static final int MAX_FRAMES = 64;
@@ -25,12 +25,12 @@ final class Frames {
 
     private static final String NODE_SEPARATOR = "//";
 
-    private Frames() {}
+    private StackTraceCodec() {}
 
     /**
      * Returns the frames of the task method and its callees. Each frame has four items: class, method, file and line.
      */
-    static @Nullable Object[] taken(Throwable error) {
+    static @Nullable Object[] toItems(Throwable error) {
         List<@Nullable Object> items = new ArrayList<>();
         for (StackTraceElement frame : error.getStackTrace()) {
             if (frame.getClassName().equals(INVOKER) || items.size() >= 4 * MAX_FRAMES) {
@@ -47,11 +47,11 @@ final class Frames {
     }
 
     /**
-     * Recreates the frames from the result of {@link #taken}.
+     * Recreates the frames from the result of {@link #toItems}.
      *
      * @param node the node of the frames that have no node prefix, or null for the local node
      */
-    static StackTraceElement[] made(@Nullable Object[] items, @Nullable String node) {
+    static StackTraceElement[] fromItems(@Nullable Object[] items, @Nullable String node) {
         StackTraceElement[] frames = new StackTraceElement[items.length / 4];
         for (int i = 0; i < frames.length; i++) {
             String[] nodeAndClass = JdkValues.<String>get(items, 4 * i).split(NODE_SEPARATOR, 2);
@@ -72,15 +72,15 @@ final class Frames {
      * Appends the current thread's frames, from the call of the task downwards, to the stack trace of a remote
      * exception.
      */
-    static void addCaller(Throwable error) throws NotPortableException {
+    static void appendCallerFrames(Throwable error) throws ValueCodecException {
         StackTraceElement[] localFrames = new Throwable().getStackTrace();
         int caller = 0;
         while (caller < localFrames.length && isEngine(localFrames[caller].getClassName())) {
             caller++;
         }
-        List<StackTraceElement> all = new ArrayList<>(Arrays.asList(OwnState.trace(error)));
+        List<StackTraceElement> all = new ArrayList<>(Arrays.asList(ThrowableAccess.trace(error)));
         all.addAll(Arrays.asList(localFrames).subList(caller, localFrames.length));
-        OwnState.setTrace(error, all.toArray(StackTraceElement[]::new));
+        ThrowableAccess.setTrace(error, all.toArray(StackTraceElement[]::new));
     }
 
     private static boolean isEngine(String className) {

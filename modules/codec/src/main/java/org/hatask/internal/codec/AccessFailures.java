@@ -1,18 +1,20 @@
 package org.hatask.internal.codec;
 
 /** Translates the exceptions that application objects throw while the codec reads their state. */
-final class Unreadable {
+final class AccessFailures {
 
-    private Unreadable() {}
+    private AccessFailures() {}
 
-    static NotPortableException because(Throwable error) {
+    static ValueCodecException translate(Throwable error) {
         if (error.getClass().getSimpleName().equals("LazyInitializationException")) {
-            return new NotPortableException(
+            return new ValueCodecException(
                     "is lazily loaded, but its Hibernate session is closed; load it before the call, for "
                             + "example with a fetch join",
                     error);
         }
-        return new NotPortableException(
-                "cannot be read, because accessing it throws " + error.getClass().getName(), error);
+        return new ValueCodecException(
+                "cannot be read, because accessing it throws "
+                        + error.getClass().getName(),
+                error);
     }
 }

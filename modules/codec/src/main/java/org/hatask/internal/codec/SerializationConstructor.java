@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * <p>{@code sun.reflect.ReflectionFactory} exists for serialization libraries. This class calls the factory by
  * reflection, because a direct reference causes a compiler warning.
  */
-final class BareConstructor {
+final class SerializationConstructor {
 
     private static final Object FACTORY;
     private static final Method NEW_CONSTRUCTOR;
@@ -21,8 +21,10 @@ final class BareConstructor {
             FACTORY = type.getMethod("getReflectionFactory").invoke(null);
             NEW_CONSTRUCTOR = type.getMethod("newConstructorForSerialization", Class.class, Constructor.class);
         } catch (ReflectiveOperationException e) {
-            throw new IllegalStateException("HA Task requires the JDK module jdk.unsupported, which is missing. Add the module to the"
-                    + " Java runtime image.", e);
+            throw new IllegalStateException(
+                    "HA Task requires the JDK module jdk.unsupported, which is missing. Add the module to the"
+                            + " Java runtime image.",
+                    e);
         }
     }
 
@@ -32,7 +34,7 @@ final class BareConstructor {
     /** Created on first use, because newer JDKs then initialize the class, and the class may not be allowed. */
     private volatile @Nullable Constructor<?> constructor;
 
-    private BareConstructor(Class<?> type, Constructor<?> inherited) {
+    private SerializationConstructor(Class<?> type, Constructor<?> inherited) {
         this.type = type;
         this.inherited = inherited;
     }
@@ -44,11 +46,12 @@ final class BareConstructor {
      * @param parameters the parameter types of the ancestor's constructor
      * @throws NoSuchMethodException if the ancestor has no such constructor
      */
-    static BareConstructor of(Class<?> type, Class<?> ancestor, Class<?>... parameters) throws NoSuchMethodException {
-        return new BareConstructor(type, ancestor.getDeclaredConstructor(parameters));
+    static SerializationConstructor of(Class<?> type, Class<?> ancestor, Class<?>... parameters)
+            throws NoSuchMethodException {
+        return new SerializationConstructor(type, ancestor.getDeclaredConstructor(parameters));
     }
 
-    Object make(@Nullable Object... arguments) throws NotPortableException {
+    Object newInstance(@Nullable Object... arguments) throws ValueCodecException {
         try {
             Constructor<?> cached = constructor;
             if (cached == null) {
@@ -57,7 +60,7 @@ final class BareConstructor {
             }
             return cached.newInstance(arguments);
         } catch (ReflectiveOperationException | RuntimeException | LinkageError e) {
-            throw new NotPortableException("cannot be instantiated as " + type.getName(), e);
+            throw new ValueCodecException("cannot be instantiated as " + type.getName(), e);
         }
     }
 }

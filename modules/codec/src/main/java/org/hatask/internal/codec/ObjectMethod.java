@@ -26,7 +26,7 @@ import org.springframework.util.ClassUtils;
  * analyzed to find the fields that the method reads. For example, hashing an entity by its id is cheap regardless of
  * its relations, but a generated {@code hashCode} visits all relations.
  */
-enum Operation {
+enum ObjectMethod {
     HASH("hashCode"),
     EQUALS("equals"),
     COMPARE("compareTo"),
@@ -42,42 +42,42 @@ enum Operation {
      * @param isOverridden whether code outside the JDK implements the method
      * @param fields the fields that the method may read
      */
-    record Reads(boolean isOverridden, List<Field> fields) {}
+    record FieldUsage(boolean isOverridden, List<Field> fields) {}
 
     private final List<String> methods;
 
     @SuppressWarnings("ImmutableEnumChecker") // A cache.
-    private final ClassValue<Reads> reads = new ClassValue<>() {
+    private final ClassValue<FieldUsage> fieldUsage = new ClassValue<>() {
         @Override
-        protected Reads computeValue(Class<?> type) {
+        protected FieldUsage computeValue(Class<?> type) {
             return analyze(type);
         }
     };
 
-    Operation(String... methods) {
+    ObjectMethod(String... methods) {
         this.methods = List.of(methods);
     }
 
-    Reads reads(Class<?> type) {
-        return reads.get(type);
+    FieldUsage fieldUsage(Class<?> type) {
+        return fieldUsage.get(type);
     }
 
     /** Returns whether a constructor of this record may copy its arguments. */
     static boolean copiesComponents(Class<?> record) {
-        return new Code(record, List.of("<init>")).copies;
+        return new BytecodeScanner(record, List.of("<init>")).copies;
     }
 
-    private Reads analyze(Class<?> type) {
+    private FieldUsage analyze(Class<?> type) {
         List<Class<?>> hierarchy = hierarchy(type);
         boolean isOverridden = hierarchy.stream()
                 .flatMap(each -> Arrays.stream(each.getDeclaredMethods()))
                 .map(Method::getName)
                 .anyMatch(methods::contains);
         if (!isOverridden) {
-            return new Reads(false, List.of());
+            return new FieldUsage(false, List.of());
         }
-        Code code = new Code(type, methods);
-        return new Reads(
+        BytecodeScanner code = new BytecodeScanner(type, methods);
+        return new FieldUsage(
                 true,
                 hierarchy.stream()
                         .flatMap(each -> Arrays.stream(each.getDeclaredFields()))
@@ -90,14 +90,14 @@ enum Operation {
 
     private static List<Class<?>> hierarchy(Class<?> type) {
         List<Class<?>> hierarchy = new ArrayList<>();
-        for (Class<?> each = type; each != null && !JdkTypes.isOfJdk(each); each = each.getSuperclass()) {
+        for (Class<?> each = type; each != null && !JdkTypes.isJdkClass(each); each = each.getSuperclass()) {
             hierarchy.add(each);
         }
         return hierarchy;
     }
 
     /** Scans methods, and the methods of the same class and its supertypes that they call. Overloads count as one method. */
-    private static final class Code extends MethodVisitor {
+    private static final class BytecodeScanner extends MethodVisitor {
 
         private final Set<String> owners = new HashSet<>();
         private final Set<String> seen = new HashSet<>();
@@ -106,11 +106,11 @@ enum Operation {
         private boolean readsAll;
         private boolean copies;
 
-        Code(Class<?> type, List<String> methods) {
+        BytecodeScanner(Class<?> type, List<String> methods) {
             super(SpringAsmInfo.ASM_VERSION);
             List<Class<?>> types = hierarchy(type);
             ClassUtils.getAllInterfacesForClassAsSet(type).stream()
-                    .filter(each -> !JdkTypes.isOfJdk(each))
+                    .filter(each -> !JdkTypes.isJdkClass(each))
                     .forEach(types::add);
             types.forEach(each -> owners.add(each.getName().replace('.', '/')));
             methods.forEach(this::follow);
@@ -138,7 +138,7 @@ enum Operation {
                         @Override
                         public @Nullable MethodVisitor visitMethod(
                                 int access, String name, String descriptor, String signature, String[] exceptions) {
-                            return name.equals(method) ? Code.this : null;
+                            return name.equals(method) ? BytecodeScanner.this : null;
                         }
                     },
                     ClassReader.SKIP_DEBUG | ClassReader.SKIP_FRAMES);

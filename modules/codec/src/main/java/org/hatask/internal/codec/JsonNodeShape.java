@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * Serializes a {@code JsonNode} of Jackson 2 or 3 as the equivalent maps, lists and scalars. Uses reflection, because
  * the library depends on only one of the two Jackson versions.
  */
-final class JsonTree extends Shape {
+final class JsonNodeShape extends Shape {
 
     private static final Set<String> NODES =
             Set.of("com.fasterxml.jackson.databind.JsonNode", "tools.jackson.databind.JsonNode");
@@ -22,9 +22,9 @@ final class JsonTree extends Shape {
     private final Object mapper;
     private final Method toValue;
     private final Method toTree;
-    private final Place any;
+    private final ValuePosition any;
 
-    private JsonTree(Class<?> node, Shapes shapes) throws ReflectiveOperationException {
+    private JsonNodeShape(Class<?> node, Shapes shapes) throws ReflectiveOperationException {
         super(node.getName(), node);
         Class<?> type = Class.forName(node.getPackageName() + ".json.JsonMapper", true, node.getClassLoader());
         this.mapper = type.getConstructor().newInstance();
@@ -38,7 +38,7 @@ final class JsonTree extends Shape {
     }
 
     /** Returns the {@code JsonNode} base class of the given class, or null if the class is not a node. */
-    static @Nullable Class<?> nodeOf(Class<?> type) {
+    static @Nullable Class<?> findNodeClass(Class<?> type) {
         for (Class<?> each = type; each != null; each = each.getSuperclass()) {
             if (isTree(each.getName())) {
                 return each;
@@ -47,11 +47,11 @@ final class JsonTree extends Shape {
         return null;
     }
 
-    static Shape shape(Class<?> node, Shapes shapes) throws NotPortableException {
+    static Shape shape(Class<?> node, Shapes shapes) throws ValueCodecException {
         try {
-            return new JsonTree(node, shapes);
+            return new JsonNodeShape(node, shapes);
         } catch (ReflectiveOperationException e) {
-            throw new NotPortableException("is a JsonNode of an unsupported Jackson version", e);
+            throw new ValueCodecException("is a JsonNode of an unsupported Jackson version", e);
         }
     }
 
@@ -65,48 +65,49 @@ final class JsonTree extends Shape {
 
     @Override
     void write(StateWriter out, Object value) throws IOException {
-        out.items(new @Nullable Object[] {plain(out, call(toValue, value, Object.class), 0)}, any);
+        out.writeItems(new @Nullable Object[] {toPlainValue(out, call(toValue, value, Object.class), 0)}, any);
     }
 
     /** Copies a tree without shared references, and turns the object of a <code>POJONode</code> into JSON as Jackson would. */
-    private @Nullable Object plain(StateWriter out, @Nullable Object value, int depth) throws NotPortableException {
+    private @Nullable Object toPlainValue(StateWriter out, @Nullable Object value, int depth)
+            throws ValueCodecException {
         if (isScalar(value)) {
             return value instanceof byte[] bytes ? bytes.clone() : value;
         }
         if (depth > StateFormat.MAX_DEPTH) {
-            throw new NotPortableException("is nested too deeply");
+            throw new ValueCodecException("is nested too deeply");
         }
-        out.refuseBean(value);
+        out.rejectBean(value);
         if (value instanceof Map<?, ?> map && map.keySet().stream().allMatch(String.class::isInstance)) {
             Map<Object, @Nullable Object> copy = new LinkedHashMap<>();
             for (Map.Entry<?, ?> entry : map.entrySet()) {
-                copy.put(entry.getKey(), plain(out, entry.getValue(), depth + 1));
+                copy.put(entry.getKey(), toPlainValue(out, entry.getValue(), depth + 1));
             }
             return copy;
         }
         if (value instanceof List<?> list) {
             List<@Nullable Object> copy = new ArrayList<>();
             for (Object each : list) {
-                copy.add(plain(out, each, depth + 1));
+                copy.add(toPlainValue(out, each, depth + 1));
             }
             return copy;
         }
         if (out.isInError()) {
             // Jackson would call the object's getters, which may lead to a bean.
-            throw new NotPortableException("is a JsonNode that wraps an object");
+            throw new ValueCodecException("is a JsonNode that wraps an object");
         }
-        return plain(out, call(toValue, call(toTree, value), Object.class), depth + 1);
+        return toPlainValue(out, call(toValue, call(toTree, value), Object.class), depth + 1);
     }
 
     @Override
     Object read(StateReader in, int number) throws IOException {
         in.startArray(name());
-        @Nullable Object[] parts = in.tree(any);
+        @Nullable Object[] parts = in.readTree(any);
         if (parts.length != 1 || !isPlain(parts[0])) {
-            throw in.misfit(name());
+            throw in.typeMismatch(name());
         }
         Object tree = call(toTree, parts[0]);
-        in.there(number, tree);
+        in.register(number, tree);
         return tree;
     }
 
@@ -121,7 +122,7 @@ final class JsonTree extends Shape {
                             .allMatch(entry -> entry.getKey() instanceof String && isPlain(entry.getValue()));
         }
         if (value != null && value.getClass() == ArrayList.class) {
-            return ((List<?>) value).stream().allMatch(JsonTree::isPlain);
+            return ((List<?>) value).stream().allMatch(JsonNodeShape::isPlain);
         }
         return isScalar(value);
     }
@@ -131,14 +132,14 @@ final class JsonTree extends Shape {
                 || value instanceof String
                 || value instanceof Boolean
                 || value instanceof byte[]
-                || value instanceof Number && JdkTypes.isOfJdk(value.getClass());
+                || value instanceof Number && JdkTypes.isJdkClass(value.getClass());
     }
 
-    private Object call(Method method, @Nullable Object... arguments) throws NotPortableException {
+    private Object call(Method method, @Nullable Object... arguments) throws ValueCodecException {
         try {
             return method.invoke(mapper, arguments);
         } catch (ReflectiveOperationException e) {
-            throw Unreadable.because(e);
+            throw AccessFailures.translate(e);
         }
     }
 }

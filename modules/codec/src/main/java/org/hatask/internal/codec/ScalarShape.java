@@ -9,23 +9,23 @@ import java.math.BigInteger;
 import java.util.Set;
 
 /** Serializes an immutable value as one JSON string, number or boolean. */
-final class Scalar<T> extends Shape {
+final class ScalarShape<T> extends Shape {
 
     private static final Set<Class<?>> NATURAL = Set.of(String.class, Integer.class, Double.class, Boolean.class);
 
-    private final Writer<T> writer;
-    private final Reader<T> reader;
+    private final ScalarWriter<T> writer;
+    private final ScalarReader<T> reader;
 
-    interface Writer<T> {
+    interface ScalarWriter<T> {
         void write(JsonGenerator json, T value) throws IOException;
     }
 
     /** Reads the value from the parser's current token. Any runtime exception is treated as invalid input. */
-    interface Reader<T> {
+    interface ScalarReader<T> {
         T read(JsonParser json, JsonToken token) throws IOException;
     }
 
-    Scalar(String name, Class<?> type, Writer<T> writer, Reader<T> reader) {
+    ScalarShape(String name, Class<?> type, ScalarWriter<T> writer, ScalarReader<T> reader) {
         super(name, type);
         this.writer = writer;
         this.reader = reader;
@@ -37,18 +37,18 @@ final class Scalar<T> extends Shape {
     }
 
     @Override
-    boolean isNatural(Object value) {
+    boolean isNativeJson(Object value) {
         return NATURAL.contains(type()) && !(value instanceof Double number && !Double.isFinite(number));
     }
 
     @Override
-    long roomAfter(Object value, long available) {
+    long remainingAfter(Object value, long available) {
         if (value instanceof BigDecimal number
                         && (number.precision() > JdkValues.MAX_DIGITS / 2 || JdkValues.hasHugeExponent(number))
                 || value instanceof BigInteger integer && integer.bitLength() > JdkValues.MAX_DIGITS) {
             return -1;
         }
-        return available - (value instanceof String text ? SHORT + 6L * text.length() : SHORT);
+        return available - (value instanceof String text ? MAX_SCALAR_LENGTH + 6L * text.length() : MAX_SCALAR_LENGTH);
     }
 
     @Override
@@ -61,12 +61,12 @@ final class Scalar<T> extends Shape {
     Object read(StateReader in, int number) throws IOException {
         JsonToken token = in.json().currentToken();
         if (!token.isScalarValue()) {
-            throw in.misfit(type().getName());
+            throw in.typeMismatch(type().getName());
         }
         try {
             return reader.read(in.json(), token);
         } catch (RuntimeException e) {
-            throw in.misfit(type().getName());
+            throw in.typeMismatch(type().getName());
         }
     }
 }

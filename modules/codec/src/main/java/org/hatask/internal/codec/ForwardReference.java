@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * A placeholder for an object that cannot be created yet because it is part of a reference cycle. An example is a
  * record with a list whose elements refer back to the record. An instance is used by one thread.
  */
-final class Later {
+final class ForwardReference {
 
     private final List<Action> waiting = new ArrayList<>();
     private @Nullable Object object;
@@ -20,15 +20,15 @@ final class Later {
     }
 
     /** Runs the action when a forward reference is resolved, immediately for any other object, and never for null. */
-    static void then(@Nullable Object value, Action action) throws IOException {
-        if (value instanceof Later reference) {
-            reference.then(action);
+    static void whenResolved(@Nullable Object value, Action action) throws IOException {
+        if (value instanceof ForwardReference reference) {
+            reference.whenResolved(action);
         } else if (value != null) {
             action.accept(value);
         }
     }
 
-    void then(Action action) throws IOException {
+    void whenResolved(Action action) throws IOException {
         if (object != null) {
             action.accept(object);
         } else {
@@ -37,7 +37,7 @@ final class Later {
     }
 
     /** Resolves the reference and runs the waiting actions. Later calls have no effect. */
-    void complete(Object resolved) throws IOException {
+    void resolve(Object resolved) throws IOException {
         if (object != null) {
             return;
         }

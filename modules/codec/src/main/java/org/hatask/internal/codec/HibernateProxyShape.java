@@ -5,18 +5,18 @@ import java.lang.reflect.Method;
 import org.springframework.util.ReflectionUtils;
 
 /** Marks a lazy-loading Hibernate proxy. The writer serializes the entity behind the proxy instead of the proxy. */
-final class StandIn extends Shape {
+final class HibernateProxyShape extends Shape {
 
     private static final String PROXY = "org.hibernate.proxy.HibernateProxy";
 
     private final Method initializer;
 
-    private StandIn(Class<?> type, Method initializer) {
+    private HibernateProxyShape(Class<?> type, Method initializer) {
         super(type.getName(), type);
         this.initializer = initializer;
     }
 
-    static boolean covers(Class<?> type) {
+    static boolean isProxy(Class<?> type) {
         for (Class<?> each : type.getInterfaces()) {
             if (each.getName().equals(PROXY)) {
                 return true;
@@ -25,23 +25,23 @@ final class StandIn extends Shape {
         return false;
     }
 
-    static StandIn of(Class<?> type) throws NotPortableException {
+    static HibernateProxyShape of(Class<?> type) throws ValueCodecException {
         Method initializer = ReflectionUtils.findMethod(type, "getHibernateLazyInitializer");
         if (initializer == null) {
-            throw new NotPortableException("is a proxy of an unsupported Hibernate version");
+            throw new ValueCodecException("is a proxy of an unsupported Hibernate version");
         }
-        return new StandIn(type, initializer);
+        return new HibernateProxyShape(type, initializer);
     }
 
     /** Returns the entity behind the proxy. Hibernate loads the entity if the session is still open. */
-    Object original(Object proxy) throws NotPortableException {
+    Object unwrap(Object proxy) throws ValueCodecException {
         try {
             Object lazy = call(initializer, proxy);
             return call(lazy.getClass().getMethod("getImplementation"), lazy);
         } catch (InvocationTargetException e) {
-            throw Unreadable.because(e.getTargetException());
+            throw AccessFailures.translate(e.getTargetException());
         } catch (ReflectiveOperationException e) {
-            throw new NotPortableException("is a proxy of an unsupported Hibernate version", e);
+            throw new ValueCodecException("is a proxy of an unsupported Hibernate version", e);
         }
     }
 

@@ -28,7 +28,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
 import java.util.regex.Pattern;
-import org.hatask.internal.codec.PortableValues.Order;
+import org.hatask.internal.codec.SampleValues.Order;
 import org.springframework.dao.DataIntegrityViolationException;
 import org.springframework.dao.DuplicateKeyException;
 import org.springframework.http.HttpHeaders;
@@ -43,7 +43,7 @@ import org.xml.sax.SAXParseException;
 /**
  * Sample exceptions that must be copied without loss, on whichever node a task runs. To cover another kind, add a line.
  */
-public final class PortableErrors {
+public final class SampleExceptions {
 
     private static final Set<String> COMPARED_OTHERWISE = Set.of(
             "getClass",
@@ -55,7 +55,7 @@ public final class PortableErrors {
             "getStackTrace",
             "getSuppressed");
 
-    private PortableErrors() {}
+    private SampleExceptions() {}
 
     /** Returns new instances of all samples. */
     public static List<Throwable> all() {

@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  * interrupted, so the reader estimates and charges the work in advance. One step is about one visited object. An
  * instance is used by one thread.
  */
-final class Budget {
+final class DecodingBudget {
 
     /** The steps that every input may use, regardless of its size. They take a fraction of a second. */
     private static final long BASE = 20_000_000;
@@ -87,39 +87,40 @@ final class Budget {
      * The cached results for the large objects of the current walk. The cache lets an exponential walk exhaust the
      * budget quickly.
      */
-    private @Nullable Map<Object, Walked> walked;
+    private @Nullable Map<Object, WalkResult> walked;
 
-    private record Walked(long charged, long steps) {}
+    private record WalkResult(long charged, long steps) {}
 
-    Budget(AllowedClasses allowed, int inputLength, int divisor) {
+    DecodingBudget(AllowedClasses allowed, int inputLength, int divisor) {
         this.allowed = allowed;
         this.limit = (BASE + PER_BYTE * inputLength) / divisor;
         this.printable = PRINTED_BASE + PRINTED_PER_BYTE * inputLength;
     }
 
-    void charge(long steps) throws NotPortableException {
+    void charge(long steps) throws ValueCodecException {
         spent += Math.min(steps, limit + 1);
         if (spent > limit) {
             throw tooExpensive();
         }
     }
 
-    private static NotPortableException tooExpensive() {
-        return new NotPortableException("takes too long to hash, compare or copy for its size, because of shared references or "
-                + "equal hash codes; use a List, or use ids as set elements and map keys");
+    private static ValueCodecException tooExpensive() {
+        return new ValueCodecException(
+                "takes too long to hash, compare or copy for its size, because of shared references or "
+                        + "equal hash codes; use a List, or use ids as set elements and map keys");
     }
 
     /** Charges a shallow copy of a collection, a map or an array. Copying a set or a map hashes its keys again. */
-    void copy(@Nullable Object value) throws NotPortableException {
+    void chargeCopy(@Nullable Object value) throws ValueCodecException {
         if (value instanceof Collection<?> collection) {
             charge(collection.size());
             if (value instanceof Set && !(value instanceof SortedSet)) {
-                allKeys(new HashSet<>(), null, collection.toArray());
+                chargeAllKeys(new HashSet<>(), null, collection.toArray());
             }
         } else if (value instanceof Map<?, ?> map) {
             charge(2L * map.size());
             if (!(value instanceof SortedMap)) {
-                allKeys(new HashSet<>(), null, map.keySet().toArray());
+                chargeAllKeys(new HashSet<>(), null, map.keySet().toArray());
             }
         } else if (value != null && value.getClass().isArray()) {
             charge(Array.getLength(value));
@@ -127,7 +128,7 @@ final class Budget {
     }
 
     /** Charges a call of the method on a value, and returns the steps of the worst case. */
-    long run(Operation method, @Nullable Object value) throws NotPortableException {
+    long chargeCall(ObjectMethod method, @Nullable Object value) throws ValueCodecException {
         metCycle = false;
         walked = null;
         long steps = walk(method, value, 0);
@@ -138,12 +139,13 @@ final class Budget {
     }
 
     /** Charges the conversion of a value to text, and returns the estimated length. Here one step is one character. */
-    long print(@Nullable Object value) throws NotPortableException {
-        long characters = run(Operation.PRINT, value);
+    long chargePrint(@Nullable Object value) throws ValueCodecException {
+        long characters = chargeCall(ObjectMethod.PRINT, value);
         printable -= characters;
         if (printable < 0) {
-            throw new NotPortableException("is an exception whose fields are too long to print for its size, because of shared "
-                    + "references; store ids in the exception instead of objects");
+            throw new ValueCodecException(
+                    "is an exception whose fields are too long to print for its size, because of shared "
+                            + "references; store ids in the exception instead of objects");
         }
         return characters;
     }
@@ -152,48 +154,52 @@ final class Budget {
      * Records the length of an exception's own message. Calling {@code getMessage} to measure the length could already
      * be too expensive.
      */
-    void message(Throwable error, long characters) {
+    void recordMessageLength(Throwable error, long characters) {
         messages.put(error, characters);
     }
 
-    private long walk(Operation method, @Nullable Object value, int depth) throws NotPortableException {
+    private long walk(ObjectMethod method, @Nullable Object value, int depth) throws ValueCodecException {
         charge(1);
         if (value == null || value instanceof Integer || value instanceof Long || value instanceof Enum) {
-            return 1 + (method == Operation.PRINT ? flat(printedLength(value)) : 0);
+            return 1 + (method == ObjectMethod.PRINT ? chargeAndReturn(printedLength(value)) : 0);
         }
         if (value instanceof String text) {
             // The hash code of a string is cached, and comparing is fast. Printing needs memory.
-            return 1 + flat(method == Operation.HASH ? 0 : text.length() / (method == Operation.PRINT ? 1 : 32));
+            return 1
+                    + chargeAndReturn(
+                            method == ObjectMethod.HASH ? 0 : text.length() / (method == ObjectMethod.PRINT ? 1 : 32));
         }
         if (depth > StateFormat.MAX_DEPTH) {
-            throw new NotPortableException("contains itself or is nested too deeply to be hashed, compared or printed; use a List, "
-                    + "or use ids as set elements and map keys");
+            throw new ValueCodecException(
+                    "contains itself or is nested too deeply to be hashed, compared or printed; use a List, "
+                            + "or use ids as set elements and map keys");
         }
-        Walked cached = walked == null ? null : walked.get(value);
+        WalkResult cached = walked == null ? null : walked.get(value);
         if (cached != null) {
             charge(cached.charged());
             return cached.steps();
         }
         long before = spent;
-        long steps = JdkTypes.isOfJdk(value.getClass())
+        long steps = JdkTypes.isJdkClass(value.getClass())
                 ? 1 + walkContent(method, value, depth + 1)
                 : walkFields(method, value, depth);
-        if (method == Operation.PRINT && value instanceof Throwable error) {
-            steps += flat(error.getClass().getName().length() + messages.getOrDefault(error, 0L));
+        if (method == ObjectMethod.PRINT && value instanceof Throwable error) {
+            steps += chargeAndReturn(error.getClass().getName().length() + messages.getOrDefault(error, 0L));
         }
         if (spent - before >= LARGE) {
-            Map<Object, Walked> large = walked == null ? new IdentityHashMap<>() : walked;
-            large.put(value, new Walked(spent - before, steps));
+            Map<Object, WalkResult> large = walked == null ? new IdentityHashMap<>() : walked;
+            large.put(value, new WalkResult(spent - before, steps));
             walked = large;
         }
         return steps;
     }
 
-    private long walkFields(Operation method, Object value, int depth) throws NotPortableException {
-        Operation.Reads reads = method.reads(value.getClass());
-        if (reads.isOverridden() && method != Operation.PRINT && allowed.isForeignException(value.getClass())) {
-            throw new NotPortableException("is a library exception with its own hashCode, equals or compareTo, used as a set element"
-                    + " or map key; use a List");
+    private long walkFields(ObjectMethod method, Object value, int depth) throws ValueCodecException {
+        ObjectMethod.FieldUsage reads = method.fieldUsage(value.getClass());
+        if (reads.isOverridden() && method != ObjectMethod.PRINT && allowed.isForeignException(value.getClass())) {
+            throw new ValueCodecException(
+                    "is a library exception with its own hashCode, equals or compareTo, used as a set element"
+                            + " or map key; use a List");
         }
         Set<Object> enclosing = path;
         if (enclosing == null) {
@@ -206,15 +212,15 @@ final class Budget {
         }
         try {
             long steps = 1 + (inheritsFromJdk(value.getClass()) ? walkContent(method, value, depth + 1) : 0);
-            if (method == Operation.PRINT) {
-                steps += flat(value.getClass().getName().length());
+            if (method == ObjectMethod.PRINT) {
+                steps += chargeAndReturn(value.getClass().getName().length());
             }
             for (Field field : reads.fields()) {
                 steps += walk(method, field.get(value), depth + 1);
             }
             return Math.min(steps, limit + 1);
         } catch (IllegalAccessException e) {
-            throw Unreadable.because(e);
+            throw AccessFailures.translate(e);
         } finally {
             enclosing.remove(value);
         }
@@ -222,26 +228,28 @@ final class Budget {
 
     private static boolean inheritsFromJdk(Class<?> type) {
         Class<?> ancestor = type;
-        while (!JdkTypes.isOfJdk(ancestor)) {
+        while (!JdkTypes.isJdkClass(ancestor)) {
             ancestor = ancestor.getSuperclass();
         }
         return Collection.class.isAssignableFrom(ancestor) || Map.class.isAssignableFrom(ancestor);
     }
 
     /** Walks the content of a JDK object in the same way as the JDK's implementation of the method. */
-    private long walkContent(Operation method, Object value, int depth) throws NotPortableException {
+    private long walkContent(ObjectMethod method, Object value, int depth) throws ValueCodecException {
         long steps = 0;
         if (value instanceof Map<?, ?> map) {
             for (Map.Entry<?, ?> entry : map.entrySet()) {
                 steps += walk(method, entry.getKey(), depth) + walk(method, entry.getValue(), depth);
             }
-            return lookUps(method, value, map.keySet(), steps);
+            return scaleForLookups(method, value, map.keySet(), steps);
         }
         if (value instanceof Collection<?> collection) {
             for (Object each : collection) {
                 steps += walk(method, each, depth);
             }
-            return value instanceof Set ? lookUps(method, value, collection, steps) : Math.min(steps, limit + 1);
+            return value instanceof Set
+                    ? scaleForLookups(method, value, collection, steps)
+                    : Math.min(steps, limit + 1);
         }
         if (value instanceof Object[] array) {
             return walkContent(method, Arrays.asList(array), depth);
@@ -252,10 +260,10 @@ final class Budget {
         if (value instanceof Optional<?> optional) {
             return walk(method, optional.orElse(null), depth);
         }
-        if (value instanceof AtomicReference<?> reference && method == Operation.PRINT) {
+        if (value instanceof AtomicReference<?> reference && method == ObjectMethod.PRINT) {
             return walk(method, reference.get(), depth);
         }
-        return flat(method == Operation.PRINT ? printedLength(value) : length(value) / 8);
+        return chargeAndReturn(method == ObjectMethod.PRINT ? printedLength(value) : length(value) / 8);
     }
 
     /** Returns the length of the text of null, an enum constant or a JDK value that holds no other objects. */
@@ -277,12 +285,12 @@ final class Budget {
     /**
      * Scales the steps for {@code equals} of a set or map, which looks up each key up to twice. All keys may collide.
      */
-    private long lookUps(Operation method, Object container, Collection<?> keys, long steps) {
-        long factor = method != Operation.EQUALS ? 1 : hasCheapKeys(container, keys) ? 2 : 2L * keys.size();
+    private long scaleForLookups(ObjectMethod method, Object container, Collection<?> keys, long steps) {
+        long factor = method != ObjectMethod.EQUALS ? 1 : hasCheapKeys(container, keys) ? 2 : 2L * keys.size();
         return (long) Math.min((double) steps * factor, (double) (limit + 1));
     }
 
-    private long flat(long steps) throws NotPortableException {
+    private long chargeAndReturn(long steps) throws ValueCodecException {
         charge(steps);
         return steps;
     }
@@ -315,7 +323,9 @@ final class Budget {
     }
 
     private static boolean hasCheapKeys(Object container, Collection<?> keys) {
-        if (container instanceof Hashtable || container instanceof CopyOnWriteArraySet || probes(container)) {
+        if (container instanceof Hashtable
+                || container instanceof CopyOnWriteArraySet
+                || usesLinearProbing(container)) {
             return false;
         }
         Class<?> common = null;
@@ -330,25 +340,25 @@ final class Budget {
         return true;
     }
 
-    private static boolean probes(Object container) {
+    private static boolean usesLinearProbing(Object container) {
         return container.getClass().getName().startsWith(PROBING);
     }
 
     /** Returns whether a container hashes or compares the elements or keys that are added. */
-    static boolean looksAtKeys(Object container) {
+    static boolean hashesOrComparesKeys(Object container) {
         return container instanceof Set
                 || container instanceof PriorityQueue
                 || container instanceof Map && !(container instanceof IdentityHashMap);
     }
 
     /** Charges the keys of one container. */
-    interface Keys {
+    interface KeyCharger {
 
         /**
          * Charges one key. Call this method for each index in turn, directly before the key is added, because a key may
          * refer to the container itself.
          */
-        void add(int index) throws NotPortableException;
+        void add(int index) throws ValueCodecException;
     }
 
     /**
@@ -357,43 +367,43 @@ final class Budget {
      * @param container the container, or another instance of its class
      * @param comparator the comparator of a sorted container
      */
-    Keys keys(Object container, @Nullable Comparator<?> comparator, @Nullable Object[] keys) {
-        if (!looksAtKeys(container) || hasCheapKeys(container, Arrays.asList(keys))) {
+    KeyCharger keyCharger(Object container, @Nullable Comparator<?> comparator, @Nullable Object[] keys) {
+        if (!hashesOrComparesKeys(container) || hasCheapKeys(container, Arrays.asList(keys))) {
             return index -> {};
         }
         if (container instanceof SortedSet || container instanceof SortedMap || container instanceof PriorityQueue) {
             // An application's comparator may read as much of a key as equals does.
-            boolean isNatural = comparator == null || JdkTypes.isOfJdk(comparator.getClass());
-            return new Sorted(isNatural ? Operation.COMPARE : Operation.EQUALS, keys);
+            boolean isNatural = comparator == null || JdkTypes.isJdkClass(comparator.getClass());
+            return new SortedKeyCharger(isNatural ? ObjectMethod.COMPARE : ObjectMethod.EQUALS, keys);
         }
-        return new Hashed(container, keys);
+        return new HashedKeyCharger(container, keys);
     }
 
     /** Charges all keys at once, for a container that is already filled or is created in one step. */
-    void allKeys(Object container, @Nullable Comparator<?> comparator, @Nullable Object[] keys)
-            throws NotPortableException {
-        Keys charges = keys(container, comparator, keys);
+    void chargeAllKeys(Object container, @Nullable Comparator<?> comparator, @Nullable Object[] keys)
+            throws ValueCodecException {
+        KeyCharger charges = keyCharger(container, comparator, keys);
         for (int i = 0; i < keys.length; i++) {
             charges.add(i);
         }
     }
 
-    private final class Sorted implements Keys {
+    private final class SortedKeyCharger implements KeyCharger {
 
-        private final Operation method;
+        private final ObjectMethod method;
         private final @Nullable Object[] keys;
 
         private long heaviest;
 
-        Sorted(Operation method, @Nullable Object[] keys) {
+        SortedKeyCharger(ObjectMethod method, @Nullable Object[] keys) {
             this.method = method;
             this.keys = keys;
         }
 
         @Override
-        public void add(int index) throws NotPortableException {
+        public void add(int index) throws ValueCodecException {
             long before = spent;
-            run(method, keys[index]);
+            chargeCall(method, keys[index]);
             int comparisons = Integer.SIZE - Integer.numberOfLeadingZeros(index);
             long steps = spent - before;
             // Most comparisons end with the smaller key, but one may read all of a large key near the root.
@@ -402,7 +412,7 @@ final class Budget {
         }
     }
 
-    private final class Hashed implements Keys {
+    private final class HashedKeyCharger implements KeyCharger {
 
         private final @Nullable Object[] keys;
         private final boolean comparesWithAll;
@@ -418,18 +428,18 @@ final class Budget {
         /** For linear probing: the index of the key in each slot, plus one. */
         private final int[] slots;
 
-        Hashed(Object container, @Nullable Object[] keys) {
+        HashedKeyCharger(Object container, @Nullable Object[] keys) {
             this.keys = keys;
             this.comparesWithAll = container instanceof CopyOnWriteArraySet;
             this.comparing = new long[keys.length];
             this.previous = new int[keys.length];
-            this.slots = new int[probes(container) ? 2 * keys.length : 0];
+            this.slots = new int[usesLinearProbing(container) ? 2 * keys.length : 0];
         }
 
         @Override
-        public void add(int index) throws NotPortableException {
+        public void add(int index) throws ValueCodecException {
             Object key = keys[index];
-            run(Operation.HASH, key);
+            chargeCall(ObjectMethod.HASH, key);
             int hash = key == null || comparesWithAll || keys.length == 1 ? 0 : key.hashCode();
             if (slots.length > 0) {
                 // Set.of compares two elements directly, without their hash codes.
@@ -447,13 +457,13 @@ final class Budget {
             }
         }
 
-        private void compare(int one, int other) throws NotPortableException {
+        private void compare(int one, int other) throws ValueCodecException {
             charge(Math.max(comparing(one), comparing(other)));
         }
 
-        private long comparing(int index) throws NotPortableException {
+        private long comparing(int index) throws ValueCodecException {
             if (comparing[index] == 0) {
-                comparing[index] = run(Operation.EQUALS, keys[index]);
+                comparing[index] = chargeCall(ObjectMethod.EQUALS, keys[index]);
             }
             return comparing[index];
         }

@@ -1,0 +1,92 @@
+package org.hatask.internal.codec;
+
+import java.io.IOException;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** Serializes a value that is created from its parts in one step. The JSON is an array of the parts. */
+final class CompositeShape<T> extends Shape {
+
+    private final PartExtractor<T> extractor;
+    private final StateReader.Assembler assembler;
+    private final @Nullable AssemblyCost cost;
+    private final ValuePosition[] positions;
+
+    /** Charges the work of creating the value from its parts. */
+    interface AssemblyCost {
+        void charge(DecodingBudget budget, @Nullable Object[] parts) throws ValueCodecException;
+    }
+
+    /** Splits a value into its parts. */
+    interface PartExtractor<T> {
+        @Nullable
+        Object[] extract(T value) throws ValueCodecException;
+    }
+
+    /** Creates a shape that charges no extra work. The positions apply to the parts in rotation. */
+    CompositeShape(
+            String name,
+            Class<?> type,
+            PartExtractor<T> extractor,
+            StateReader.Assembler assembler,
+            ValuePosition... positions) {
+        this(name, type, extractor, assembler, null, positions);
+    }
+
+    CompositeShape(
+            String name,
+            Class<?> type,
+            PartExtractor<T> extractor,
+            StateReader.Assembler assembler,
+            @Nullable AssemblyCost cost,
+            ValuePosition... positions) {
+        super(name, type);
+        this.cost = cost;
+        this.extractor = extractor;
+        this.assembler = assembler;
+        this.positions = positions;
+    }
+
+    @Override
+    Map<String, ValuePosition> childPositions() {
+        return ValuePosition.byPathName(positions);
+    }
+
+    @Override
+    @SuppressWarnings("unchecked")
+    long remainingAfter(Object value, long available) throws ValueCodecException {
+        long left = available - MAX_SCALAR_LENGTH;
+        for (Object part : extractor.extract((T) value)) {
+            if (part != null && left >= 0) {
+                left = positions[0].shape(part.getClass()).remainingAfter(part, left);
+            }
+        }
+        return left;
+    }
+
+    @Override
+    @SuppressWarnings("unchecked") // The shape was selected by the class of the value.
+    void write(StateWriter out, Object value) throws IOException {
+        @Nullable Object[] parts = extractor.extract((T) value);
+        if (cost != null) {
+            out.addReadCost(budget -> cost.charge(budget, parts));
+        }
+        out.writeItems(parts, positions);
+    }
+
+    @Override
+    Object read(StateReader in, int number) throws IOException {
+        in.startArray(type().getName());
+        StateReader.Items items = in.readItems(true, positions);
+        return in.assemble(number, items, parts -> {
+            try {
+                if (cost != null) {
+                    cost.charge(in.budget(), parts);
+                }
+                return assembler.assemble(parts);
+            } catch (RuntimeException e) {
+                throw in.typeMismatch(type().getName());
+            }
+        });
+    }
+}
