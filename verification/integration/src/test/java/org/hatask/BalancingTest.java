@@ -201,13 +201,13 @@ class BalancingTest {
 
         Outcome.Refused busy = (Outcome.Refused) refused.get();
         assertThat(busy.refusal()).isEqualTo(Refusal.BUSY);
-        assertThat(busy.comeBackAfter()).isBetween(Duration.ofMillis(10), Duration.ofSeconds(5));
+        assertThat(busy.retryAfter()).isBetween(Duration.ofMillis(10), Duration.ofSeconds(5));
         assertThat(busy.message()).contains("runs 1 calls of it and 1 more wait");
 
         Desk.latch("free").countDown();
         Desk.latch("busy").countDown();
         assertThat(running.get(30, TimeUnit.SECONDS)).isEqualTo("n2");
-        assertThat(waiting.get(30, TimeUnit.SECONDS).read()).isEqualTo(new Outcome.Succeeded("n2"));
+        assertThat(waiting.get(30, TimeUnit.SECONDS).decode()).isEqualTo(new Outcome.Succeeded("n2"));
     }
 
     private static Node n2() {

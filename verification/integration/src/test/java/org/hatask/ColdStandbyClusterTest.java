@@ -15,7 +15,7 @@ import org.hatask.internal.cluster.OperatorAction.CommandKind;
 import org.hatask.internal.cluster.OperatorAction.CommandResult;
 import org.hatask.internal.standby.ColdStandby;
 import org.hatask.internal.standby.StandbyStatus;
-import org.hatask.internal.standby.StandbyStatus.State;
+import org.hatask.internal.standby.StandbyStatus.StandbyState;
 import org.hatask.support.Proof;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
@@ -155,7 +155,7 @@ class ColdStandbyClusterTest {
     }
 
     private static void awaitPrimary(HaTestCluster nodes, String id, String other) {
-        await().until(() -> status(nodes, id).state() == State.ACTIVE
+        await().until(() -> status(nodes, id).state() == StandbyState.ACTIVE
                 && nodes.node(id).bean(ApplicationAvailability.class).getReadinessState()
                         == ReadinessState.ACCEPTING_TRAFFIC
                 && nodes.node(other).bean(ApplicationAvailability.class).getReadinessState()
@@ -177,7 +177,7 @@ class ColdStandbyClusterTest {
     void theBusinessMovesWithTheRoleAndABeanThatFailsBringsThePrimaryBack(HaTestCluster nodes) {
         nodes.add("n2");
         awaitPrimary(nodes, "n1", "n2");
-        assertThat(status(nodes, "n2").state()).isEqualTo(State.STANDBY);
+        assertThat(status(nodes, "n2").state()).isEqualTo(StandbyState.STANDBY);
 
         assertThat(Operator.order(nodes.node("n1").context(), CommandKind.PROMOTE, "n2")
                         .result())
@@ -190,7 +190,7 @@ class ColdStandbyClusterTest {
         assertThat(failed.message()).contains("'feed'", "no line to the exchange");
         awaitPrimary(nodes, "n2", "n1");
         assertThat(status(nodes, "n1")).satisfies(status -> {
-            assertThat(status.state()).isEqualTo(State.FAILED);
+            assertThat(status.state()).isEqualTo(StandbyState.FAILED);
             assertThat(status.problem()).contains("'feed'", "no line to the exchange");
         });
 

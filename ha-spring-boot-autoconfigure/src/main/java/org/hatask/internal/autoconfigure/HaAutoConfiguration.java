@@ -32,7 +32,6 @@ import org.hatask.internal.durable.TaskManager;
 import org.hatask.internal.durable.Transaction;
 import org.hatask.internal.durable.WorkerSettings;
 import org.hatask.internal.execute.ArgumentCodec;
-import org.hatask.internal.execute.ByValue;
 import org.hatask.internal.execute.CallerContext;
 import org.hatask.internal.execute.ExecutorSettings;
 import org.hatask.internal.execute.InvalidTaskException;
@@ -45,6 +44,7 @@ import org.hatask.internal.execute.TaskInvoker;
 import org.hatask.internal.execute.TaskObserver;
 import org.hatask.internal.execute.TaskOverride;
 import org.hatask.internal.execute.TaskRegistry;
+import org.hatask.internal.execute.ValueCopier;
 import org.hatask.internal.failure.NodeHealth;
 import org.hatask.internal.lifecycle.ClusterEvents;
 import org.hatask.internal.lifecycle.CrashTakeover;
@@ -302,7 +302,7 @@ public class HaAutoConfiguration {
                 properties.election().waitTime(),
                 threads.callbacks(),
                 TaskObserver.of(observers.orderedStream().toList()),
-                new ByValue(codec, properties.warnsOfChangedArguments()));
+                new ValueCopier(codec, properties.warnsOfChangedArguments()));
     }
 
     /** Depends on the node's life cycle, so that it starts after it and stops before it; and the node leaves after its last word. */
@@ -336,8 +336,7 @@ public class HaAutoConfiguration {
 
     private static WorkerSettings workerSettings(
             HaProperties.Durable durable, TaskExecutor executor, TaskRegistry tasks, BeanFactory beans) {
-        int names =
-                (int) tasks.all().stream().filter(TaskDefinition::isRecorded).count();
+        int names = (int) tasks.all().stream().filter(TaskDefinition::isStored).count();
         return durable.settings(DurableConcurrency.choose(durable.concurrency(), executor.threads(), names, beans));
     }
 

@@ -249,8 +249,8 @@ public class HaCoordinationAutoConfiguration {
         return role::prepare;
     }
 
-    static Drains.Limits drainLimits(HaProperties properties, Environment environment) {
-        return new Drains.Limits(
+    static Drains.DrainLimits drainLimits(HaProperties properties, Environment environment) {
+        return new Drains.DrainLimits(
                 ShutdownDeadline.drainTimeout(environment),
                 properties.election().waitTime());
     }

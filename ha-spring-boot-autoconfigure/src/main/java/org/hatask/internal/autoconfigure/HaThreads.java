@@ -17,8 +17,8 @@ record HaThreads(ExecutorService events, ExecutorService duties, ExecutorService
 
     static HaThreads start() {
         return new HaThreads(
-                DaemonThreads.oneWhileNeeded("ha-events-"),
-                DaemonThreads.oneWhileNeeded("ha-duties-"),
+                DaemonThreads.newSerialExecutor("ha-events-"),
+                DaemonThreads.newSerialExecutor("ha-duties-"),
                 new GrowingPool(CALLBACKS, "ha-callback-"));
     }
 

@@ -26,7 +26,7 @@ final class MemoryStoreWarning implements ClusterListener {
         if (!told
                 && after.isJoined()
                 && after.members().size() > 1
-                && registry.get().all().stream().anyMatch(TaskDefinition::isRecorded)) {
+                && registry.get().all().stream().anyMatch(TaskDefinition::isStored)) {
             told = true;
             log.warn(
                     "ha.task-store.type is memory, and the cluster has {} members: each keeps durable tasks of its own, which no"

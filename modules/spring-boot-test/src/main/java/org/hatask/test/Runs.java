@@ -87,19 +87,20 @@ final class Runs {
     TaskObserver observer(String nodeId, CompletableFuture<NodeProcess> process) {
         return new TaskObserver() {
             @Override
-            public Call called(TaskDefinition task, String taskId) {
+            public CallObserver callStarted(TaskDefinition task, String taskId) {
                 CompletableFuture<?> begun = caller.get();
                 if (begun != null) {
                     awaited.put(taskId, begun);
                 }
-                return Call.NONE;
+                return CallObserver.NONE;
             }
 
             @Override
-            public TaskObserver.Run begun(Attempt attempt, Origin origin) {
+            public TaskObserver.RunObserver runStarted(Attempt attempt, AttemptOrigin origin) {
                 String task = attempt.task().name();
                 HaTestCluster.Run run = new HaTestCluster.Run(task, nodeId, attempt.taskId(), attempt.number());
-                TaskObserver.Run observed = deadly.remove(task) ? lastRun(run, process) : TaskObserver.Run.NONE;
+                TaskObserver.RunObserver observed =
+                        deadly.remove(task) ? lastRun(run, process) : TaskObserver.RunObserver.NONE;
                 all.add(run);
                 CompletableFuture<?> begun = awaited.remove(attempt.taskId());
                 if (begun != null) {
@@ -116,7 +117,8 @@ final class Runs {
         return last;
     }
 
-    private record LastRun(HaTestCluster.Run run, CompletableFuture<NodeProcess> process) implements TaskObserver.Run {
+    private record LastRun(HaTestCluster.Run run, CompletableFuture<NodeProcess> process)
+            implements TaskObserver.RunObserver {
 
         boolean nodeRuns() {
             return process.isDone() && !process.join().isDead();
@@ -127,7 +129,7 @@ final class Runs {
          * starts. It waits for that, but not for ever: the start may be waiting for the task.
          */
         @Override
-        public void ended(Outcome outcome, long tookNanos) {
+        public void finished(Outcome outcome, long tookNanos) {
             process.thenAccept(NodeProcess::kill)
                     .copy()
                     .completeOnTimeout(null, HaTestCluster.PATIENCE.toSeconds(), TimeUnit.SECONDS)

@@ -419,7 +419,7 @@ final class Concerns {
                     "Look for what they share: a database, a network, a release");
         }
         StandbyStatus standby = known.standby();
-        if (standby != null && standby.state() == StandbyStatus.State.FAILED) {
+        if (standby != null && standby.state() == StandbyStatus.StandbyState.FAILED) {
             warn(
                     Runbook.STANDBY_FAILED,
                     known.self().id(),

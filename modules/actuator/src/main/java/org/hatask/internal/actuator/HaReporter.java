@@ -166,7 +166,7 @@ public final class HaReporter {
                 failureDetection(),
                 standby.get(),
                 registry.get().all().stream()
-                        .filter(task -> !task.isRecorded())
+                        .filter(task -> !task.isStored())
                         .map(TaskDefinition::role)
                         .collect(Collectors.toSet()),
                 durable.get(),

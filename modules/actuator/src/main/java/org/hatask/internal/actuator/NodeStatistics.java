@@ -34,7 +34,7 @@ record NodeStatistics(int queued, Map<String, HaReport.TaskOnNode> tasks, List<H
         List<HaReport.Blocked> blocked = new ArrayList<>();
         for (TaskDefinition task : registry.all()) {
             TaskStatistics.Snapshot calls = dispatcher.statistics(task);
-            long executed = executor.executed(task.name());
+            long executed = executor.successCount(task.name());
             if (calls.calls() > 0 || executed > 0) {
                 tasks.put(
                         task.name(),
@@ -48,7 +48,7 @@ record NodeStatistics(int queued, Map<String, HaReport.TaskOnNode> tasks, List<H
                                 executed,
                                 millis(executor.usualDuration(task.name()))));
             }
-            TaskStatistics.Blocked waiting = calls.blocked();
+            TaskStatistics.BlockedCalls waiting = calls.blocked();
             if (waiting != null) {
                 blocked.add(new HaReport.Blocked(
                         task.name(), node, waiting.calls(), waiting.longest().toMillis(), waiting.reason()));

@@ -38,7 +38,7 @@ public final class DurableMeters implements SmartLifecycle, AutoCloseable {
     public DurableMeters(TaskManager manager, Supplier<MeterRegistry> registry, Duration keep) {
         this.manager = manager;
         this.registry = registry;
-        this.asking = DaemonThreads.oneWhileNeeded("ha-metrics-");
+        this.asking = DaemonThreads.newSerialExecutor("ha-metrics-");
         this.figures = new DurableFigures(
                 () -> manager.operatorReads().run("metrics", manager::counts), keep, asking, System::nanoTime);
     }

@@ -11,8 +11,8 @@ import java.util.function.IntFunction;
 import java.util.function.Supplier;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.Refusal;
-import org.hatask.internal.execute.TaskObserver.Ending;
-import org.hatask.internal.execute.TaskObserver.Origin;
+import org.hatask.internal.execute.TaskObserver.AttemptOrigin;
+import org.hatask.internal.execute.TaskObserver.CallResult;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -40,9 +40,9 @@ final class TaskMeters {
 
     private static final Duration[] NO_BUCKETS = {};
 
-    private static final Ending[] ENDINGS = Ending.values();
-    private static final Outcome.Kind[] KINDS = Outcome.Kind.values();
-    private static final Origin[] ORIGINS = Origin.values();
+    private static final CallResult[] ENDINGS = CallResult.values();
+    private static final Outcome.OutcomeKind[] KINDS = Outcome.OutcomeKind.values();
+    private static final AttemptOrigin[] ORIGINS = AttemptOrigin.values();
     private static final RetryReason[] RETRY_REASONS = RetryReason.values();
     private static final Refusal[] REFUSALS = Refusal.values();
 
@@ -67,15 +67,15 @@ final class TaskMeters {
         this.tags = Tags.of("task", task, "role", role);
     }
 
-    void called(Ending ending, long nanos) {
+    void called(CallResult ending, long nanos) {
         record(calls.get(ending.ordinal()), nanos);
     }
 
-    void attempted(Outcome.Kind kind, boolean here, long nanos) {
+    void attempted(Outcome.OutcomeKind kind, boolean here, long nanos) {
         record(attempts.get(2 * kind.ordinal() + (here ? 1 : 0)), nanos);
     }
 
-    void executed(Outcome.Kind kind, Origin origin, long nanos) {
+    void executed(Outcome.OutcomeKind kind, AttemptOrigin origin, long nanos) {
         record(executions.get(ORIGINS.length * kind.ordinal() + origin.ordinal()), nanos);
     }
 

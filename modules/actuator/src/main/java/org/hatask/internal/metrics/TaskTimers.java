@@ -26,12 +26,12 @@ public final class TaskTimers implements TaskObserver {
     }
 
     @Override
-    public Call called(TaskDefinition task, String taskId) {
+    public CallObserver callStarted(TaskDefinition task, String taskId) {
         return new TimedCall(meters(task));
     }
 
     @Override
-    public Run begun(Attempt attempt, Origin origin) {
+    public RunObserver runStarted(Attempt attempt, AttemptOrigin origin) {
         TaskMeters meters = meters(attempt.task());
         if (attempt.number() > 1) {
             meters.repeated();
@@ -48,7 +48,7 @@ public final class TaskTimers implements TaskObserver {
     }
 
     /** Its methods are called one after the other. */
-    private static final class TimedCall implements Call {
+    private static final class TimedCall implements CallObserver {
 
         private final TaskMeters meters;
         private int lastNumber;
@@ -59,7 +59,7 @@ public final class TaskTimers implements TaskObserver {
         }
 
         @Override
-        public Try tried(Node node, Attempt attempt, boolean here) {
+        public AttemptObserver attemptStarted(Node node, Attempt attempt, boolean here) {
             if (attempt.number() > lastNumber) {
                 lastNumber = attempt.number();
                 if (retryReason != null) {
@@ -82,7 +82,7 @@ public final class TaskTimers implements TaskObserver {
         }
 
         @Override
-        public void ended(Ending ending, @Nullable Throwable error, long tookNanos) {
+        public void finished(CallResult ending, @Nullable Throwable error, long tookNanos) {
             meters.called(ending, tookNanos);
         }
     }

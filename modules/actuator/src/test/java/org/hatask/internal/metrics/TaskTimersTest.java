@@ -45,12 +45,12 @@ class TaskTimersTest {
     }
 
     private void call() {
-        TaskObserver.Call call = timers.called(task, "t1");
-        TaskObserver.Try tried = call.tried(NODE, attempt(1), true);
-        TaskObserver.Run run = timers.begun(attempt(1), TaskObserver.Origin.LOCAL);
-        run.ended(new Outcome.Succeeded(null), 4_000_000);
-        tried.ended(new Outcome.Succeeded(null), 14_000_000);
-        call.ended(TaskObserver.Ending.SUCCEEDED, null, 31_000_000);
+        TaskObserver.CallObserver call = timers.callStarted(task, "t1");
+        TaskObserver.AttemptObserver tried = call.attemptStarted(NODE, attempt(1), true);
+        TaskObserver.RunObserver run = timers.runStarted(attempt(1), TaskObserver.AttemptOrigin.LOCAL);
+        run.finished(new Outcome.Succeeded(null), 4_000_000);
+        tried.finished(new Outcome.Succeeded(null), 14_000_000);
+        call.finished(TaskObserver.CallResult.SUCCEEDED, null, 31_000_000);
     }
 
     private double millis(String timer) {
@@ -89,12 +89,12 @@ class TaskTimersTest {
 
     @Test
     void aRefusedAttemptThatIsMadeElsewhereIsNoRetry() {
-        TaskObserver.Call call = timers.called(task, "t1");
-        call.tried(NODE, attempt(1), true).ended(new Outcome.NotSent("x"), 1);
-        call.tried(NODE, attempt(1), true).ended(new Outcome.Unknown("x", true), 1);
+        TaskObserver.CallObserver call = timers.callStarted(task, "t1");
+        call.attemptStarted(NODE, attempt(1), true).finished(new Outcome.NotSent("x"), 1);
+        call.attemptStarted(NODE, attempt(1), true).finished(new Outcome.Unknown("x", true), 1);
         assertThat(registry.find("ha.task.retries").counter()).isNull();
-        call.tried(NODE, attempt(2), true).ended(new Outcome.NotSent("x"), 1);
-        call.tried(NODE, attempt(2), true).ended(new Outcome.Succeeded("x"), 1);
+        call.attemptStarted(NODE, attempt(2), true).finished(new Outcome.NotSent("x"), 1);
+        call.attemptStarted(NODE, attempt(2), true).finished(new Outcome.Succeeded("x"), 1);
 
         assertThat(registry.get("ha.task.retries")
                         .tag("reason", "timed_out")

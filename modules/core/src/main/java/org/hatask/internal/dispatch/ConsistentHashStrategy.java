@@ -28,7 +28,7 @@ final class ConsistentHashStrategy implements Strategy {
     }
 
     private static double score(long keyHash, Node node) {
-        long mixed = Rendezvous.number(keyHash, node.id());
+        long mixed = Rendezvous.score(keyHash, node.id());
         double uniform = ((mixed >>> 11) + 0.5) * 0x1p-53;
         return node.weight() / -StrictMath.log(uniform);
     }

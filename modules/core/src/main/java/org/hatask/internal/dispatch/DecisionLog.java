@@ -14,11 +14,11 @@ final class DecisionLog {
 
     static final int KEPT = 20;
 
-    private final AtomicReferenceArray<@Nullable Decision> last = new AtomicReferenceArray<>(KEPT);
+    private final AtomicReferenceArray<@Nullable LoggedDecision> last = new AtomicReferenceArray<>(KEPT);
     private final AtomicInteger next = new AtomicInteger();
 
     /** One choice. Its outcome is written by the call's own thread; neither arguments nor results are kept. */
-    static final class Decision {
+    static final class LoggedDecision {
 
         final long atNanos;
         final String taskId;
@@ -27,7 +27,7 @@ final class DecisionLog {
         final int candidates;
         private volatile @Nullable String outcome;
 
-        private Decision(long atNanos, String taskId, int attempt, Node node, int candidates) {
+        private LoggedDecision(long atNanos, String taskId, int attempt, Node node, int candidates) {
             this.atNanos = atNanos;
             this.taskId = taskId;
             this.attempt = attempt;
@@ -35,7 +35,7 @@ final class DecisionLog {
             this.candidates = candidates;
         }
 
-        void ended(Outcome result) {
+        void recordOutcome(Outcome result) {
             outcome = describe(result);
         }
 
@@ -46,22 +46,22 @@ final class DecisionLog {
         }
     }
 
-    Decision add(long atNanos, String taskId, int attempt, Node node, int candidates) {
-        Decision decision = new Decision(atNanos, taskId, attempt, node, candidates);
+    LoggedDecision add(long atNanos, String taskId, int attempt, Node node, int candidates) {
+        LoggedDecision decision = new LoggedDecision(atNanos, taskId, attempt, node, candidates);
         last.setRelease(Math.floorMod(next.getAndIncrement(), KEPT), decision);
         return decision;
     }
 
     /** The newest first. */
-    List<Decision> newestFirst() {
-        List<Decision> decisions = new ArrayList<>(KEPT);
+    List<LoggedDecision> newestFirst() {
+        List<LoggedDecision> decisions = new ArrayList<>(KEPT);
         for (int i = 0; i < KEPT; i++) {
-            Decision decision = last.get(i);
+            LoggedDecision decision = last.get(i);
             if (decision != null) {
                 decisions.add(decision);
             }
         }
-        decisions.sort(Comparator.comparingLong((Decision decision) -> decision.atNanos)
+        decisions.sort(Comparator.comparingLong((LoggedDecision decision) -> decision.atNanos)
                 .reversed());
         return decisions;
     }

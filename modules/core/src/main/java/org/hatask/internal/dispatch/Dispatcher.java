@@ -23,13 +23,13 @@ import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeState;
 import org.hatask.internal.execute.Attempt;
-import org.hatask.internal.execute.ByValue;
 import org.hatask.internal.execute.Nesting;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.ScheduledTimes;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.execute.TaskObserver;
+import org.hatask.internal.execute.ValueCopier;
 import org.hatask.internal.failure.Fitness;
 import org.hatask.internal.link.TaskTransport;
 import org.jspecify.annotations.Nullable;
@@ -46,9 +46,9 @@ public final class Dispatcher implements AutoCloseable {
     private final NodeLoads loads;
     private final RetryBudget budget;
     private final Executor callbacks;
-    private final ByValue byValue;
+    private final ValueCopier copier;
     private final Execution.Environment environment;
-    private final Map<String, Memory> memories = new ConcurrentHashMap<>();
+    private final Map<String, TaskCallState> statesByTask = new ConcurrentHashMap<>();
     private final TaskIds taskIds;
     private final Explainer explainer;
     private final CompletableFuture<Void> stopped = new CompletableFuture<>();
@@ -58,7 +58,7 @@ public final class Dispatcher implements AutoCloseable {
     private volatile AtomicInteger openCalls = new AtomicInteger();
 
     /** What is kept of a task: by name, in one place, so that a call looks it up once. */
-    private record Memory(RetryPolicy retry, TaskStatistics statistics, DecisionLog decisions) {}
+    private record TaskCallState(RetryPolicy retry, TaskStatistics statistics, DecisionLog decisions) {}
 
     /**
      * @param fitness which nodes are fit for work
@@ -82,14 +82,14 @@ public final class Dispatcher implements AutoCloseable {
             Duration electionWait,
             Executor callbacks,
             TaskObserver observer,
-            ByValue byValue) {
+            ValueCopier byValue) {
         this.cluster = cluster;
         this.executor = executor;
         this.transport = transport;
         this.loads = loads;
         this.budget = budget;
         this.callbacks = callbacks;
-        this.byValue = byValue;
+        this.copier = byValue;
         this.taskIds = new TaskIds(cluster.view().self().incarnation());
         Predicate<Node> gone = node -> !isSelf(node) && transport.isGone(node);
         this.explainer = new Explainer(chooser, fitness, budget, System::nanoTime, Clock.systemUTC());
@@ -103,7 +103,7 @@ public final class Dispatcher implements AutoCloseable {
                 cluster::view,
                 chooser,
                 fitness,
-                operated ? MasterOutlook.operated(gone) : MasterOutlook.ELECTED,
+                operated ? MasterWaitPolicy.manual(gone) : MasterWaitPolicy.ELECTED,
                 stopped::isDone,
                 electionWait,
                 () -> lastStop,
@@ -119,8 +119,8 @@ public final class Dispatcher implements AutoCloseable {
      */
     public @Nullable Object call(TaskDefinition task, @Nullable Object[] arguments) throws Throwable {
         int depth = checkedDepth(task);
-        ByValue.Arguments written = byValue.arguments(task, arguments);
-        Memory memory = memory(task);
+        ValueCopier.ArgumentSnapshot written = copier.snapshot(task, arguments);
+        TaskCallState memory = stateOf(task);
         Execution execution = newExecution(task, memory, arguments, depth);
         Runnable finished = register();
         try {
@@ -161,16 +161,18 @@ public final class Dispatcher implements AutoCloseable {
         return depth;
     }
 
-    private @Nullable Object call(Execution execution, TaskDefinition task, Memory memory, ByValue.Arguments arguments)
+    private @Nullable Object call(
+            Execution execution, TaskDefinition task, TaskCallState memory, ValueCopier.ArgumentSnapshot arguments)
             throws Throwable {
         while (true) {
             Step step = execution.next();
-            if (step instanceof Step.Try tried) {
+            if (step instanceof Step.SendAttempt tried) {
                 CompletableFuture<Outcome> pending = start(tried, arguments);
-                execution.judge(tried.node(), asSeen(tried.node(), tried.attempt(), await(tried.attempt(), pending)));
-            } else if (step instanceof Step.Ask ask) {
+                execution.onOutcome(
+                        tried.node(), normalize(tried.node(), tried.attempt(), await(tried.attempt(), pending)));
+            } else if (step instanceof Step.QueryOutcome ask) {
                 CompletableFuture<Outcome> pending = transport.ask(ask.node(), ask.attempt(), ask.callId());
-                execution.judge(ask.node(), asSeen(ask.node(), ask.attempt(), await(ask.attempt(), pending)));
+                execution.onOutcome(ask.node(), normalize(ask.node(), ask.attempt(), await(ask.attempt(), pending)));
             } else if (step instanceof Step.Wait wait) {
                 await(task, wait);
             } else if (step instanceof Step.Return finished) {
@@ -190,7 +192,7 @@ public final class Dispatcher implements AutoCloseable {
                     : pending.get(attempt.deadlineNanos() - System.nanoTime(), TimeUnit.NANOSECONDS);
         } catch (TimeoutException e) {
             pending.cancel(true);
-            return noAnswer(attempt);
+            return timeoutOutcome(attempt);
         } catch (InterruptedException e) {
             pending.cancel(true);
             Thread.currentThread().interrupt();
@@ -204,17 +206,17 @@ public final class Dispatcher implements AutoCloseable {
     }
 
     /** What the caller gets to see of an outcome: the same whether it comes from this node or from another. */
-    private Outcome asSeen(Node node, Attempt attempt, Outcome outcome) {
+    private Outcome normalize(Node node, Attempt attempt, Outcome outcome) {
         if (!isSelf(node)) {
-            return outcome.read();
+            return outcome.decode();
         }
         boolean timedOut = outcome instanceof Outcome.Unknown unknown
                 && unknown.timedOut()
                 && System.nanoTime() - attempt.deadlineNanos() >= 0;
-        return timedOut ? noAnswer(attempt) : byValue.returned(attempt.task(), outcome);
+        return timedOut ? timeoutOutcome(attempt) : copier.copyOutcome(attempt.task(), outcome);
     }
 
-    private static Outcome.Unknown noAnswer(Attempt attempt) {
+    private static Outcome.Unknown timeoutOutcome(Attempt attempt) {
         return new Outcome.Unknown("no answer within " + attempt.task().timeoutText(), true);
     }
 
@@ -227,7 +229,7 @@ public final class Dispatcher implements AutoCloseable {
                             + " ApplicationReadyEvent.");
         }
         try {
-            woken(memory(task), wait).get();
+            wakeUp(stateOf(task), wait).get();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new CancellationException(
@@ -241,12 +243,12 @@ public final class Dispatcher implements AutoCloseable {
      * Completes when the wait is over. The timer is one of the three so that it always completes: only then does it leave
      * nothing behind on the other two, which may live long.
      */
-    private CompletableFuture<?> woken(Memory memory, Step.Wait wait) {
+    private CompletableFuture<?> wakeUp(TaskCallState memory, Step.Wait wait) {
         CompletableFuture<Void> timer = new CompletableFuture<Void>()
                 .completeOnTimeout(null, wait.atMost().toNanos(), TimeUnit.NANOSECONDS);
         CompletableFuture<?> woken = CompletableFuture.anyOf(wait.wake(), stopped, timer);
         if (wait.obstacle() != null) {
-            memory.statistics().blocked(wait.obstacle(), woken);
+            memory.statistics().recordBlocked(wait.obstacle(), woken);
         }
         return woken;
     }
@@ -254,34 +256,34 @@ public final class Dispatcher implements AutoCloseable {
     /** Starts a call of a method that returns a future, without blocking. Cancelling the future stops the attempt. */
     public CompletableFuture<@Nullable Object> callAsync(TaskDefinition task, @Nullable Object[] arguments) {
         int depth;
-        ByValue.Arguments written;
+        ValueCopier.ArgumentSnapshot written;
         try {
             depth = checkedDepth(task);
-            written = byValue.arguments(task, arguments);
+            written = copier.snapshot(task, arguments);
         } catch (TaskArgumentException | TaskRejectedException e) {
             return CompletableFuture.failedFuture(e);
         }
-        Memory memory = memory(task);
+        TaskCallState memory = stateOf(task);
         AsyncCall call = new AsyncCall(memory, written, newExecution(task, memory, arguments, depth), depth);
         Runnable finished = register();
         call.result.whenComplete((value, error) -> finished.run());
-        call.goOn();
+        call.advance();
         return call.result;
     }
 
     /** A call that holds no thread. Its steps follow each other, so only one thread is in it at a time. */
     private final class AsyncCall {
 
-        private final Memory memory;
-        private final ByValue.Arguments arguments;
+        private final TaskCallState memory;
+        private final ValueCopier.ArgumentSnapshot arguments;
         private final Execution execution;
         private final int depth;
         private final CompletableFuture<@Nullable Object> result = new CompletableFuture<>();
 
         /** What is under way for it, to be cancelled with it. */
-        private volatile @Nullable CompletableFuture<Outcome> underWay;
+        private volatile @Nullable CompletableFuture<Outcome> inFlight;
 
-        AsyncCall(Memory memory, ByValue.Arguments arguments, Execution execution, int depth) {
+        AsyncCall(TaskCallState memory, ValueCopier.ArgumentSnapshot arguments, Execution execution, int depth) {
             this.memory = memory;
             this.arguments = arguments;
             this.execution = execution;
@@ -289,7 +291,7 @@ public final class Dispatcher implements AutoCloseable {
         }
 
         private void cancelIfCancelled() {
-            CompletableFuture<Outcome> current = underWay;
+            CompletableFuture<Outcome> current = inFlight;
             if (current != null && result.isCancelled()) {
                 current.cancel(true);
             }
@@ -304,11 +306,11 @@ public final class Dispatcher implements AutoCloseable {
         }
 
         /** Makes steps until there is something to wait for. */
-        void goOn() {
+        void advance() {
             try {
-                boolean more = makeStep();
+                boolean more = runStep();
                 while (more) {
-                    more = makeStep();
+                    more = runStep();
                 }
             } catch (RuntimeException | Error e) {
                 execution.abandon();
@@ -317,18 +319,18 @@ public final class Dispatcher implements AutoCloseable {
         }
 
         /** Whether the next step may follow at once. */
-        private boolean makeStep() {
+        private boolean runStep() {
             if (result.isDone()) {
                 execution.abandon();
                 return false;
             }
             Step step = execution.next();
-            if (step instanceof Step.Try tried) {
-                return follow(tried.node(), tried.attempt(), start(tried, arguments));
-            } else if (step instanceof Step.Ask ask) {
-                return follow(ask.node(), ask.attempt(), transport.ask(ask.node(), ask.attempt(), ask.callId()));
+            if (step instanceof Step.SendAttempt tried) {
+                return awaitOutcome(tried.node(), tried.attempt(), start(tried, arguments));
+            } else if (step instanceof Step.QueryOutcome ask) {
+                return awaitOutcome(ask.node(), ask.attempt(), transport.ask(ask.node(), ask.attempt(), ask.callId()));
             } else if (step instanceof Step.Wait wait) {
-                woken(memory, wait).whenCompleteAsync((done, error) -> goOn(), this::resume);
+                wakeUp(memory, wait).whenCompleteAsync((done, error) -> advance(), this::resume);
             } else if (step instanceof Step.Return finished) {
                 record(memory, false, execution);
                 result.complete(finished.value());
@@ -340,28 +342,28 @@ public final class Dispatcher implements AutoCloseable {
         }
 
         /** Returns whether the outcome is known already, as after a refusal by this node. */
-        private boolean follow(Node node, Attempt attempt, CompletableFuture<Outcome> pending) {
+        private boolean awaitOutcome(Node node, Attempt attempt, CompletableFuture<Outcome> pending) {
             Outcome known = pending.isDone() && !pending.isCompletedExceptionally() ? pending.join() : null;
-            if (known != null && !(known instanceof Outcome.Unread)) {
-                execution.judge(node, asSeen(node, attempt, known));
+            if (known != null && !(known instanceof Outcome.Undecoded)) {
+                execution.onOutcome(node, normalize(node, attempt, known));
                 return true;
             }
-            boolean first = underWay == null;
-            underWay = pending;
+            boolean first = inFlight == null;
+            inFlight = pending;
             if (first) {
                 result.whenComplete((value, error) -> cancelIfCancelled());
             } else {
                 cancelIfCancelled(); // Whoever comes second sees the other.
             }
-            Outcome timedOut = noAnswer(attempt);
+            Outcome timedOut = timeoutOutcome(attempt);
             pending.copy()
                     .completeOnTimeout(timedOut, attempt.deadlineNanos() - System.nanoTime(), TimeUnit.NANOSECONDS)
                     .whenCompleteAsync(
-                            (outcome, error) -> answered(node, attempt, pending, outcome, error), this::resume);
+                            (outcome, error) -> onOutcome(node, attempt, pending, outcome, error), this::resume);
             return false;
         }
 
-        private void answered(
+        private void onOutcome(
                 Node node,
                 Attempt attempt,
                 CompletableFuture<Outcome> pending,
@@ -374,22 +376,22 @@ public final class Dispatcher implements AutoCloseable {
                 return;
             }
             try {
-                execution.judge(node, asSeen(node, attempt, outcome));
+                execution.onOutcome(node, normalize(node, attempt, outcome));
             } catch (RuntimeException | Error e) {
                 result.completeExceptionally(e);
             }
-            goOn();
+            advance();
         }
     }
 
-    private Execution newExecution(TaskDefinition task, Memory memory, @Nullable Object[] arguments, int depth) {
-        budget.called();
+    private Execution newExecution(TaskDefinition task, TaskCallState memory, @Nullable Object[] arguments, int depth) {
+        budget.recordCall();
         Duration callerRemaining =
                 TaskContext.find().map(TaskContext::remaining).orElse(null);
         boolean onlyHere = task.offRole() != OffRole.FORWARD;
         return new Execution(
                 task,
-                ScheduledTimes.append(taskIds.next(), FiringProcessor.takeFiring(task)),
+                ScheduledTimes.append(taskIds.next(), FiringProcessor.consumeFiring(task)),
                 memory.retry(),
                 executor.callerContext().capture(),
                 onlyHere,
@@ -400,34 +402,36 @@ public final class Dispatcher implements AutoCloseable {
                 environment);
     }
 
-    private CompletableFuture<Outcome> start(Step.Try tried, ByValue.Arguments arguments) {
+    private CompletableFuture<Outcome> start(Step.SendAttempt tried, ValueCopier.ArgumentSnapshot arguments) {
         Attempt attempt = tried.attempt();
         return isSelf(tried.node())
-                ? executor.submitLocal(attempt, arguments, (read, call) -> byValue.watched(attempt.task(), read, call))
-                : loads.track(tried.node(), transport.send(tried.node(), attempt, arguments.written()));
+                ? executor.submitLocal(
+                        attempt, arguments, (read, call) -> copier.detectChanges(attempt.task(), read, call))
+                : loads.track(tried.node(), transport.send(tried.node(), attempt, arguments.serialized()));
     }
 
     private boolean isSelf(Node node) {
         return node.isSameProcessAs(cluster.view().self());
     }
 
-    private static void record(Memory memory, boolean failed, Execution execution) {
+    private static void record(TaskCallState memory, boolean failed, Execution execution) {
         memory.statistics()
-                .finished(execution.lastStepNanos(), execution.tookNanos(), failed, execution.startedAttempts());
+                .recordCall(execution.lastStepNanos(), execution.tookNanos(), failed, execution.startedAttempts());
     }
 
     /** What was counted of a task's calls on this node. */
     public TaskStatistics.Snapshot statistics(TaskDefinition task) {
-        return memory(task).statistics().snapshot(environment.nanoTime().getAsLong());
+        return stateOf(task).statistics().snapshot(environment.nanoTime().getAsLong());
     }
 
-    private Memory memory(TaskDefinition task) {
-        Memory known = memories.get(task.name());
+    private TaskCallState stateOf(TaskDefinition task) {
+        TaskCallState known = statesByTask.get(task.name());
         return known != null
                 ? known
-                : memories.computeIfAbsent(
+                : statesByTask.computeIfAbsent(
                         task.name(),
-                        name -> new Memory(new RetryPolicy(task.retry()), new TaskStatistics(), new DecisionLog()));
+                        name -> new TaskCallState(
+                                new RetryPolicy(task.retry()), new TaskStatistics(), new DecisionLog()));
     }
 
     /**
@@ -436,7 +440,7 @@ public final class Dispatcher implements AutoCloseable {
      * @param key asks for the calls with this key; null for calls in general
      */
     public Explanation explain(TaskDefinition task, @Nullable String key) {
-        return explainer.explain(cluster.view(), task, key, memory(task).decisions());
+        return explainer.explain(cluster.view(), task, key, stateOf(task).decisions());
     }
 
     /** This node has left: calls that still look for a node end with an error instead of waiting in vain. */

@@ -24,5 +24,5 @@ public interface DurableCalls {
      *
      * @param error null if the run succeeded, or was left to another node
      */
-    void fired(TaskDefinition task, @Nullable Throwable error);
+    void recordFiring(TaskDefinition task, @Nullable Throwable error);
 }

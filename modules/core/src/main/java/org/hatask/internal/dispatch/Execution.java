@@ -33,14 +33,14 @@ import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.Refusal;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskObserver;
-import org.hatask.internal.execute.TaskObserver.Ending;
+import org.hatask.internal.execute.TaskObserver.CallResult;
 import org.hatask.internal.execute.Trace;
 import org.hatask.internal.failure.Fitness;
 import org.jspecify.annotations.Nullable;
 
 /**
  * One logical call, as a state machine: it decides, somebody else does. {@link #next()} says what to do; after a
- * {@link Step.Try} or {@link Step.Ask} its outcome is given to {@link #judge}, and whoever leaves before the end calls
+ * {@link Step.SendAttempt} or {@link Step.QueryOutcome} its outcome is given to {@link #onOutcome}, and whoever leaves before the end calls
  * {@link #abandon}. All rules of re-execution are here, none elsewhere:
  *
  * <ul>
@@ -63,9 +63,9 @@ final class Execution {
     private static final Duration LONGEST_ROUND_PAUSE = Duration.ofMillis(250);
 
     /** How long a way back to a node is looked for, where no other attempt could take the place of the one it knows of. */
-    static final Duration ASK_PATIENCE = Duration.ofSeconds(5);
+    static final Duration QUERY_TIMEOUT = Duration.ofSeconds(5);
 
-    private static final Duration ASK_PAUSE = Duration.ofMillis(200);
+    private static final Duration QUERY_PAUSE = Duration.ofMillis(200);
 
     /**
      * How long a nested call waits for busy nodes. A node refuses such a call only at the limits of a link.
@@ -84,12 +84,12 @@ final class Execution {
     private final String taskId;
     private final RetryPolicy retry;
     private final String callerContext;
-    private final boolean onlyHere;
+    private final boolean localOnly;
     private final @Nullable String key;
     private final DecisionLog decisions;
     private final Environment environment;
-    private final TaskObserver.Call observed;
-    private final long begunNanos;
+    private final TaskObserver.CallObserver observed;
+    private final long startedNanos;
     private final long callDeadline;
 
     /** Nodes, by incarnation, on which the method was or may have been started. */
@@ -97,9 +97,9 @@ final class Execution {
     /** Nodes that would refuse this call for ever. */
     private Set<String> unable = Set.of();
     /** Nodes that did not take the present attempt in the present round. */
-    private Set<String> passed = Set.of();
+    private Set<String> skipped = Set.of();
     /** Nodes that are busy and said when to ask them again, with that time. */
-    private Map<String, Long> restingUntil = Map.of();
+    private Map<String, Long> busyUntil = Map.of();
 
     private int attempts;
 
@@ -108,17 +108,17 @@ final class Execution {
 
     private int rounds;
     /** The cluster as it was in the last round. */
-    private @Nullable ClusterView roundOf;
+    private @Nullable ClusterView lastRoundView;
 
     private long attemptDeadline;
-    private long unplacedSince;
+    private long searchingSince;
     private boolean onlyBusy;
     private @Nullable String lastObstacle;
     private @Nullable Throwable lastError;
-    private Ending lastEnding = Ending.NOT_EXECUTED;
+    private CallResult lastResult = CallResult.NOT_EXECUTED;
     private long pauseUntil;
-    private @Nullable Placed current;
-    private @Nullable Question question;
+    private @Nullable CurrentAttempt current;
+    private @Nullable OutcomeQuery query;
     private @Nullable Step end;
     private boolean abandoned;
 
@@ -126,11 +126,11 @@ final class Execution {
     private long now;
 
     /** The attempt that is made, and who is told of its end. */
-    private record Placed(
+    private record CurrentAttempt(
             Attempt attempt,
             Fitness.Trial trial,
-            DecisionLog.Decision decision,
-            TaskObserver.Try observed,
+            DecisionLog.LoggedDecision decision,
+            TaskObserver.AttemptObserver observed,
             long sinceNanos) {}
 
     /**
@@ -139,7 +139,7 @@ final class Execution {
      * @param unknown what is known of it without asking
      * @param until when it is no longer worth looking for a connection
      */
-    private record Question(Node node, Attempt attempt, Outcome.Unknown unknown, long until) {}
+    private record OutcomeQuery(Node node, Attempt attempt, Outcome.Unknown unknown, long until) {}
 
     /**
      * What executions need of the node they run on.
@@ -159,7 +159,7 @@ final class Execution {
             Supplier<ClusterView> view,
             NodeChooser chooser,
             Fitness fitness,
-            MasterOutlook outlook,
+            MasterWaitPolicy outlook,
             BooleanSupplier stopped,
             Duration electionWait,
             Supplier<@Nullable Long> lastStop,
@@ -191,17 +191,17 @@ final class Execution {
         this.taskId = taskId;
         this.retry = retry;
         this.callerContext = callerContext;
-        this.onlyHere = onlyHere;
+        this.localOnly = onlyHere;
         this.key = key;
         this.decisions = decisions;
         this.environment = environment;
-        this.observed = environment.observer().called(task, taskId);
+        this.observed = environment.observer().callStarted(task, taskId);
         this.now = environment.nanoTime().getAsLong();
-        this.begunNanos = now;
+        this.startedNanos = now;
         // Half the range of nanoTime is as good as never, and still safe to subtract.
         this.callDeadline = now + (callerRemaining == null ? Long.MAX_VALUE / 2 : callerRemaining.toNanos());
         this.pauseUntil = now;
-        openWindow(now);
+        resetForNextAttempt(now);
     }
 
     private void readClock() {
@@ -209,13 +209,13 @@ final class Execution {
     }
 
     /** Begins the time of the next attempt. */
-    private void openWindow(long begin) {
+    private void resetForNextAttempt(long begin) {
         long timeout = begin + task.timeout().toNanos();
         attemptDeadline = timeout - callDeadline < 0 ? timeout : callDeadline;
-        unplacedSince = begin;
+        searchingSince = begin;
         onlyBusy = true;
         rounds = 0;
-        passed = Set.of();
+        skipped = Set.of();
         lastObstacle = null;
     }
 
@@ -236,7 +236,7 @@ final class Execution {
 
     /** How long the call had taken when its last step was begun. */
     long tookNanos() {
-        return now - begunNanos;
+        return now - startedNanos;
     }
 
     Step next() {
@@ -244,11 +244,11 @@ final class Execution {
             return end;
         }
         readClock();
-        if (question != null) {
-            return ask(question);
+        if (query != null) {
+            return nextQueryStep(query);
         }
         if (environment.stopped().getAsBoolean()) {
-            return finish(new NoNodeAvailableException(
+            return failUndispatched(new NoNodeAvailableException(
                     "Task " + task + " (" + taskId + ") was not executed: this node has stopped."));
         }
         if (pauseUntil - now > 0) {
@@ -256,14 +256,14 @@ final class Execution {
         }
         ClusterView view = environment.view().get();
         List<Node> candidates = candidates(view);
-        List<Node> able = without(RoleRouter.able(candidates, task), unable);
+        List<Node> able = without(RoleRouter.compatible(candidates, task), unable);
         if (!candidates.isEmpty() && able.isEmpty()) {
-            return finish(nobodyCan(view, candidates));
+            return failUndispatched(noCapableNodeError(view, candidates));
         }
-        List<Node> open = notBarred(awake(without(able, passed)));
+        List<Node> open = withoutForcedOpen(withoutBusy(without(able, skipped)));
         if (!open.isEmpty()) {
             boolean inTime = attemptDeadline - now > 0;
-            Step.Try next = inTime ? place(preferred(open), attemptFor(view), view.self()) : null;
+            Step.SendAttempt next = inTime ? selectNode(preferred(open), attemptFor(view), view.self()) : null;
             if (next != null) {
                 return next;
             }
@@ -278,7 +278,7 @@ final class Execution {
 
     private List<Node> candidates(ClusterView view) {
         List<Node> regular = allowed(view, RoleRouter.candidates(view, task.role(), partition(view)));
-        if (task.role() == Role.MASTER || !RoleRouter.able(regular, task).isEmpty()) {
+        if (task.role() == Role.MASTER || !RoleRouter.compatible(regular, task).isEmpty()) {
             return regular;
         }
         List<Node> draining = allowed(view, RoleRouter.lastResort(view, task, depth > 0));
@@ -286,7 +286,7 @@ final class Execution {
     }
 
     private List<Node> allowed(ClusterView view, List<Node> nodes) {
-        return onlyHere ? nodes.stream().filter(view.self()::isSameProcessAs).toList() : nodes;
+        return localOnly ? nodes.stream().filter(view.self()::isSameProcessAs).toList() : nodes;
     }
 
     /** Whose master executes it, if it is for one: a group's keys may be divided anew. */
@@ -325,7 +325,7 @@ final class Execution {
     }
 
     /** Finds the node that is chosen and takes it; null when the strategy wants none. The last one takes it in any case. */
-    private Step.@Nullable Try place(List<Node> choice, Attempt attempt, Node self) {
+    private Step.@Nullable SendAttempt selectNode(List<Node> choice, Attempt attempt, Node self) {
         for (List<Node> left = choice; ; ) {
             Node node = environment.chooser().choose(task, key, left).orElse(null);
             if (node == null) {
@@ -333,21 +333,22 @@ final class Execution {
             }
             Fitness.Trial begun = environment.fitness().begin(node, attempt, left.size() == 1, now);
             if (begun != null) {
-                TaskObserver.Try observedTry = observed.tried(node, attempt, node.isSameProcessAs(self));
-                Attempt traced = attempt.in(observedTry.trace());
-                current = new Placed(
+                TaskObserver.AttemptObserver observedTry =
+                        observed.attemptStarted(node, attempt, node.isSameProcessAs(self));
+                Attempt traced = attempt.withTrace(observedTry.trace());
+                current = new CurrentAttempt(
                         traced,
                         begun,
                         decisions.add(now, taskId, attempt.number(), node, choice.size()),
                         observedTry,
                         now);
-                return new Step.Try(node, traced);
+                return new Step.SendAttempt(node, traced);
             }
             left = without(left, Set.of(node.incarnation()));
         }
     }
 
-    private List<Node> notBarred(List<Node> nodes) {
+    private List<Node> withoutForcedOpen(List<Node> nodes) {
         List<Node> allowed = environment.fitness().notBarred(nodes);
         if (allowed.isEmpty() && !nodes.isEmpty()) {
             lastObstacle = "the circuit breaker of each node that could execute it was forced open by hand";
@@ -356,15 +357,15 @@ final class Execution {
         return allowed;
     }
 
-    private List<Node> awake(List<Node> nodes) {
-        return restingUntil.isEmpty()
+    private List<Node> withoutBusy(List<Node> nodes) {
+        return busyUntil.isEmpty()
                 ? nodes
-                : nodes.stream().filter(node -> rest(node) == 0).toList();
+                : nodes.stream().filter(node -> remainingBusyNanos(node) == 0).toList();
     }
 
     /** How long the node does not want to be asked, in nanoseconds. */
-    private long rest(Node node) {
-        Long until = restingUntil.get(node.incarnation());
+    private long remainingBusyNanos(Node node) {
+        Long until = busyUntil.get(node.incarnation());
         return until == null ? 0 : Math.max(0, until - now);
     }
 
@@ -388,10 +389,10 @@ final class Execution {
         // The shutdown interrupts the parent, which then runs again. An exception from this call would fail it instead.
         boolean untilInterrupted = depth > 0 && view.self().state() == NodeState.DRAINING && view.isJoined();
         Optional<String> hopeless = task.role() == Role.MASTER && !untilInterrupted
-                ? environment.outlook().hopeless(view)
+                ? environment.outlook().reasonNotToWait(view)
                 : Optional.empty();
         if (hopeless.isPresent()) {
-            return finish(
+            return failUndispatched(
                     new NoMasterException("Task " + task + " (" + taskId + ") was not executed. " + hopeless.get()));
         }
         boolean nobody = able.isEmpty();
@@ -399,28 +400,28 @@ final class Execution {
             onlyBusy = false;
         }
         // A full queue empties while time allows; whatever else is wrong has the time of an election to mend itself.
-        long patience = onlyBusy ? unplacedSince + NESTED_MAX_WAIT.toNanos() : endOfWaitForNode(view);
+        long patience = onlyBusy ? searchingSince + NESTED_MAX_WAIT.toNanos() : endOfWaitForNode(view);
         boolean unlimited = onlyBusy ? depth == 0 : untilInterrupted;
         long until = unlimited || attemptDeadline - patience < 0 ? attemptDeadline : patience;
         if (until - now <= 0) {
-            return finish(nobodyTookIt(view, nobody, Duration.ofNanos(now - unplacedSince)));
+            return failUndispatched(notAcceptedError(view, nobody, Duration.ofNanos(now - searchingSince)));
         }
-        passed = Set.of();
-        if (view != roundOf) {
+        skipped = Set.of();
+        if (view != lastRoundView) {
             // Whoever the change has brought, a new master for example, is about to be ready: worth asking soon.
             rounds = 0;
         }
         Duration pause = Duration.ofNanos(until - now);
         if (!nobody) {
-            long rest = able.stream().mapToLong(this::rest).min().orElse(0);
+            long rest = able.stream().mapToLong(this::remainingBusyNanos).min().orElse(0);
             pause = max(roundPause(), Duration.ofNanos(rest));
         }
         rounds++;
-        roundOf = view;
+        lastRoundView = view;
         String refusal = nobody ? null : lastObstacle;
         Step.Obstacle obstacle = new Step.Obstacle(
-                unplacedSince,
-                () -> refusal != null ? refusal : RoleRouter.whyNone(view, task.role(), partition(view)));
+                searchingSince,
+                () -> refusal != null ? refusal : RoleRouter.describeNoCandidate(view, task.role(), partition(view)));
         return new Step.Wait(view.changed(), min(pause, Duration.ofNanos(until - now)), obstacle);
     }
 
@@ -429,9 +430,9 @@ final class Execution {
         long wait = environment.electionWait().toNanos();
         Long stop = environment.lastStop().get();
         if (stop == null || task.role() == Role.MASTER || view.self().state() == NodeState.DRAINING) {
-            return unplacedSince + wait;
+            return searchingSince + wait;
         }
-        return unplacedSince + Math.max(wait, stop + RESTART_WAITS * wait - unplacedSince);
+        return searchingSince + Math.max(wait, stop + RESTART_WAITS * wait - searchingSince);
     }
 
     private Duration roundPause() {
@@ -447,8 +448,8 @@ final class Execution {
     }
 
     /** To wait would not help: these nodes will not learn it. */
-    private HaException nobodyCan(ClusterView view, List<Node> candidates) {
-        String lacking = RoleRouter.whyUnable(view, candidates, task, partition(view));
+    private HaException noCapableNodeError(ClusterView view, List<Node> candidates) {
+        String lacking = RoleRouter.describeIncompatibilities(view, candidates, task, partition(view));
         String why = Stream.of(lacking, lastObstacle == null ? "" : lastObstacle)
                 .filter(text -> !text.isEmpty())
                 .collect(Collectors.joining("; "));
@@ -457,11 +458,11 @@ final class Execution {
                 + (lacking.isEmpty() ? "" : ". Run the same version of the application there."));
     }
 
-    private HaException nobodyTookIt(ClusterView view, boolean nobody, Duration waited) {
+    private HaException notAcceptedError(ClusterView view, boolean nobody, Duration waited) {
         String call = "Task " + task + " (" + taskId + ") was not executed: ";
         String after = " Waited " + waited.toMillis() + " ms.";
         if (nobody) {
-            String why = call + RoleRouter.whyNone(view, task.role(), partition(view)) + after;
+            String why = call + RoleRouter.describeNoCandidate(view, task.role(), partition(view)) + after;
             return task.role() == Role.MASTER ? new NoMasterException(why) : new NoNodeAvailableException(why);
         }
         String why = call + "no node took it; the last obstacle: " + lastObstacle + "." + after;
@@ -475,80 +476,81 @@ final class Execution {
         return task.role() == Role.MASTER ? new NoMasterException(why) : new NoNodeAvailableException(why);
     }
 
-    private Step ask(Question asked) {
+    private Step nextQueryStep(OutcomeQuery asked) {
         ClusterView view = environment.view().get();
         if (environment.stopped().getAsBoolean()) {
-            return settle(asked, "this node has stopped");
+            return abandonQuery(asked, "this node has stopped");
         }
         if (view.members().stream().noneMatch(asked.node()::isSameProcessAs)) {
-            return settle(asked, "it has left the cluster");
+            return abandonQuery(asked, "it has left the cluster");
         }
         if (attemptDeadline - now <= 0) {
-            return settle(asked, "the time of the attempt was over");
+            return abandonQuery(asked, "the time of the attempt was over");
         }
         return pauseUntil - now > 0
                 ? new Step.Wait(view.changed(), Duration.ofNanos(pauseUntil - now), null)
-                : new Step.Ask(asked.node(), asked.attempt(), asked.unknown().callId());
+                : new Step.QueryOutcome(
+                        asked.node(), asked.attempt(), asked.unknown().callId());
     }
 
     /** It stays unknown. */
-    private Step settle(Question asked, String whyNotAsked) {
-        question = null;
+    private Step abandonQuery(OutcomeQuery asked, String whyNotAsked) {
+        query = null;
         pauseUntil = now;
         decide(asked.node(), stillUnknown(asked, whyNotAsked));
         return next();
     }
 
-    private static Outcome.Unknown stillUnknown(Question asked, String whyNotAsked) {
+    private static Outcome.Unknown stillUnknown(OutcomeQuery asked, String whyNotAsked) {
         return new Outcome.Unknown(
                 asked.unknown().reason() + "; it could not be asked afterwards: " + whyNotAsked, false);
     }
 
     /** Nobody waits for the call any more: an attempt that has no outcome yet tells nothing of its node. */
     void abandon() {
-        Placed placed = current;
+        CurrentAttempt placed = current;
         if (placed != null) {
             current = null;
             readClock();
             placed.trial().abandoned();
-            placed.observed().ended(new Outcome.Cancelled(), now - placed.sinceNanos());
+            placed.observed().finished(new Outcome.Cancelled(), now - placed.sinceNanos());
         }
         if (end == null && !abandoned) {
             abandoned = true;
             readClock();
-            observed.ended(Ending.CANCELLED, null, tookNanos());
+            observed.finished(CallResult.CANCELLED, null, tookNanos());
         }
     }
 
-    private void end(Step last, Ending ending, @Nullable Throwable error) {
+    private void end(Step last, CallResult ending, @Nullable Throwable error) {
         end = last;
         if (!abandoned) {
-            observed.ended(ending, error, tookNanos());
+            observed.finished(ending, error, tookNanos());
         }
     }
 
-    /** Takes the outcome of the attempt that the last {@link Step.Try} or {@link Step.Ask} was about. */
-    void judge(Node node, Outcome outcome) {
+    /** Takes the outcome of the attempt that the last {@link Step.SendAttempt} or {@link Step.QueryOutcome} was about. */
+    void onOutcome(Node node, Outcome outcome) {
         readClock();
-        Placed placed = current;
+        CurrentAttempt placed = current;
         if (outcome instanceof Outcome.Unknown unknown && unknown.callId() != 0 && placed != null) {
-            question = new Question(
+            query = new OutcomeQuery(
                     node,
                     placed.attempt(),
                     unknown,
-                    now + askPatience(node, unknown).toNanos());
-        } else if (question == null) {
+                    now + queryTimeout(node, unknown).toNanos());
+        } else if (query == null) {
             decide(node, outcome);
         } else {
-            answered(question, outcome);
+            onQueryResult(query, outcome);
         }
     }
 
     /** Where another attempt may follow, only a node that is reached at once is asked: the work goes on sooner without it. */
-    private Duration askPatience(Node node, Outcome.Unknown unknown) {
+    private Duration queryTimeout(Node node, Outcome.Unknown unknown) {
         boolean another = isRerun(unknown)
                 || retry.allowsAnother(attempt() - reruns) && mayRepeat(unknown, unknownError(node, unknown));
-        return another ? Duration.ZERO : ASK_PATIENCE;
+        return another ? Duration.ZERO : QUERY_TIMEOUT;
     }
 
     /** Returns whether the attempt may be repeated without counting towards {@code maxAttempts}. */
@@ -567,13 +569,13 @@ final class Execution {
         return (unknown.timedOut() || task.onNodeLoss() == NodeLoss.RERUN) && retry.covers(error);
     }
 
-    private void answered(Question asked, Outcome outcome) {
-        long retryAt = now + ASK_PAUSE.toNanos();
+    private void onQueryResult(OutcomeQuery asked, Outcome outcome) {
+        long retryAt = now + QUERY_PAUSE.toNanos();
         if (outcome instanceof Outcome.NotSent && asked.until() - retryAt >= 0) {
             pauseUntil = retryAt;
             return;
         }
-        question = null;
+        query = null;
         if (outcome instanceof Outcome.NotSent notSent) {
             decide(asked.node(), stillUnknown(asked, notSent.reason()));
         } else if (outcome instanceof Outcome.Unknown unknown && unknown.cause() == Outcome.Unknown.Cause.LOST) {
@@ -584,65 +586,69 @@ final class Execution {
     }
 
     private void decide(Node node, Outcome outcome) {
-        Placed placed = current;
+        CurrentAttempt placed = current;
         if (placed != null) {
             current = null;
             placed.trial().ended(outcome, now);
-            placed.decision().ended(outcome);
-            placed.observed().ended(outcome, now - placed.sinceNanos());
+            placed.decision().recordOutcome(outcome);
+            placed.observed().finished(outcome, now - placed.sinceNanos());
         }
         if (outcome instanceof Outcome.Succeeded succeeded) {
-            succeeded(succeeded);
+            onSuccess(succeeded);
         } else if (outcome instanceof Outcome.Failed failed) {
             boolean rerun = task.isRun() && mayRerun() && (failed.isInterruptedCall() || failed.isLostCall());
             reruns += rerun ? 1 : 0;
-            again(node, failed.error(), Ending.FAILED, rerun || retry.covers(failed), !rerun);
+            retryOrFail(node, failed.error(), CallResult.FAILED, rerun || retry.covers(failed), !rerun);
         } else if (outcome instanceof Outcome.Unknown unknown) {
             HaException error = unknownError(node, unknown);
             boolean rerun = isRerun(unknown);
             reruns += rerun ? 1 : 0;
             // Only a timeout gets a pause: a lost or stopped node is simply replaced by another.
-            again(node, error, Ending.UNKNOWN, rerun && task.isRun() || mayRepeat(unknown, error), unknown.timedOut());
+            retryOrFail(
+                    node,
+                    error,
+                    CallResult.UNKNOWN,
+                    rerun && task.isRun() || mayRepeat(unknown, error),
+                    unknown.timedOut());
         } else if (outcome instanceof Outcome.NotSent notSent) {
-            pass(node, "node " + node.id() + ": " + notSent.reason(), false);
+            skipNode(node, "node " + node.id() + ": " + notSent.reason(), false);
         } else if (outcome instanceof Outcome.Refused refused) {
             if (refused.refusal().isPermanent()) {
                 unable = with(unable, node);
             }
-            if (!refused.comeBackAfter().isZero()) {
-                if (restingUntil.isEmpty()) {
-                    restingUntil = new HashMap<>();
+            if (!refused.retryAfter().isZero()) {
+                if (busyUntil.isEmpty()) {
+                    busyUntil = new HashMap<>();
                 }
-                restingUntil.put(
-                        node.incarnation(), now + refused.comeBackAfter().toNanos());
+                busyUntil.put(node.incarnation(), now + refused.retryAfter().toNanos());
             }
-            pass(node, refused.message(), refused.refusal() == Refusal.BUSY);
+            skipNode(node, refused.message(), refused.refusal() == Refusal.BUSY);
         } else {
             Throwable error = new CancellationException(
                     "Task " + task + " (" + taskId + ") was cancelled while it was with node " + node.id());
-            end(new Step.Throw(error), Ending.CANCELLED, error);
+            end(new Step.Throw(error), CallResult.CANCELLED, error);
         }
     }
 
     /** What has run to its end is not run again, also when its caller does not get what it returned. */
-    private void succeeded(Outcome.Succeeded outcome) {
+    private void onSuccess(Outcome.Succeeded outcome) {
         attempts++;
-        if (outcome.lost() == null) {
-            end(new Step.Return(outcome.value()), Ending.SUCCEEDED, null);
+        if (outcome.resultError() == null) {
+            end(new Step.Return(outcome.value()), CallResult.SUCCEEDED, null);
         } else {
-            end(new Step.Throw(outcome.lost()), Ending.FAILED, outcome.lost());
+            end(new Step.Throw(outcome.resultError()), CallResult.FAILED, outcome.resultError());
         }
     }
 
-    private void pass(Node node, String obstacle, boolean busy) {
-        passed = with(passed, node);
+    private void skipNode(Node node, String obstacle, boolean busy) {
+        skipped = with(skipped, node);
         lastObstacle = obstacle;
         onlyBusy &= busy;
     }
 
-    private void again(Node node, Throwable error, Ending ending, boolean covered, boolean withPause) {
+    private void retryOrFail(Node node, Throwable error, CallResult ending, boolean covered, boolean withPause) {
         attempts++;
-        lastEnding = ending;
+        lastResult = ending;
         attempted = with(attempted, node);
         Duration pause = withPause ? retry.pauseAfter(attempts - reruns) : Duration.ZERO;
         if (!covered || !retry.allowsAnother(attempts - reruns) || callDeadline - now <= pause.toNanos()) {
@@ -650,31 +656,31 @@ final class Execution {
             return;
         }
         if (withPause) {
-            if (!environment.budget().take()) {
-                endForWantOfBudget(error);
+            if (!environment.budget().tryAcquire()) {
+                failForExhaustedBudget(error);
                 return;
             }
         } else {
             // A lost node takes all its attempts at once, long ones too: they queue for what each second brings.
             pause = environment.budget().reserve(min(environment.electionWait(), Duration.ofNanos(callDeadline - now)));
             if (pause.isNegative()) {
-                endForWantOfBudget(error);
+                failForExhaustedBudget(error);
                 return;
             }
         }
         lastError = error;
         pauseUntil = now + pause.toNanos();
-        openWindow(pauseUntil);
+        resetForNextAttempt(pauseUntil);
     }
 
-    private void endForWantOfBudget(Throwable error) {
+    private void failForExhaustedBudget(Throwable error) {
         suppress(
                 error,
                 new HaException("Task " + task + " (" + taskId + ") was not tried again after attempt "
                         + attempts + ": the retry budget of this node (" + environment.budget()
                         + ") is used up. If its calls may cause more load than that when they fail, raise ha.dispatch.retry-budget"
                         + " or ha.dispatch.retry-budget-minimum."));
-        end(new Step.Throw(error), lastEnding, error);
+        end(new Step.Throw(error), lastResult, error);
     }
 
     private HaException unknownError(Node node, Outcome.Unknown unknown) {
@@ -703,14 +709,14 @@ final class Execution {
     }
 
     /** Nobody takes the attempt. What became of an earlier one matters more to the caller than this. */
-    private Step finish(HaException error) {
+    private Step failUndispatched(HaException error) {
         Throwable shown = error;
         if (lastError != null) {
             suppress(lastError, error);
             shown = lastError;
         }
         Step last = new Step.Throw(shown);
-        end(last, lastEnding, shown);
+        end(last, lastResult, shown);
         return last;
     }
 }

@@ -47,7 +47,7 @@ final class Explainer {
                 view.members().stream()
                         .map(node -> member(node, ranks.get(node.incarnation()), excluded.get(node.incarnation())))
                         .toList(),
-                new Explanation.Budget(budget.toString(), Math.floor(budget.available()), budget.denied()),
+                new Explanation.BudgetStatus(budget.toString(), Math.floor(budget.available()), budget.denied()),
                 decisions(ranking.strategy(), log));
     }
 
@@ -58,7 +58,7 @@ final class Explainer {
         for (Node node : view.members()) {
             String reason = task.offRole() != OffRole.FORWARD && !node.isSameProcessAs(view.self())
                     ? "with offRole = " + task.offRole() + " the task runs where it is called or not at all"
-                    : RoleRouter.whyNot(view, node, task, view.partition(task.group(), key));
+                    : RoleRouter.exclusionReason(view, node, task, view.partition(task.group(), key));
             if (reason == null) {
                 open.add(node);
             } else {
@@ -70,18 +70,18 @@ final class Explainer {
         List<Node> chosenFrom = fit.isEmpty() && !allowed.isEmpty() ? fitness.lastResort(allowed) : fit;
         open.stream()
                 .filter(node -> !chosenFrom.contains(node))
-                .forEach(node -> excluded.put(node.incarnation(), unfit(node)));
+                .forEach(node -> excluded.put(node.incarnation(), describeUnhealthy(node)));
         return chosenFrom;
     }
 
-    private String unfit(Node node) {
+    private String describeUnhealthy(Node node) {
         Condition condition = fitness.condition(node);
         return "it is " + condition.status() + (condition.reason() == null ? "" : ": " + condition.reason());
     }
 
-    private static Explanation.Member member(Node node, Ranking.@Nullable Rank rank, @Nullable String excluded) {
+    private static Explanation.ExplainedNode member(Node node, Ranking.@Nullable Rank rank, @Nullable String excluded) {
         String reason = rank == null ? excluded : rank.excluded();
-        return new Explanation.Member(
+        return new Explanation.ExplainedNode(
                 node.id(),
                 node.incarnation(),
                 node.zone(),

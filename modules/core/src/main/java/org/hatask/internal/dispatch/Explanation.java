@@ -25,8 +25,8 @@ public record Explanation(
         String strategy,
         @Nullable String key,
         @Nullable String scoreMeaning,
-        List<Member> nodes,
-        Budget retryBudget,
+        List<ExplainedNode> nodes,
+        BudgetStatus retryBudget,
         List<Decision> decisions) {
 
     /**
@@ -38,7 +38,7 @@ public record Explanation(
      * @param score by the strategy, or null
      * @param excluded why it is no candidate, or null when it is one
      */
-    public record Member(
+    public record ExplainedNode(
             String id,
             String incarnation,
             @Nullable String zone,
@@ -52,7 +52,7 @@ public record Explanation(
      * @param available attempts it would pay for now
      * @param denied attempts that were not made for want of budget since the start
      */
-    public record Budget(String budget, double available, long denied) {}
+    public record BudgetStatus(String budget, double available, long denied) {}
 
     /**
      * @param at when

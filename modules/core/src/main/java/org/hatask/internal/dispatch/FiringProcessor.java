@@ -37,12 +37,12 @@ public final class FiringProcessor extends ScheduledAnnotationBeanPostProcessor 
      * Returns the planned time if this call is the firing of the task, otherwise null. Returns it only once, because calls that the method
      * makes in turn are ordinary calls.
      */
-    static @Nullable Instant takeFiring(TaskDefinition task) {
+    static @Nullable Instant consumeFiring(TaskDefinition task) {
         if (!isFiring(task)) {
             return null;
         }
         FIRED.remove();
-        return ScheduledTimes.ofFiring(task.timings(), ZonedDateTime.now(ZoneId.systemDefault()));
+        return ScheduledTimes.scheduledTime(task.timings(), ZonedDateTime.now(ZoneId.systemDefault()));
     }
 
     /** Is what others take it for, and lets Spring's own do the work. */

@@ -37,7 +37,7 @@ public final class HaTaskInterceptor implements MethodInterceptor {
     private final Map<Method, Optional<TaskDefinition>> taskByCalledMethod = new ConcurrentHashMap<>();
 
     /** Names of the tasks that the application itself has handed to Spring's scheduler. */
-    private final Set<String> scheduledByHand = ConcurrentHashMap.newKeySet();
+    private final Set<String> manuallyScheduled = ConcurrentHashMap.newKeySet();
 
     /**
      * What the interceptor needs; looked up at the first call, since beans are proxied before the engine exists.
@@ -65,7 +65,7 @@ public final class HaTaskInterceptor implements MethodInterceptor {
     @Override
     public @Nullable Object invoke(MethodInvocation invocation) throws Throwable {
         TaskDefinition task = taskOf(invocation);
-        if (task == null || engine.get().invoker().isExecuting(task)) {
+        if (task == null || engine.get().invoker().consumeMarker(task)) {
             return invocation.proceed();
         }
         Engine ha = engine.get();
@@ -76,10 +76,10 @@ public final class HaTaskInterceptor implements MethodInterceptor {
         int assembledAt = Nesting.depthOfNextCall();
         return Mono.deferContextual(context -> Nesting.continueAt(
                 Math.max(assembledAt, context.<Integer>getOrEmpty(Nesting.class).orElse(0)),
-                () -> subscribed(task, invocation, ha)));
+                () -> dispatchAsMono(task, invocation, ha)));
     }
 
-    private Mono<?> subscribed(TaskDefinition task, MethodInvocation invocation, Engine ha) {
+    private Mono<?> dispatchAsMono(TaskDefinition task, MethodInvocation invocation, Engine ha) {
         try {
             return dispatch(task, invocation, ha) instanceof CompletableFuture<?> future
                     ? Mono.fromFuture(future)
@@ -92,12 +92,12 @@ public final class HaTaskInterceptor implements MethodInterceptor {
     private @Nullable Object dispatch(TaskDefinition task, MethodInvocation invocation, Engine ha) throws Throwable {
         if (FiringProcessor.isFiring(task)) {
             if (ha.durable().isScheduled(task) || !ha.mastership().isHeld()) {
-                ha.durable().fired(task, null);
-                return nothing(task);
+                ha.durable().recordFiring(task, null);
+                return defaultResult(task);
             }
             return fire(task, invocation, ha);
         }
-        if (isScheduledByHand(ha) && scheduledByHand.add(task.name())) {
+        if (isManuallyScheduled(ha) && manuallyScheduled.add(task.name())) {
             log.warn(
                     "Task {} is called by Spring's TaskScheduler. Each node that does so runs it: with HaSchedules it runs once in"
                             + " the cluster",
@@ -110,10 +110,10 @@ public final class HaTaskInterceptor implements MethodInterceptor {
     private static @Nullable Object fire(TaskDefinition task, MethodInvocation invocation, Engine ha) throws Throwable {
         try {
             Object result = call(task.asRun(), invocation, ha);
-            ha.durable().fired(task, null);
+            ha.durable().recordFiring(task, null);
             return result;
         } catch (Throwable e) {
-            ha.durable().fired(task, e);
+            ha.durable().recordFiring(task, e);
             throw e;
         }
     }
@@ -121,17 +121,17 @@ public final class HaTaskInterceptor implements MethodInterceptor {
     private static @Nullable Object call(TaskDefinition task, MethodInvocation invocation, Engine ha) throws Throwable {
         if (task.offRole() != OffRole.FORWARD && !hasRole(task, invocation.getArguments(), ha)) {
             if (task.offRole() == OffRole.SKIP) {
-                return nothing(task);
+                return defaultResult(task);
             }
             throw new TaskRejectedException(
                     "Task " + task + " is for the role " + task.role() + " with offRole = REJECT, and node "
                             + ha.cluster().view().self().id() + " has not that role");
         }
         if (Schedulers.isInNonBlockingThread() && (task.isDurable() || !task.async())) {
-            throw blocking(task);
+            throw blockingCallError(task);
         }
         if (task.isDurable()) {
-            return ha.durable().call(task, invocation.getArguments(), FiringProcessor.takeFiring(task));
+            return ha.durable().call(task, invocation.getArguments(), FiringProcessor.consumeFiring(task));
         }
         return task.async()
                 ? ha.dispatcher().callAsync(task, invocation.getArguments())
@@ -139,7 +139,7 @@ public final class HaTaskInterceptor implements MethodInterceptor {
     }
 
     /** Whether a scheduler of Spring's has called what {@code @Scheduled} knows nothing of, and that calls the task itself. */
-    private static boolean isScheduledByHand(Engine ha) {
+    private static boolean isManuallyScheduled(Engine ha) {
         String thread = Thread.currentThread().getName();
         for (String scheduler : ha.schedulers()) {
             if (thread.startsWith(scheduler)) {
@@ -149,7 +149,7 @@ public final class HaTaskInterceptor implements MethodInterceptor {
         return false;
     }
 
-    private static TaskRejectedException blocking(TaskDefinition task) {
+    private static TaskRejectedException blockingCallError(TaskDefinition task) {
         return new TaskRejectedException("Task " + task + " was not started: it was called on thread "
                 + Thread.currentThread().getName() + ", which serves many requests and must not wait"
                 + (task.isDurable()
@@ -194,7 +194,7 @@ public final class HaTaskInterceptor implements MethodInterceptor {
                 && ha.cluster().view().self().acceptsTasks();
     }
 
-    private static @Nullable Object nothing(TaskDefinition task) {
+    private static @Nullable Object defaultResult(TaskDefinition task) {
         return task.async()
                 ? CompletableFuture.completedFuture(null)
                 : DefaultReturnValue.of(task.method().getReturnType());

@@ -39,10 +39,11 @@ public final class LoadBalancerNodeChooser implements NodeChooser {
         ReactiveLoadBalancer<ServiceInstance> current = balancer.get();
         return current instanceof TaskLoadBalancer ours
                 ? Optional.of(ours.choose(task.balance().strategy(), task.name(), key, candidates))
-                : ask(current, new BalancedCall(task.name(), task.balance().strategy(), key, candidates, builtIn));
+                : chooseWithCustom(
+                        current, new BalancedCall(task.name(), task.balance().strategy(), key, candidates, builtIn));
     }
 
-    private static Optional<Node> ask(ReactiveLoadBalancer<ServiceInstance> own, BalancedCall call) {
+    private static Optional<Node> chooseWithCustom(ReactiveLoadBalancer<ServiceInstance> own, BalancedCall call) {
         Response<ServiceInstance> response =
                 Mono.from(own.choose(new DefaultRequest<>(call))).toFuture().getNow(null);
         if (response == null) {

@@ -11,8 +11,8 @@ final class LocalFirstStrategy implements Strategy {
 
     private final Predicate<Node> isSelf;
     private final ToDoubleFunction<Node> load;
-    private final int busyFrom;
-    private final Strategy otherwise;
+    private final int busyThreshold;
+    private final Strategy fallback;
 
     /**
      * @param load tasks in flight on a node
@@ -21,24 +21,24 @@ final class LocalFirstStrategy implements Strategy {
     LocalFirstStrategy(Predicate<Node> isSelf, ToDoubleFunction<Node> load, int busyFrom, Strategy otherwise) {
         this.isSelf = isSelf;
         this.load = load;
-        this.busyFrom = busyFrom;
-        this.otherwise = otherwise;
+        this.busyThreshold = busyFrom;
+        this.fallback = otherwise;
     }
 
     @Override
     public Node choose(String task, @Nullable String key, List<Node> candidates) {
         for (Node node : candidates) {
             if (isSelf.test(node)) {
-                return load.applyAsDouble(node) < busyFrom ? node : otherwise.choose(task, key, candidates);
+                return load.applyAsDouble(node) < busyThreshold ? node : fallback.choose(task, key, candidates);
             }
         }
-        return otherwise.choose(task, key, candidates);
+        return fallback.choose(task, key, candidates);
     }
 
     @Override
     public Scores scores(@Nullable String key, List<Node> candidates) {
         return new Scores(
-                "tasks in flight; this node is chosen while it has fewer than " + busyFrom
+                "tasks in flight; this node is chosen while it has fewer than " + busyThreshold
                         + ", then of two nodes drawn at random the one with fewer",
                 candidates.stream().map(load::applyAsDouble).toList());
     }

@@ -31,10 +31,10 @@ public final class NodeLoads implements ReportListener {
     private final long staleNanos;
     private final LongSupplier nanoTime;
     private final Map<String, AtomicInteger> ownCalls = new ConcurrentHashMap<>();
-    private final Map<String, Others> othersCalls = new ConcurrentHashMap<>();
+    private final Map<String, ForeignLoad> foreignLoads = new ConcurrentHashMap<>();
 
     /** What others have in flight on a node. */
-    private record Others(double inFlight, long atNanos) {}
+    private record ForeignLoad(double inFlight, long atNanos) {}
 
     /**
      * @param self this node
@@ -65,11 +65,11 @@ public final class NodeLoads implements ReportListener {
 
     @Override
     public void reported(String nodeId, String incarnation, NodeReport report) {
-        othersCalls.put(incarnation, new Others(ofOthers(report), nanoTime.getAsLong()));
+        foreignLoads.put(incarnation, new ForeignLoad(foreignLoad(report), nanoTime.getAsLong()));
     }
 
     /** A long report is cut: what it names then stands for all. */
-    private double ofOthers(NodeReport report) {
+    private double foreignLoad(NodeReport report) {
         int named = report.running().size();
         if (named == 0) {
             return report.inFlight();
@@ -87,10 +87,10 @@ public final class NodeLoads implements ReportListener {
             return localInFlight.getAsInt();
         }
         AtomicInteger own = ownCalls.get(node.incarnation());
-        return (own == null ? 0 : own.get()) + ofOthers(othersCalls.get(node.incarnation()));
+        return (own == null ? 0 : own.get()) + foreignLoad(foreignLoads.get(node.incarnation()));
     }
 
-    private double ofOthers(@Nullable Others others) {
+    private double foreignLoad(@Nullable ForeignLoad others) {
         return others == null || nanoTime.getAsLong() - others.atNanos() >= staleNanos ? 0 : others.inFlight();
     }
 
@@ -98,6 +98,6 @@ public final class NodeLoads implements ReportListener {
     public void retainOnly(Collection<Node> members) {
         Set<String> incarnations = members.stream().map(Node::incarnation).collect(Collectors.toSet());
         ownCalls.keySet().retainAll(incarnations);
-        othersCalls.keySet().retainAll(incarnations);
+        foreignLoads.keySet().retainAll(incarnations);
     }
 }

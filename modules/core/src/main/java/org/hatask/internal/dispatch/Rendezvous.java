@@ -8,7 +8,7 @@ public final class Rendezvous {
 
     private Rendezvous() {}
 
-    /** Of a key, for {@link #number}: FNV-1a over the characters. */
+    /** Of a key, for {@link #score}: FNV-1a over the characters. */
     public static long hash(String text) {
         long hash = 0xcbf29ce484222325L;
         for (int i = 0; i < text.length(); i++) {
@@ -18,7 +18,7 @@ public final class Rendezvous {
     }
 
     /** Evenly among all that there are. */
-    public static long number(long keyHash, String node) {
+    public static long score(long keyHash, String node) {
         return mix(keyHash ^ mix(hash(node)));
     }
 

@@ -19,7 +19,7 @@ public final class RetryBudget {
 
     private static final Logger log = LoggerFactory.getLogger(RetryBudget.class);
     private static final long WARNING_PAUSE_NANOS = Duration.ofSeconds(10).toNanos();
-    private static final double FADE_SECONDS = 10;
+    private static final double DECAY_SECONDS = 10;
 
     private final double share;
     private final double perSecond;
@@ -46,21 +46,21 @@ public final class RetryBudget {
     }
 
     /** A call began. */
-    void called() {
+    void recordCall() {
         calls.increment();
     }
 
     /** Pays for another attempt at once; false, and counted, when that is not possible. */
-    boolean take() {
-        boolean taken = takeNow();
+    boolean tryAcquire() {
+        boolean taken = acquireNow();
         if (!taken) {
             deny();
         }
         return taken;
     }
 
-    private synchronized boolean takeNow() {
-        drawUp();
+    private synchronized boolean acquireNow() {
+        refill();
         if (earnedByCalls >= 1) {
             earnedByCalls -= 1;
             return true;
@@ -88,7 +88,7 @@ public final class RetryBudget {
     }
 
     private synchronized Duration reserveNow(Duration atMost) {
-        if (takeNow()) {
+        if (acquireNow()) {
             return Duration.ZERO;
         }
         double missing = 1 - earnedByCalls - earnedByTime;
@@ -113,11 +113,11 @@ public final class RetryBudget {
         }
     }
 
-    private void drawUp() {
+    private void refill() {
         long now = nanoTime.getAsLong();
         double seconds = Math.max(0, now - countedNanos) / 1e9;
         long called = calls.sum();
-        double fading = seconds / FADE_SECONDS;
+        double fading = seconds / DECAY_SECONDS;
         double left = Math.exp(-fading);
         double kept = fading < 1e-6 ? 1 : (1 - left) / fading;
         earnedByCalls = earnedByCalls * left + share * (called - countedCalls) * kept;
@@ -133,7 +133,7 @@ public final class RetryBudget {
 
     /** How many attempts it would pay for now. */
     public synchronized double available() {
-        drawUp();
+        refill();
         return Math.max(0, earnedByCalls + earnedByTime);
     }
 

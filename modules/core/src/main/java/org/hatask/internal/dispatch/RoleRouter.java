@@ -20,11 +20,11 @@ public final class RoleRouter {
 
     /** The candidates, ordered by id; empty when there is none at the moment. */
     static List<Node> candidates(ClusterView view, Role role, Partition partition) {
-        return keep(view.members(), node -> takesCalls(node, role) && hasRole(view, node, role, partition));
+        return filter(view.members(), node -> acceptsCalls(node, role) && hasRole(view, node, role, partition));
     }
 
     /** A draining master serves {@code MASTER} calls until it has handed over. */
-    private static boolean takesCalls(Node node, Role role) {
+    private static boolean acceptsCalls(Node node, Role role) {
         return role == Role.MASTER ? node.acceptsTasks() : node.canReceiveTasks();
     }
 
@@ -34,7 +34,7 @@ public final class RoleRouter {
      * @param nested whether a task makes the call; a node that an operator has drained takes only such calls
      */
     static List<Node> lastResort(ClusterView view, TaskDefinition task, boolean nested) {
-        List<Node> draining = able(view.members(), task).stream()
+        List<Node> draining = compatible(view.members(), task).stream()
                 .filter(node -> node.state() == NodeState.DRAINING || nested && node.state() == NodeState.DRAINED)
                 .filter(node -> node.acceptsTasks() && hasRole(view, node, task.role(), Partition.CLUSTER))
                 .toList();
@@ -46,7 +46,7 @@ public final class RoleRouter {
 
     /** Returns whether a node other than this one is up and can execute the task. Ignores the partitions of keys. */
     public static boolean anotherNodeCanExecute(ClusterView view, TaskDefinition task) {
-        return able(candidates(view, task.role(), view.partition(task.group(), null)), task).stream()
+        return compatible(candidates(view, task.role(), view.partition(task.group(), null)), task).stream()
                 .anyMatch(node -> !node.isSameProcessAs(view.self()));
     }
 
@@ -64,11 +64,11 @@ public final class RoleRouter {
     }
 
     /** Why a member may not execute the task, as the end of a sentence; null when it may. */
-    static @Nullable String whyNot(ClusterView view, Node node, TaskDefinition task, Partition partition) {
+    static @Nullable String exclusionReason(ClusterView view, Node node, TaskDefinition task, Partition partition) {
         if (!node.acceptsTasks()) {
             return "it executes no tasks (ha.node.accepts-tasks=false, or no link can come in: its log says why)";
         }
-        if (!takesCalls(node, task.role())) {
+        if (!acceptsCalls(node, task.role())) {
             return "its state is " + node.state();
         }
         String wrongRole =
@@ -88,13 +88,13 @@ public final class RoleRouter {
     }
 
     /** Those of the candidates that can execute the task, as far as their records tell. */
-    static List<Node> able(List<Node> candidates, TaskDefinition task) {
-        return keep(candidates, node -> node.findIncompatibility(task.nameOn(node), task.signature())
+    static List<Node> compatible(List<Node> candidates, TaskDefinition task) {
+        return filter(candidates, node -> node.findIncompatibility(task.nameOn(node), task.signature())
                 .isEmpty());
     }
 
     /** The list itself when all are kept: so it is as a rule, and every call asks. */
-    private static List<Node> keep(List<Node> nodes, Predicate<Node> which) {
+    private static List<Node> filter(List<Node> nodes, Predicate<Node> which) {
         List<Node> kept = null;
         for (int i = 0; i < nodes.size(); i++) {
             Node node = nodes.get(i);
@@ -109,7 +109,8 @@ public final class RoleRouter {
     }
 
     /** What the candidates lack for the task, as words for a message; empty when all may execute it. */
-    static String whyUnable(ClusterView view, List<Node> candidates, TaskDefinition task, Partition partition) {
+    static String describeIncompatibilities(
+            ClusterView view, List<Node> candidates, TaskDefinition task, Partition partition) {
         return candidates.stream()
                 .flatMap(node -> node.findIncompatibility(task.nameOn(node), task.signature()).stream()
                         .map(lack ->
@@ -118,7 +119,7 @@ public final class RoleRouter {
     }
 
     /** Why there is no candidate, and what the operator can do, as a sentence. */
-    static String whyNone(ClusterView view, Role role, Partition partition) {
+    static String describeNoCandidate(ClusterView view, Role role, Partition partition) {
         if (view.members().isEmpty()) {
             return "This node has not joined the cluster: see the log and /actuator/health for the state of ZooKeeper.";
         }

@@ -16,7 +16,7 @@ sealed interface Step {
      * @param node where
      * @param attempt what
      */
-    record Try(Node node, Attempt attempt) implements Step {}
+    record SendAttempt(Node node, Attempt attempt) implements Step {}
 
     /**
      * Ask the node what became of this attempt and tell the execution.
@@ -25,7 +25,7 @@ sealed interface Step {
      * @param attempt what
      * @param callId by which the node knows it
      */
-    record Ask(Node node, Attempt attempt, long callId) implements Step {}
+    record QueryOutcome(Node node, Attempt attempt, long callId) implements Step {}
 
     /**
      * Wait, then ask again.

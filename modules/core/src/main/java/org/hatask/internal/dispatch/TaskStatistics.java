@@ -6,7 +6,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
-import org.hatask.internal.execute.LastDurations;
+import org.hatask.internal.execute.RecentDurations;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,21 +23,21 @@ public final class TaskStatistics {
     private final LongAdder calls = new LongAdder();
     private final LongAdder failures = new LongAdder();
     private final LongAdder retries = new LongAdder();
-    private final LastDurations last = new LastDurations(KEPT);
+    private final RecentDurations last = new RecentDurations(KEPT);
     private final Map<CompletableFuture<?>, Step.Obstacle> obstacles = new ConcurrentHashMap<>();
 
     /** Calls begin a window themselves, so that no timer is needed. Two that do so at once write nearly the same. */
-    private volatile @Nullable Windows windows;
+    private volatile @Nullable RateWindows windows;
 
-    private record Window(long beginNanos, long callsBefore) {}
+    private record RateWindow(long beginNanos, long callsBefore) {}
 
-    private record Windows(Window previous, Window current) {}
+    private record RateWindows(RateWindow previous, RateWindow current) {}
 
-    void finished(long now, long tookNanos, boolean failed, int attempts) {
-        Windows known = windows;
+    void recordCall(long now, long tookNanos, boolean failed, int attempts) {
+        RateWindows known = windows;
         if (known == null || now - known.current().beginNanos() >= WINDOW_NANOS) {
-            Window next = new Window(now, calls.sum());
-            windows = new Windows(known == null ? next : known.current(), next);
+            RateWindow next = new RateWindow(now, calls.sum());
+            windows = new RateWindows(known == null ? next : known.current(), next);
         }
         calls.increment();
         if (failed) {
@@ -50,17 +50,17 @@ public final class TaskStatistics {
     }
 
     /** A call finds no node, and looks again when it is woken. */
-    void blocked(Step.Obstacle obstacle, CompletableFuture<?> woken) {
+    void recordBlocked(Step.Obstacle obstacle, CompletableFuture<?> woken) {
         obstacles.put(woken, obstacle);
         woken.whenComplete((done, error) -> obstacles.remove(woken));
     }
 
     /** The figures at this moment. */
     Snapshot snapshot(long now) {
-        LastDurations.Sorted durations = last.sorted();
-        Blocked blocked = obstacles.values().stream()
+        RecentDurations.SortedDurations durations = last.sorted();
+        BlockedCalls blocked = obstacles.values().stream()
                 .max(Comparator.comparingLong(obstacle -> now - obstacle.sinceNanos()))
-                .map(oldest -> new Blocked(
+                .map(oldest -> new BlockedCalls(
                         Math.max(1, obstacles.size()),
                         Duration.ofNanos(now - oldest.sinceNanos()),
                         oldest.reason().get()))
@@ -77,11 +77,11 @@ public final class TaskStatistics {
     }
 
     private double perSecond(long now) {
-        Windows known = windows;
+        RateWindows known = windows;
         if (known == null) {
             return 0;
         }
-        Window first = now - known.previous().beginNanos() <= 2 * WINDOW_NANOS ? known.previous() : known.current();
+        RateWindow first = now - known.previous().beginNanos() <= 2 * WINDOW_NANOS ? known.previous() : known.current();
         long age = now - first.beginNanos();
         return age > 2 * WINDOW_NANOS ? 0 : (calls.sum() - first.callsBefore()) * 1e9 / Math.max(age, WINDOW_NANOS);
     }
@@ -102,12 +102,12 @@ public final class TaskStatistics {
             long retries,
             @Nullable Duration p50,
             @Nullable Duration p99,
-            @Nullable Blocked blocked) {}
+            @Nullable BlockedCalls blocked) {}
 
     /**
      * @param calls how many wait
      * @param longest for how long the first of them has
      * @param reason why that one does
      */
-    public record Blocked(int calls, Duration longest, String reason) {}
+    public record BlockedCalls(int calls, Duration longest, String reason) {}
 }

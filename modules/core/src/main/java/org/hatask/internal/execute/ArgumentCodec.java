@@ -63,5 +63,5 @@ public interface ArgumentCodec {
      * Whether caller and method may hold one and the same object: nobody can change it, and it could travel for certain. All else is
      * written and read also on its own node.
      */
-    boolean mayBeShared(@Nullable Object value);
+    boolean isImmutable(@Nullable Object value);
 }

@@ -48,7 +48,7 @@ public record Attempt(
     }
 
     /** The same, as part of a trace. */
-    public Attempt in(Trace other) {
+    public Attempt withTrace(Trace other) {
         return other == trace
                 ? this
                 : new Attempt(

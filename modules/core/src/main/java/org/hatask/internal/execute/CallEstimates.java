@@ -19,7 +19,7 @@ final class CallEstimates {
     /** An attempt that takes at least this long is slow. */
     static final Duration QUICK = Duration.ofMillis(500);
 
-    private static final int MOST_QUICK_CALLS = 4096;
+    private static final int MAX_QUICK_CALLS = 4096;
 
     /**
      * @param longest the longest duration to expect
@@ -27,18 +27,18 @@ final class CallEstimates {
      */
     record Estimate(Duration longest, boolean mayBeQuick) {}
 
-    private record Call(String task, int argumentsHash) {
+    private record CallKey(String task, int argumentsHash) {
 
-        static Call of(RunningAttempt attempt) {
-            return new Call(attempt.taskName(), attempt.argumentsHash());
+        static CallKey of(RunningAttempt attempt) {
+            return new CallKey(attempt.taskName(), attempt.argumentsHash());
         }
     }
 
     private final Set<RunningAttempt> running;
-    private final Function<String, @Nullable LastDurations> durations;
-    private final Duration unknown;
-    private final Set<Call> quickCalls = ConcurrentHashMap.newKeySet();
-    private final Set<Call> slowCalls = ConcurrentHashMap.newKeySet();
+    private final Function<String, @Nullable RecentDurations> durations;
+    private final Duration defaultDuration;
+    private final Set<CallKey> quickCalls = ConcurrentHashMap.newKeySet();
+    private final Set<CallKey> slowCalls = ConcurrentHashMap.newKeySet();
 
     /** The longest slow attempt of each task during the drain. Many quick calls would push it out of the recent durations. */
     private final Map<String, Duration> slowTasks = new ConcurrentHashMap<>();
@@ -50,23 +50,24 @@ final class CallEstimates {
     private final Set<String> slowAgain = ConcurrentHashMap.newKeySet();
 
     /** @param unknown the duration to assume for a task that has never succeeded on this node */
-    CallEstimates(Set<RunningAttempt> running, Function<String, @Nullable LastDurations> durations, Duration unknown) {
+    CallEstimates(
+            Set<RunningAttempt> running, Function<String, @Nullable RecentDurations> durations, Duration unknown) {
         this.running = running;
         this.durations = durations;
-        this.unknown = unknown;
+        this.defaultDuration = unknown;
         this.initial = Set.copyOf(running);
     }
 
-    void succeeded(RunningAttempt attempt, Duration took) {
+    void recordSuccess(RunningAttempt attempt, Duration took) {
         if (took.compareTo(QUICK) >= 0) {
             markSlow(attempt, took);
-        } else if (quickCalls.size() < MOST_QUICK_CALLS) {
-            quickCalls.add(Call.of(attempt));
+        } else if (quickCalls.size() < MAX_QUICK_CALLS) {
+            quickCalls.add(CallKey.of(attempt));
         }
     }
 
     private void markSlow(RunningAttempt attempt, Duration took) {
-        slowCalls.add(Call.of(attempt));
+        slowCalls.add(CallKey.of(attempt));
         slowTasks.merge(attempt.taskName(), took, CallEstimates::longer);
         if (!initial.contains(attempt)) {
             slowAgain.add(attempt.taskName());
@@ -77,8 +78,8 @@ final class CallEstimates {
         return a.compareTo(b) >= 0 ? a : b;
     }
 
-    Estimate of(RunningAttempt attempt) {
-        Call call = Call.of(attempt);
+    Estimate estimate(RunningAttempt attempt) {
+        CallKey call = CallKey.of(attempt);
         List<RunningAttempt> slow = running.stream()
                 .filter(entry -> entry.taskName().equals(call.task())
                         && entry.runningFor().compareTo(QUICK) >= 0)
@@ -87,13 +88,15 @@ final class CallEstimates {
         if (slowTasks.containsKey(call.task()) && quickCalls.contains(call) && !slowCalls.contains(call)) {
             return new Estimate(QUICK, true);
         }
-        LastDurations last = durations.apply(call.task());
+        RecentDurations last = durations.apply(call.task());
         Duration finished = last == null ? null : last.sorted().percentile(100);
         // One long job must not hold the calls of a task that is usually quick.
         Duration median = last == null ? null : last.sorted().percentile(50);
         Duration longest = median != null && median.compareTo(QUICK) < 0 && !slowAgain.contains(call.task())
                 ? median
-                : longer(finished == null ? unknown : finished, slowTasks.getOrDefault(call.task(), Duration.ZERO));
+                : longer(
+                        finished == null ? defaultDuration : finished,
+                        slowTasks.getOrDefault(call.task(), Duration.ZERO));
         // The first call of a task is often slow only because the JVM is cold.
         boolean quickBefore = last == null || last.count() < 2 || last.newest().compareTo(QUICK) < 0;
         return new Estimate(longest, slow.isEmpty() && quickBefore);
@@ -101,8 +104,8 @@ final class CallEstimates {
 
     /** Returns the 90th percentile of the task's recent durations, or null if the task has never succeeded on this node. */
     @Nullable
-    Duration usual(String task) {
-        LastDurations last = durations.apply(task);
+    Duration usualDuration(String task) {
+        RecentDurations last = durations.apply(task);
         return last == null ? null : last.sorted().percentile(90);
     }
 }

@@ -18,13 +18,13 @@ import org.springframework.util.ConcurrentLruCache;
  */
 public record CronTimes(String expression, @Nullable ZoneId zone) {
 
-    private static final int HOURS = 2;
+    private static final int HOURS_FIELD = 2;
 
     /** To count what was missed asks for thousands of times of one expression. */
-    private static final ConcurrentLruCache<String, Parsed> PARSED =
-            new ConcurrentLruCache<>(256, text -> new Parsed(CronExpression.parse(text), isByTheHour(text)));
+    private static final ConcurrentLruCache<String, ParsedCron> PARSED =
+            new ConcurrentLruCache<>(256, text -> new ParsedCron(CronExpression.parse(text), hasWildcardHours(text)));
 
-    private record Parsed(CronExpression cron, boolean byTheHour) {}
+    private record ParsedCron(CronExpression cron, boolean wildcardHours) {}
 
     /** Throws an {@link IllegalArgumentException} if the text is not a cron expression. */
     public static void check(String expression) {
@@ -39,10 +39,10 @@ public record CronTimes(String expression, @Nullable ZoneId zone) {
      * @throws IllegalArgumentException when it is no cron expression
      */
     public @Nullable ZonedDateTime next(ZonedDateTime after) {
-        Parsed parsed = PARSED.get(expression);
+        ParsedCron parsed = PARSED.get(expression);
         CronExpression cron = parsed.cron();
         ZonedDateTime here = zone == null ? after : after.withZoneSameInstant(zone);
-        if (parsed.byTheHour()) {
+        if (parsed.wildcardHours()) {
             return cron.next(here);
         }
         LocalDateTime next = here.toLocalDateTime();
@@ -62,8 +62,8 @@ public record CronTimes(String expression, @Nullable ZoneId zone) {
         return null;
     }
 
-    private static boolean isByTheHour(String expression) {
+    private static boolean hasWildcardHours(String expression) {
         String[] fields = expression.strip().split("\\s+");
-        return fields.length == 1 ? expression.strip().equals("@hourly") : fields[HOURS].startsWith("*");
+        return fields.length == 1 ? expression.strip().equals("@hourly") : fields[HOURS_FIELD].startsWith("*");
     }
 }

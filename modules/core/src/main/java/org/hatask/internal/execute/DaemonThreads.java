@@ -27,12 +27,12 @@ public final class DaemonThreads implements ThreadFactory {
      * Executes in order, on one thread that ends after ten idle seconds. It has no core thread: one of these that is made anew would begin
      * with the newest task, before those in the queue.
      */
-    public static ThreadPoolExecutor oneWhileNeeded(String prefix) {
+    public static ThreadPoolExecutor newSerialExecutor(String prefix) {
         return pool(0, 1, prefix);
     }
 
     /** Executes on up to so many threads, each of which ends after ten idle seconds. */
-    public static ThreadPoolExecutor whileNeeded(int threads, String prefix) {
+    public static ThreadPoolExecutor newElasticPool(int threads, String prefix) {
         ThreadPoolExecutor pool = pool(threads, threads, prefix);
         pool.allowCoreThreadTimeOut(true);
         return pool;

@@ -65,10 +65,10 @@ final class DeadlockDetector {
     private final boolean virtualThreads;
 
     /** The calls that were open at the previous check. */
-    private Set<OpenCall> formerCalls = Set.of();
+    private Set<OpenCall> previousCalls = Set.of();
 
     /** The calls that held all connections of a pool at the previous check. */
-    private Set<OpenCall> formerHolders = Set.of();
+    private Set<OpenCall> previousHolders = Set.of();
 
     /** The number of consecutive checks that found these holders again. */
     private int stalledChecks;
@@ -94,14 +94,14 @@ final class DeadlockDetector {
 
     void check(Collection<RunningAttempt> running, Collection<FairPool> pools) {
         if (calls.isEmpty()) {
-            formerCalls = Set.of();
+            previousCalls = Set.of();
             return;
         }
         running.forEach(DeadlockDetector::checkLock);
         checkConnections(running);
         // A task that waits for a call of its helper thread leaves that call open from one check to the next.
-        boolean callIsStuck = formerCalls.stream().anyMatch(calls::contains);
-        formerCalls = Set.copyOf(calls);
+        boolean callIsStuck = previousCalls.stream().anyMatch(calls::contains);
+        previousCalls = Set.copyOf(calls);
         pools.forEach(pool -> pool.startBeyondLimit(thread -> callIsStuck && isJoining(thread)));
     }
 
@@ -109,7 +109,7 @@ final class DeadlockDetector {
     private static void checkLock(RunningAttempt attempt) {
         Thread thread = attempt.thread();
         if (thread == null
-                || attempt.stopped() != null
+                || attempt.stopReason() != null
                 || attempt.blockedCallers().isEmpty()
                 || attempt.runningFor().compareTo(INTERVAL) < 0) {
             return;
@@ -126,9 +126,9 @@ final class DeadlockDetector {
     }
 
     private void checkConnections(Collection<RunningAttempt> running) {
-        Set<OpenCall> before = formerHolders;
+        Set<OpenCall> before = previousHolders;
         Set<OpenCall> holders = holdersOfExhaustedPools();
-        formerHolders = holders;
+        previousHolders = holders;
         stalledChecks = holders.isEmpty() || !holders.equals(before) ? 0 : stalledChecks + 1;
         alertChecks = Math.max(0, alertChecks - 1);
         if (stalledChecks == 0) {

@@ -10,7 +10,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import org.hatask.internal.execute.CallEstimates.Estimate;
-import org.hatask.internal.execute.RunningAttempt.Stop;
+import org.hatask.internal.execute.RunningAttempt.StopCause;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -41,7 +41,7 @@ final class Drain {
     /** Added to the expected duration of a call. Also the time that held calls get to come in between two holds. */
     private static final long MARGIN = Duration.ofSeconds(1).toNanos();
 
-    private enum Phase {
+    private enum DrainPhase {
         /** New calls start. */
         SERVING,
         /** Only nested calls start, and calls that may be quick while a slower attempt is still running. */
@@ -61,16 +61,16 @@ final class Drain {
      * @param limit the time until the deadline
      * @param longestHold the upper limit of a hold, well below the time that callers wait
      */
-    record Rules(
+    record DrainRules(
             String name,
             Predicate<RunningAttempt> scope,
             Predicate<RunningAttempt> restartable,
             BooleanSupplier needed,
-            @Nullable Stop stop,
+            @Nullable StopCause stop,
             Duration limit,
             Duration longestHold) {}
 
-    private final Rules rules;
+    private final DrainRules rules;
     private final Set<RunningAttempt> running;
     private final CallEstimates estimates;
     private final long deadline;
@@ -80,7 +80,7 @@ final class Drain {
     /** The attempts that were running when this drain interrupted some. They are waited for even if they ignore the interrupt. */
     private final Set<RunningAttempt> interrupted = ConcurrentHashMap.newKeySet();
 
-    private volatile Phase phase = Phase.SERVING;
+    private volatile DrainPhase phase = DrainPhase.SERVING;
 
     /** The attempts that must finish before the next hold. */
     private volatile List<RunningAttempt> awaited;
@@ -94,7 +94,11 @@ final class Drain {
      * @param running the executor's live set of attempts
      * @param durations the recent durations of a task, by its name
      */
-    Drain(Rules rules, Set<RunningAttempt> running, Function<String, @Nullable LastDurations> durations, long now) {
+    Drain(
+            DrainRules rules,
+            Set<RunningAttempt> running,
+            Function<String, @Nullable RecentDurations> durations,
+            long now) {
         this.rules = rules;
         this.running = running;
         this.estimates = new CallEstimates(running, durations, rules.limit().dividedBy(2));
@@ -113,12 +117,12 @@ final class Drain {
     }
 
     boolean isClosed() {
-        return phase == Phase.CLOSED;
+        return phase == DrainPhase.CLOSED;
     }
 
     /** Does not wait for the next {@link #advance}, or a caller could start its next long call in between. */
     boolean isServing(long now) {
-        return phase == Phase.SERVING
+        return phase == DrainPhase.SERVING
                 && (now - servesUntil < 0
                         || awaited.stream().anyMatch(entry -> isAwaited(entry, now))
                         || rules.needed().getAsBoolean());
@@ -143,7 +147,7 @@ final class Drain {
         if (call.details().depth() > 0 && running.stream().anyMatch(entry -> mayEnclose(entry, call.details()))) {
             return true;
         }
-        Estimate estimate = estimates.of(call);
+        Estimate estimate = estimates.estimate(call);
         // Waiting for the successor is better than an interrupt, which fails the call.
         if (hasSuccessor && estimate.longest().toNanos() + MARGIN > deadline - now) {
             return false;
@@ -156,20 +160,20 @@ final class Drain {
                 .anyMatch(entry -> entry.runningFor().compareTo(CallEstimates.QUICK) >= 0 && isUnfinished(entry));
     }
 
-    void succeeded(RunningAttempt attempt, Duration took) {
-        estimates.succeeded(attempt, took);
+    void recordSuccess(RunningAttempt attempt, Duration took) {
+        estimates.recordSuccess(attempt, took);
     }
 
     /** Only a shallower attempt can wait for the call. So a stream of nested calls from elsewhere cannot keep the drain open. */
     private boolean mayEnclose(RunningAttempt entry, Attempt call) {
-        return entry.hasBegun()
+        return entry.hasStarted()
                 && entry.details().depth() < call.depth()
                 && rules.scope().test(entry);
     }
 
     /** Leaves out attempts that were stopped for another reason, such as a timeout, and have ignored that. */
     private boolean isUnfinished(RunningAttempt entry) {
-        return rules.scope().test(entry) && (interrupted.contains(entry) || !entry.isDeaf(STOP_WAIT));
+        return rules.scope().test(entry) && (interrupted.contains(entry) || !entry.ignoresStop(STOP_WAIT));
     }
 
     private List<RunningAttempt> unfinished() {
@@ -182,13 +186,13 @@ final class Drain {
             return;
         }
         List<RunningAttempt> open = unfinished();
-        if (phase == Phase.SERVING) {
+        if (phase == DrainPhase.SERVING) {
             serve(open, now);
         }
-        if (phase == Phase.HOLDING) {
+        if (phase == DrainPhase.HOLDING) {
             continueHold(open, now);
         }
-        if (phase == Phase.CLOSED) {
+        if (phase == DrainPhase.CLOSED) {
             // Read again: an attempt may have been admitted just before the phase changed.
             boolean idle = unfinished().isEmpty();
             if (idle || now - deadline >= STOP_WAIT.toNanos()) {
@@ -211,7 +215,7 @@ final class Drain {
         long atMost = rules.longestHold().toNanos();
         long hold = Math.min(atLeast, atMost);
         for (RunningAttempt entry : open) {
-            Duration usual = entry.isDurable() ? null : estimates.usual(entry.taskName());
+            Duration usual = entry.isDurable() ? null : estimates.usualDuration(entry.taskName());
             long needs = usual == null ? 0 : usual.minus(entry.runningFor()).toNanos() + MARGIN;
             hold = needs > atMost ? hold : Math.max(hold, needs);
         }
@@ -219,21 +223,21 @@ final class Drain {
     }
 
     private void hold(long now, long nanos) {
-        phase = Phase.HOLDING;
+        phase = DrainPhase.HOLDING;
         holdStart = now;
         holdEnd = now + nanos;
     }
 
     private void continueHold(List<RunningAttempt> open, long now) {
-        Stop stop = rules.stop();
+        StopCause stop = rules.stop();
         if (open.isEmpty()) {
-            phase = Phase.CLOSED;
+            phase = DrainPhase.CLOSED;
         } else if (stop == null) {
             if (now - deadline >= 0) {
                 done.complete(false);
             }
         } else if (now - deadline >= 0) {
-            phase = Phase.CLOSED;
+            phase = DrainPhase.CLOSED;
             log.warn(
                     "The time for the {} is over. These tasks are interrupted: {}. If they need more time, set"
                             + " spring.lifecycle.timeout-per-shutdown-phase",
@@ -245,17 +249,17 @@ final class Drain {
             awaited = open;
             servesUntil = now + MARGIN;
             shortestHold = LATER_HOLD;
-            phase = Phase.SERVING;
+            phase = DrainPhase.SERVING;
         } else if (now - holdStart >= LAST_HOLD && !rules.needed().getAsBoolean()) {
             restartElsewhere(open, stop);
         }
     }
 
     /** Interrupts the restartable attempts once only they, nested calls and quick calls are left. */
-    private void restartElsewhere(List<RunningAttempt> open, Stop stop) {
+    private void restartElsewhere(List<RunningAttempt> open, StopCause stop) {
         if (open.stream()
-                .filter(entry ->
-                        entry.details().depth() == 0 && !estimates.of(entry).mayBeQuick())
+                .filter(entry -> entry.details().depth() == 0
+                        && !estimates.estimate(entry).mayBeQuick())
                 .allMatch(rules.restartable())) {
             interrupted.addAll(open);
             for (RunningAttempt entry : open) {

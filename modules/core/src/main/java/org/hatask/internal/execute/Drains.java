@@ -16,7 +16,7 @@ import org.hatask.Role;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeState;
 import org.hatask.internal.cluster.Partition;
-import org.hatask.internal.execute.RunningAttempt.Stop;
+import org.hatask.internal.execute.RunningAttempt.StopCause;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,7 +31,7 @@ public final class Drains {
      * @param timeout how long running attempts may take before they are interrupted
      * @param electionWait how long a held call waits before it fails
      */
-    public record Limits(Duration timeout, Duration electionWait) {
+    public record DrainLimits(Duration timeout, Duration electionWait) {
 
         /** Returns the time after which a drain is over, even if attempts ignore the interrupt. */
         public Duration total() {
@@ -49,7 +49,7 @@ public final class Drains {
     }
 
     /** What the other nodes can take over from a node that stops. The methods must not block. */
-    public interface Peers {
+    public interface DrainPeers {
 
         /** Returns whether a node that is not draining can execute the task, which is not a {@code MASTER} task. */
         boolean canExecute(TaskDefinition task);
@@ -67,10 +67,10 @@ public final class Drains {
     private record HandOver(long epoch, Drain drain) {}
 
     /** @param initial the attempts that were running when the shutdown started */
-    private record Shutdown(Peers peers, long deadline, Set<RunningAttempt> initial) {}
+    private record Shutdown(DrainPeers peers, long deadline, Set<RunningAttempt> initial) {}
 
     private final Set<RunningAttempt> running;
-    private final Function<String, @Nullable LastDurations> durations;
+    private final Function<String, @Nullable RecentDurations> durations;
     private final LongSupplier nanoTime;
     private final Set<Drain> active = ConcurrentHashMap.newKeySet();
     private final Map<Partition, HandOver> handOvers = new ConcurrentHashMap<>();
@@ -79,7 +79,7 @@ public final class Drains {
     private volatile Set<String> awaitedTasks = Set.of();
     private volatile boolean closed;
 
-    Drains(Set<RunningAttempt> running, Function<String, @Nullable LastDurations> durations, LongSupplier nanoTime) {
+    Drains(Set<RunningAttempt> running, Function<String, @Nullable RecentDurations> durations, LongSupplier nanoTime) {
         this.running = running;
         this.durations = durations;
         this.nanoTime = nanoTime;
@@ -90,7 +90,7 @@ public final class Drains {
      *
      * @return completes when the attempts that are not {@code MASTER} attempts have finished, with false if some ignore the interrupt
      */
-    public CompletableFuture<Boolean> shutDown(String nodeId, Limits limits, Peers peers) {
+    public CompletableFuture<Boolean> shutDown(String nodeId, DrainLimits limits, DrainPeers peers) {
         Set<RunningAttempt> initial = Set.copyOf(running);
         Shutdown started =
                 new Shutdown(peers, nanoTime.getAsLong() + limits.timeout().toNanos(), initial);
@@ -100,12 +100,12 @@ public final class Drains {
                 && (entry.isDurable()
                         || initial.contains(entry)
                         || !entry.details().callerNode().equals(nodeId));
-        Drain drain = create(new Drain.Rules(
+        Drain drain = create(new Drain.DrainRules(
                 "shutdown of node " + nodeId,
                 scope,
                 entry -> false,
                 () -> hasWork(started),
-                Stop.SHUTDOWN,
+                StopCause.SHUTDOWN,
                 limits.timeout(),
                 limits.longestHold()));
         nodeDrain = drain;
@@ -115,8 +115,8 @@ public final class Drains {
     /** Returns whether a stored attempt is running, or an attempt from before the shutdown. */
     private boolean hasWork(Shutdown current) {
         return running.stream()
-                .anyMatch(entry ->
-                        (entry.isDurable() || current.initial().contains(entry)) && !entry.isDeaf(Drain.STOP_WAIT));
+                .anyMatch(entry -> (entry.isDurable() || current.initial().contains(entry))
+                        && !entry.ignoresStop(Drain.STOP_WAIT));
     }
 
     /**
@@ -124,11 +124,11 @@ public final class Drains {
      *
      * @return completes when they have finished, with false if some ignore the interrupt
      */
-    public CompletableFuture<Boolean> handOver(Partition partition, long epoch, Limits limits) {
+    public CompletableFuture<Boolean> handOver(Partition partition, long epoch, DrainLimits limits) {
         Shutdown current = shutdown;
         Duration limit =
                 current == null ? limits.timeout() : Duration.ofNanos(current.deadline() - nanoTime.getAsLong());
-        return handOver(partition, epoch, Stop.MASTERSHIP_LOST, limit, limits);
+        return handOver(partition, epoch, StopCause.MASTERSHIP_LOST, limit, limits);
     }
 
     /**
@@ -136,19 +136,19 @@ public final class Drains {
      *
      * @return completes with true if they have finished; with false the partition admits attempts again
      */
-    public CompletableFuture<Boolean> rebalance(Partition partition, long epoch, Limits limits) {
+    public CompletableFuture<Boolean> rebalance(Partition partition, long epoch, DrainLimits limits) {
         return handOver(partition, epoch, null, limits.rebalancingHold(), limits)
                 .thenApply(idle -> {
                     if (!idle) {
-                        forget(partition, epoch);
+                        removeHandOver(partition, epoch);
                     }
                     return idle;
                 });
     }
 
     private CompletableFuture<Boolean> handOver(
-            Partition partition, long epoch, @Nullable Stop stop, Duration limit, Limits limits) {
-        Drain drain = create(new Drain.Rules(
+            Partition partition, long epoch, @Nullable StopCause stop, Duration limit, DrainLimits limits) {
+        Drain drain = create(new Drain.DrainRules(
                 "hand-over of " + partition,
                 entry -> entry.isForMasterOf(partition),
                 entry -> entry.isDurable() && isRestartable(entry.details().task()),
@@ -177,7 +177,7 @@ public final class Drains {
         return task.onNodeLoss() == NodeLoss.RERUN;
     }
 
-    private Drain create(Drain.Rules rules) {
+    private Drain create(Drain.DrainRules rules) {
         Drain drain = new Drain(rules, running, durations, nanoTime.getAsLong());
         // In case the watchdog has failed.
         Duration atMost = rules.limit().plus(Drain.STOP_WAIT).plusSeconds(1);
@@ -197,7 +197,7 @@ public final class Drains {
     }
 
     /** Drops the hand-over of a mastership that has ended, or that this node keeps. */
-    void forget(Partition partition, long epoch) {
+    void removeHandOver(Partition partition, long epoch) {
         HandOver known = handOvers.get(partition);
         if (known != null && known.epoch() == epoch && handOvers.remove(partition, known)) {
             known.drain().done().complete(false);
@@ -218,9 +218,9 @@ public final class Drains {
         awaitedTasks = names;
     }
 
-    void succeeded(RunningAttempt attempt, long nanos) {
+    void recordSuccess(RunningAttempt attempt, long nanos) {
         if (isActive()) {
-            active.forEach(drain -> drain.succeeded(attempt, Duration.ofNanos(nanos)));
+            active.forEach(drain -> drain.recordSuccess(attempt, Duration.ofNanos(nanos)));
         }
     }
 
@@ -260,7 +260,7 @@ public final class Drains {
 
     private boolean mayBeNestedHere(Attempt call) {
         return running.stream()
-                .anyMatch(entry -> entry.hasBegun() && entry.details().depth() < call.depth());
+                .anyMatch(entry -> entry.hasStarted() && entry.details().depth() < call.depth());
     }
 
     private boolean masterAdmits(RunningAttempt entry, boolean stored, long now) {

@@ -30,46 +30,46 @@ final class FairPool {
 
     private static final Logger log = LoggerFactory.getLogger(FairPool.class);
 
-    private final Shares places;
+    private final FairShares slots;
     private final Map<String, Deque<Runnable>> waiting = new LinkedHashMap<>();
-    private final Set<Work> running = new HashSet<>();
+    private final Set<PoolJob> running = new HashSet<>();
 
     /** What this thread executes. */
-    private final ThreadLocal<@Nullable Work> executing = new ThreadLocal<>();
+    private final ThreadLocal<@Nullable PoolJob> executing = new ThreadLocal<>();
 
-    private volatile int waits;
+    private volatile int waitingCount;
     private boolean waking;
     private boolean closed;
 
-    private final int most;
+    private final int maxThreadsPerTask;
     private final Executor threads;
     private final boolean reuseThreads;
 
     /** The work that was running at the previous call of {@link #startBeyondLimit}. */
-    private Set<Work> runningBefore = Set.of();
+    private Set<PoolJob> runningBefore = Set.of();
 
     /** What one thread executes; for that thread. */
-    private static final class Work {
+    private static final class PoolJob {
 
         private final String task;
         private final Runnable body;
         private volatile @Nullable Thread thread;
-        private boolean left;
+        private boolean slotReleased;
 
-        Work(String task, Runnable body) {
+        PoolJob(String task, Runnable body) {
             this.task = task;
             this.body = body;
         }
     }
 
     /**
-     * @param most threads of one task, at least 1; see {@link Shares}
+     * @param most threads of one task, at least 1; see {@link FairShares}
      * @param threads runs each command at once
      * @param reuseThreads whether a thread continues with the next work, rather than end
      */
     FairPool(int most, Executor threads, boolean reuseThreads) {
-        this.most = most;
-        this.places = new Shares(most);
+        this.maxThreadsPerTask = most;
+        this.slots = new FairShares(most);
         this.threads = threads;
         this.reuseThreads = reuseThreads;
     }
@@ -97,13 +97,13 @@ final class FairPool {
             if (closed) {
                 throw new RejectedExecutionException("closed");
             }
-            if (!mayWait && room(task) <= 0) {
+            if (!mayWait && freeSlots(task) <= 0) {
                 return false;
             }
             waiting.computeIfAbsent(task, name -> new ArrayDeque<>()).add(body);
-            waits++;
-            Work own = executing.get();
-            if (waking || own != null && own.left || !places.hasRoom(task)) {
+            waitingCount++;
+            PoolJob own = executing.get();
+            if (waking || own != null && own.slotReleased || !slots.hasAvailable(task)) {
                 return true; // One is on its way, or comes soon, as this thread does that is about to end.
             }
             waking = true;
@@ -117,7 +117,7 @@ final class FairPool {
         synchronized (waiting) {
             Deque<Runnable> queue = waiting.get(task);
             if (queue != null && queue.remove(body)) {
-                waits--;
+                waitingCount--;
                 if (queue.isEmpty()) {
                     waiting.remove(task);
                 }
@@ -129,34 +129,34 @@ final class FairPool {
      * Gives the place back before the end: what the thread still does then is to hand on to others, which may want it. Nothing, where
      * this thread does not execute that body.
      */
-    void leave(Runnable body) {
-        Work own = executing.get();
+    void releaseSlotEarly(Runnable body) {
+        PoolJob own = executing.get();
         if (own != null && own.body == body) {
             release(own);
         }
     }
 
-    private void release(Work work) {
+    private void release(PoolJob work) {
         synchronized (waiting) {
-            if (!work.left) {
-                places.giveBack(work.task);
-                work.left = true;
+            if (!work.slotReleased) {
+                slots.release(work.task);
+                work.slotReleased = true;
                 running.remove(work);
             }
         }
     }
 
     /** How many more of the task would begin at once. */
-    int room(String task) {
+    int freeSlots(String task) {
         synchronized (waiting) {
             Deque<Runnable> queue = waiting.get(task);
-            return places.room(task) - (queue == null ? 0 : queue.size());
+            return slots.available(task) - (queue == null ? 0 : queue.size());
         }
     }
 
     private void wake() {
         try {
-            threads.execute(() -> work(next(null)));
+            threads.execute(() -> runJobs(next(null)));
         } catch (RuntimeException | Error e) {
             synchronized (waiting) {
                 waking = false;
@@ -171,7 +171,7 @@ final class FairPool {
     /** Wakes a thread if waiting work could start. The watchdog calls this too, in case a thread failed or could not be started. */
     void resume() {
         synchronized (waiting) {
-            if (waking || waits == 0 || !mayAnyBegin()) {
+            if (waking || waitingCount == 0 || !canStartAny()) {
                 return;
             }
             waking = true;
@@ -179,8 +179,8 @@ final class FairPool {
         wake();
     }
 
-    private void work(@Nullable Work first) {
-        for (Work work = first; work != null; work = reuseThreads ? next(work) : null) {
+    private void runJobs(@Nullable PoolJob first) {
+        for (PoolJob work = first; work != null; work = reuseThreads ? next(work) : null) {
             try {
                 work.thread = Thread.currentThread();
                 executing.set(work);
@@ -201,8 +201,8 @@ final class FairPool {
     }
 
     /** What this thread executes after that, whose place it gives back. */
-    private @Nullable Work next(@Nullable Work done) {
-        Work next;
+    private @Nullable PoolJob next(@Nullable PoolJob done) {
+        PoolJob next;
         boolean wake;
         synchronized (waiting) {
             if (done == null) {
@@ -211,7 +211,7 @@ final class FairPool {
                 release(done);
             }
             next = poll();
-            wake = next != null && !waking && mayAnyBegin();
+            wake = next != null && !waking && canStartAny();
             waking |= wake;
         }
         if (wake) {
@@ -221,14 +221,14 @@ final class FairPool {
     }
 
     /** Takes a place for the next that waits and may have one; its task then is the last in turn. */
-    private @Nullable Work poll() {
+    private @Nullable PoolJob poll() {
         for (Map.Entry<String, Deque<Runnable>> entry : waiting.entrySet()) {
             String task = entry.getKey();
-            if (places.hasRoom(task)) {
+            if (slots.hasAvailable(task)) {
                 Deque<Runnable> queue = entry.getValue();
-                Work work = occupySlot(task, queue.getFirst());
+                PoolJob work = occupySlot(task, queue.getFirst());
                 queue.removeFirst();
-                waits--;
+                waitingCount--;
                 waiting.remove(task);
                 if (!queue.isEmpty()) {
                     waiting.put(task, queue);
@@ -239,10 +239,10 @@ final class FairPool {
         return null;
     }
 
-    private Work occupySlot(String task, Runnable body) {
-        Work work = new Work(task, body);
+    private PoolJob occupySlot(String task, Runnable body) {
+        PoolJob work = new PoolJob(task, body);
         running.add(work);
-        places.add(task);
+        slots.forceAcquire(task);
         return work;
     }
 
@@ -255,8 +255,8 @@ final class FairPool {
      */
     void startBeyondLimit(Predicate<Thread> isJoining) {
         List<String> tasks;
-        Set<Work> now;
-        Set<Work> before;
+        Set<PoolJob> now;
+        Set<PoolJob> before;
         synchronized (waiting) {
             tasks = List.copyOf(waiting.keySet());
             before = runningBefore;
@@ -264,8 +264,9 @@ final class FairPool {
             runningBefore = now;
         }
         for (String task : tasks) {
-            List<Work> own = now.stream().filter(work -> work.task.equals(task)).toList();
-            Collection<Work> blockers = own.isEmpty() ? now : own;
+            List<PoolJob> own =
+                    now.stream().filter(work -> work.task.equals(task)).toList();
+            Collection<PoolJob> blockers = own.isEmpty() ? now : own;
             if (!blockers.isEmpty()
                     && before.containsAll(blockers)
                     && blockers.stream().map(work -> work.thread).allMatch(t -> t != null && isJoining.test(t))) {
@@ -277,16 +278,16 @@ final class FairPool {
     private void startNewest(String task) {
         synchronized (waiting) {
             Deque<Runnable> queue = waiting.get(task);
-            for (int i = 0; i < most && queue != null && !queue.isEmpty(); i++) {
-                Work work = occupySlot(task, queue.getLast());
+            for (int i = 0; i < maxThreadsPerTask && queue != null && !queue.isEmpty(); i++) {
+                PoolJob work = occupySlot(task, queue.getLast());
                 try {
-                    threads.execute(() -> work(work));
+                    threads.execute(() -> runJobs(work));
                 } catch (RuntimeException | Error e) {
                     release(work);
                     throw e;
                 }
                 queue.removeLast();
-                waits--;
+                waitingCount--;
                 if (queue.isEmpty()) {
                     waiting.remove(task);
                 }
@@ -294,9 +295,9 @@ final class FairPool {
         }
     }
 
-    private boolean mayAnyBegin() {
+    private boolean canStartAny() {
         for (String task : waiting.keySet()) {
-            if (places.hasRoom(task)) {
+            if (slots.hasAvailable(task)) {
                 return true;
             }
         }
@@ -305,7 +306,7 @@ final class FairPool {
 
     /** How many wait for a thread. */
     int waiting() {
-        return waits;
+        return waitingCount;
     }
 
     /** Starts no more work, and returns the work that was still waiting. */
@@ -315,7 +316,7 @@ final class FairPool {
             closed = true;
             waiting.values().forEach(left::addAll);
             waiting.clear();
-            waits = 0;
+            waitingCount = 0;
         }
         return left;
     }

@@ -18,7 +18,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class GrowingPool extends ThreadPoolExecutor {
 
-    private static final Executor LATER = CompletableFuture.delayedExecutor(100, TimeUnit.MILLISECONDS, Runnable::run);
+    private static final Executor DELAYED =
+            CompletableFuture.delayedExecutor(100, TimeUnit.MILLISECONDS, Runnable::run);
 
     private static final int MAX_THREADS = 1000;
 
@@ -68,7 +69,7 @@ public final class GrowingPool extends ThreadPoolExecutor {
         boolean scheduled = false;
         try {
             long startedBefore = started.get();
-            LATER.execute(() -> check(startedBefore));
+            DELAYED.execute(() -> check(startedBefore));
             scheduled = true;
         } finally {
             if (!scheduled) {

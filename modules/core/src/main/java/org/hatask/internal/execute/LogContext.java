@@ -15,7 +15,7 @@ final class LogContext {
     private LogContext() {}
 
     /** Sets the entries; {@link ThreadState#clear} removes them after the attempt. */
-    static void name(Attempt attempt) {
+    static void put(Attempt attempt) {
         MDC.put(NAME, attempt.task().name());
         MDC.put(ID, attempt.taskId());
         MDC.put(ATTEMPT, attempt.number() == 1 ? FIRST : Integer.toString(attempt.number()));

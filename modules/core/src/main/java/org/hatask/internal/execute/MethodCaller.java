@@ -21,7 +21,7 @@ final class MethodCaller {
     private static final Logger log = LoggerFactory.getLogger(MethodCaller.class);
 
     /** Receives the outcome of each attempt whose method was called. */
-    interface Listener {
+    interface OutcomeListener {
 
         void finished(RunningAttempt entry, Outcome outcome, long tookNanos);
     }
@@ -31,7 +31,7 @@ final class MethodCaller {
     private final TaskObserver observer;
     private final CallerContext callerContext;
     private final ThreadState threadState;
-    private final Listener listener;
+    private final OutcomeListener listener;
 
     /** Cancels futures, whose callbacks may block. Never closed, because attempts are still stopped after the executor has closed. */
     private final ExecutorService cancellations = Executors.newCachedThreadPool(new DaemonThreads("ha-cancel-"));
@@ -42,7 +42,7 @@ final class MethodCaller {
             TaskObserver observer,
             CallerContext callerContext,
             ThreadState threadState,
-            Listener listener) {
+            OutcomeListener listener) {
         this.self = self;
         this.nanoTime = nanoTime;
         this.observer = observer;
@@ -53,27 +53,27 @@ final class MethodCaller {
 
     /** Calls the method on the current thread, which {@link ThreadState#prepare} has prepared. */
     void run(RunningAttempt entry, long begun, Callable<@Nullable Object> body) {
-        Ran ran;
+        MethodResult ran;
         try {
             ran = call(entry, body);
         } catch (RuntimeException | Error e) {
             // This error is the engine's: call() returns the errors of the method.
-            ran = new Ran(TaskObserver.Run.NONE, null, e, entry.stopped());
+            ran = new MethodResult(TaskObserver.RunObserver.NONE, null, e, entry.stopReason());
         } finally {
-            entry.end();
+            entry.detachThread();
             threadState.clear();
         }
         if (ran.error() == null
                 && entry.details().task().async()
                 && ran.result() instanceof CompletableFuture<?> future) {
-            followUp(entry, begun, future, ran);
+            finishWhenComplete(entry, begun, future, ran);
         } else {
-            end(entry, begun, outcome(entry, ran.stop(), ran.result(), ran.error()), ran.observed());
+            finish(entry, begun, outcome(entry, ran.stop(), ran.result(), ran.error()), ran.observed());
         }
     }
 
     /** Drops a late result. A remote caller has given up at the deadline, and a local caller must see the same. */
-    private static Outcome inTime(RunningAttempt entry, Outcome ended, long now) {
+    private static Outcome dropIfLate(RunningAttempt entry, Outcome ended, long now) {
         return !(ended instanceof Outcome.Succeeded) || entry.isDurable() || !entry.isOverdue(now)
                 ? ended
                 : new Outcome.Unknown(
@@ -83,41 +83,41 @@ final class MethodCaller {
     }
 
     /** The observer of a method, its result or exception, and why the attempt was stopped before the method finished. */
-    private record Ran(
-            TaskObserver.Run observed,
+    private record MethodResult(
+            TaskObserver.RunObserver observed,
             @Nullable Object result,
             @Nullable Throwable error,
-            RunningAttempt.@Nullable Stop stop) {}
+            RunningAttempt.@Nullable StopCause stop) {}
 
     /** What observers open on the thread, such as the scope of a trace, is there for the method alone, too. */
-    private Ran call(RunningAttempt entry, Callable<@Nullable Object> body) {
+    private MethodResult call(RunningAttempt entry, Callable<@Nullable Object> body) {
         Attempt attempt = entry.details();
-        TaskObserver.Run observed = observer.begun(attempt, origin(entry));
+        TaskObserver.RunObserver observed = observer.runStarted(attempt, origin(entry));
         Object result = null;
         Throwable error = null;
         try {
             if (!attempt.callerContext().isEmpty()) {
                 callerContext.restore(attempt.callerContext());
             }
-            LogContext.name(attempt);
+            LogContext.put(attempt);
             result = TaskContext.callWith(entry, body);
         } catch (Throwable e) {
             error = e;
         }
-        RunningAttempt.Stop stop = entry.stoppedAtFinish(error != null);
+        RunningAttempt.StopCause stop = entry.stopReasonAtFinish(error != null);
         HeapGuard.awaitAvailable(); // Otherwise the outcome could be lost while another task fills the heap.
         observed.returned();
-        return new Ran(observed, result, error, stop);
+        return new MethodResult(observed, result, error, stop);
     }
 
-    private void end(RunningAttempt entry, long begun, Outcome ended, TaskObserver.Run observed) {
+    private void finish(RunningAttempt entry, long begun, Outcome ended, TaskObserver.RunObserver observed) {
         long now = nanoTime.getAsLong();
         long took = now - begun;
-        Outcome what = inTime(entry, ended, now);
-        if (what instanceof Outcome.Failed failed && origin(entry) == TaskObserver.Origin.REMOTE) {
+        Outcome what = dropIfLate(entry, ended, now);
+        if (what instanceof Outcome.Failed failed && origin(entry) == TaskObserver.AttemptOrigin.REMOTE) {
             logFailure(entry.details(), failed);
         }
-        observed.ended(what, took);
+        observed.finished(what, took);
         listener.finished(entry, what, took);
     }
 
@@ -132,25 +132,25 @@ final class MethodCaller {
                 trace.length == 0 ? "an unknown place" : trace[0]);
     }
 
-    private TaskObserver.Origin origin(RunningAttempt entry) {
+    private TaskObserver.AttemptOrigin origin(RunningAttempt entry) {
         if (entry.isDurable()) {
-            return TaskObserver.Origin.DURABLE;
+            return TaskObserver.AttemptOrigin.DURABLE;
         }
         return entry.details().callerNode().equals(self.get().id())
-                ? TaskObserver.Origin.LOCAL
-                : TaskObserver.Origin.REMOTE;
+                ? TaskObserver.AttemptOrigin.LOCAL
+                : TaskObserver.AttemptOrigin.REMOTE;
     }
 
     /** The method has returned a future: the attempt runs until that completes; to stop it means to cancel the future. */
-    private void followUp(RunningAttempt entry, long begun, CompletableFuture<?> future, Ran ran) {
+    private void finishWhenComplete(RunningAttempt entry, long begun, CompletableFuture<?> future, MethodResult ran) {
         boolean doneOnReturn = future.isDone() && !future.isCompletedExceptionally();
         entry.onStop(() -> cancellations.execute(() -> cancel(entry, future)));
         future.whenComplete((value, error) -> {
             try {
-                RunningAttempt.Stop stop = doneOnReturn ? ran.stop() : entry.stoppedAtFinish(error != null);
-                end(entry, begun, outcome(entry, stop, value, error == null ? null : unwrap(error)), ran.observed());
+                RunningAttempt.StopCause stop = doneOnReturn ? ran.stop() : entry.stopReasonAtFinish(error != null);
+                finish(entry, begun, outcome(entry, stop, value, error == null ? null : unwrap(error)), ran.observed());
             } catch (RuntimeException | Error e) {
-                entry.engineFailed(e);
+                entry.recordEngineError(e);
             }
         });
     }
@@ -171,7 +171,7 @@ final class MethodCaller {
     /** A stopped attempt has no outcome of its own: a method that returns after an interrupt may have left its work unfinished. */
     private Outcome outcome(
             RunningAttempt entry,
-            RunningAttempt.@Nullable Stop stop,
+            RunningAttempt.@Nullable StopCause stop,
             @Nullable Object result,
             @Nullable Throwable error) {
         Attempt attempt = entry.details();

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 public sealed interface Outcome {
 
     /** The outcomes without what they carry. */
-    enum Kind {
+    enum OutcomeKind {
         SUCCEEDED,
         FAILED,
         NOT_SENT,
@@ -24,13 +24,13 @@ public sealed interface Outcome {
     }
 
     /** Which of them it is. */
-    Kind kind();
+    OutcomeKind kind();
 
     /**
-     * The same as itself, unless it is {@link Unread}. Whoever waits for an outcome calls this before anything else, on a thread
+     * The same as itself, unless it is {@link Undecoded}. Whoever waits for an outcome calls this before anything else, on a thread
      * that may take its time.
      */
-    default Outcome read() {
+    default Outcome decode() {
         return this;
     }
 
@@ -38,9 +38,9 @@ public sealed interface Outcome {
      * The method returned. That is so also when the caller does not get what it returned.
      *
      * @param value what it returned; for a method that returns a future, what that held
-     * @param lost why the caller does not get it; null when it does
+     * @param resultError why the caller does not get it; null when it does
      */
-    record Succeeded(@Nullable Object value, @Nullable TaskResultException lost) implements Outcome {
+    record Succeeded(@Nullable Object value, @Nullable TaskResultException resultError) implements Outcome {
 
         /** With a result for the caller. */
         public Succeeded(@Nullable Object value) {
@@ -48,8 +48,8 @@ public sealed interface Outcome {
         }
 
         @Override
-        public Kind kind() {
-            return Kind.SUCCEEDED;
+        public OutcomeKind kind() {
+            return OutcomeKind.SUCCEEDED;
         }
     }
 
@@ -97,8 +97,8 @@ public sealed interface Outcome {
         }
 
         @Override
-        public Kind kind() {
-            return Kind.FAILED;
+        public OutcomeKind kind() {
+            return OutcomeKind.FAILED;
         }
     }
 
@@ -107,13 +107,13 @@ public sealed interface Outcome {
      * thread that reads connections.
      *
      * @param kind what it is
-     * @param reader reads it, and never throws
+     * @param decoder reads it, and never throws
      */
-    record Unread(Kind kind, Supplier<Outcome> reader) implements Outcome {
+    record Undecoded(OutcomeKind kind, Supplier<Outcome> decoder) implements Outcome {
 
         @Override
-        public Outcome read() {
-            return reader.get();
+        public Outcome decode() {
+            return decoder.get();
         }
     }
 
@@ -125,8 +125,8 @@ public sealed interface Outcome {
     record NotSent(String reason) implements Outcome {
 
         @Override
-        public Kind kind() {
-            return Kind.NOT_SENT;
+        public OutcomeKind kind() {
+            return OutcomeKind.NOT_SENT;
         }
     }
 
@@ -135,17 +135,17 @@ public sealed interface Outcome {
      *
      * @param refusal why
      * @param message for messages
-     * @param comeBackAfter how long to stay away from the node, where it says so because it is busy; else zero
+     * @param retryAfter how long to stay away from the node, where it says so because it is busy; else zero
      */
-    record Refused(Refusal refusal, String message, Duration comeBackAfter) implements Outcome {
+    record Refused(Refusal refusal, String message, Duration retryAfter) implements Outcome {
 
         public Refused(Refusal refusal, String message) {
             this(refusal, message, Duration.ZERO);
         }
 
         @Override
-        public Kind kind() {
-            return Kind.REFUSED;
+        public OutcomeKind kind() {
+            return OutcomeKind.REFUSED;
         }
     }
 
@@ -186,8 +186,8 @@ public sealed interface Outcome {
         }
 
         @Override
-        public Kind kind() {
-            return Kind.UNKNOWN;
+        public OutcomeKind kind() {
+            return OutcomeKind.UNKNOWN;
         }
     }
 
@@ -195,8 +195,8 @@ public sealed interface Outcome {
     record Cancelled() implements Outcome {
 
         @Override
-        public Kind kind() {
-            return Kind.CANCELLED;
+        public OutcomeKind kind() {
+            return OutcomeKind.CANCELLED;
         }
     }
 }

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
 
     /** Why an attempt was told to stop. */
-    enum Stop {
+    enum StopCause {
         TIMED_OUT,
         MASTERSHIP_LOST,
         CALLER_GAVE_UP,
@@ -38,10 +38,10 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
     private final LongSupplier nanoTime;
     private final @Nullable Journal journal;
     private final long acceptedNanos;
-    private volatile long begunNanos;
-    private volatile boolean begun;
+    private volatile long startedNanos;
+    private volatile boolean started;
     private @Nullable Thread thread;
-    private @Nullable Stop stop;
+    private @Nullable StopCause stop;
     private long stoppedNanos;
     private boolean interrupted;
     private @Nullable Runnable onStop;
@@ -109,12 +109,12 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
 
     /** Since its method was called; zero while it waits for a thread. */
     Duration runningFor() {
-        return begun ? Duration.ofNanos(nanoTime.getAsLong() - begunNanos) : Duration.ZERO;
+        return started ? Duration.ofNanos(nanoTime.getAsLong() - startedNanos) : Duration.ZERO;
     }
 
     /** Whether its method was called or is about to be. Once it was told to stop, this stays as it is. */
-    boolean hasBegun() {
-        return begun;
+    boolean hasStarted() {
+        return started;
     }
 
     /** Completes when the attempt has finished, never exceptionally. */
@@ -157,9 +157,9 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
 
     /** Stops the attempt because it can never continue. */
     void stopDeadlocked(String reason) {
-        if (stopped() == null) {
+        if (stopReason() == null) {
             deadlock = "Task " + attempt + " was stopped to end a deadlock: " + reason;
-            stop(Stop.DEADLOCKED);
+            stop(StopCause.DEADLOCKED);
         }
     }
 
@@ -174,7 +174,7 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
     }
 
     /** Records an error of the engine's own code, without allocating memory. The watchdog then finishes the attempt. */
-    void engineFailed(Throwable error) {
+    void recordEngineError(Throwable error) {
         engineError = error;
     }
 
@@ -190,7 +190,7 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
 
     @Override
     public Optional<Instant> scheduledTime() {
-        return journal == null ? ScheduledTimes.in(attempt.taskId()) : journal.scheduledTime();
+        return journal == null ? ScheduledTimes.parse(attempt.taskId()) : journal.scheduledTime();
     }
 
     boolean isForMaster() {
@@ -206,18 +206,18 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
     }
 
     /** The calling thread begins the method; false when it was stopped before. */
-    synchronized boolean begin(long now) {
+    synchronized boolean tryStart(long now) {
         if (stop != null) {
             return false;
         }
         thread = Thread.currentThread();
-        begunNanos = now;
-        begun = true;
+        startedNanos = now;
+        started = true;
         return true;
     }
 
     /** The calling thread has ended the method; takes back an interrupt that came from here. */
-    synchronized void end() {
+    synchronized void detachThread() {
         thread = null;
         if (interrupted) {
             interrupted = false;
@@ -226,7 +226,7 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
     }
 
     /** Tells it to stop; the first reason counts. */
-    void stop(Stop reason) {
+    void stop(StopCause reason) {
         Runnable action;
         synchronized (this) {
             if (stop != null) {
@@ -257,11 +257,11 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
     }
 
     /** Whether it was told to stop so long ago that nobody should wait for it to do so. */
-    synchronized boolean isDeaf(Duration grace) {
+    synchronized boolean ignoresStop(Duration grace) {
         return stop != null && nanoTime.getAsLong() - stoppedNanos >= grace.toNanos();
     }
 
-    synchronized @Nullable Stop stopped() {
+    synchronized @Nullable StopCause stopReason() {
         return stop;
     }
 
@@ -270,9 +270,11 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
      * method may notice the end of the mastership before the interrupt arrives, by a failed check or by any exception.
      */
     @Nullable
-    Stop stoppedAtFinish(boolean threw) {
-        Stop reason = stopped();
-        return reason == null && (failedMasterCheck || threw && hasLostMastership()) ? Stop.MASTERSHIP_LOST : reason;
+    StopCause stopReasonAtFinish(boolean threw) {
+        StopCause reason = stopReason();
+        return reason == null && (failedMasterCheck || threw && hasLostMastership())
+                ? StopCause.MASTERSHIP_LOST
+                : reason;
     }
 
     private boolean hasLostMastership() {
@@ -316,7 +318,7 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
 
     @Override
     public boolean isCancelled() {
-        return stopped() != null;
+        return stopReason() != null;
     }
 
     @Override

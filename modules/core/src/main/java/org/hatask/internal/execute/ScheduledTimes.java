@@ -22,12 +22,12 @@ public final class ScheduledTimes {
     /** Spring's scheduler waits by another clock, and may fire slightly early. */
     private static final Duration EARLY = Duration.ofMillis(50);
 
-    private static final Duration LATEST = Duration.ofDays(2);
+    private static final Duration MAX_LOOKBACK = Duration.ofDays(2);
 
     private ScheduledTimes() {}
 
     /** Returns the last time of the cron expressions, or the current time if there is any other timing. */
-    public static Instant ofFiring(List<Timing> timings, ZonedDateTime now) {
+    public static Instant scheduledTime(List<Timing> timings, ZonedDateTime now) {
         Instant current = now.toInstant().truncatedTo(ChronoUnit.MILLIS);
         return timings.stream()
                 .map(timing -> timing.cron() == null
@@ -40,7 +40,7 @@ public final class ScheduledTimes {
 
     private static Instant last(CronTimes cron, ZonedDateTime now) {
         Instant last = Instant.MIN;
-        for (long back = 1; last.equals(Instant.MIN) && back < LATEST.toSeconds(); back *= 2) {
+        for (long back = 1; last.equals(Instant.MIN) && back < MAX_LOOKBACK.toSeconds(); back *= 2) {
             ZonedDateTime time = cron.next(now.minusSeconds(back));
             for (; time != null && !time.isAfter(now); time = cron.next(time)) {
                 last = time.toInstant();
@@ -55,7 +55,7 @@ public final class ScheduledTimes {
     }
 
     /** Returns the time that was appended to the id. */
-    public static Optional<Instant> in(String id) {
+    public static Optional<Instant> parse(String id) {
         int separator = id.lastIndexOf(SEPARATOR);
         try {
             return separator < 0 ? Optional.empty() : Optional.of(Instant.parse(id.substring(separator + 1)));

@@ -34,18 +34,18 @@ public final class StateCodec implements ArgumentCodec {
     private static final int ENVELOPE = 16 * 1024;
 
     /** Of an exception's text, where more does not travel than that. */
-    private static final int MAX_TEXT = 8192;
+    private static final int MAX_MESSAGE_LENGTH = 8192;
 
     /** Of a class, in whatever language it was written. */
     private static final Pattern TYPE_NAME = Pattern.compile("[\\p{L}\\p{N}_$.\\-/]{1,1024}");
 
-    private static final JsonFactory TEXTS = new JsonFactory();
+    private static final JsonFactory JSON = new JsonFactory();
 
     private final StateFormat format;
-    private final Map<String, Forms> forms = new ConcurrentHashMap<>();
+    private final Map<String, TaskFormats> formats = new ConcurrentHashMap<>();
 
     /** How the values of one task are written, made once. */
-    private record Forms(
+    private record TaskFormats(
             StateFormat.Values arguments,
             StateFormat.Values result,
             StateFormat.Values checkpoint,
@@ -60,12 +60,12 @@ public final class StateCodec implements ArgumentCodec {
         this.format = new StateFormat(maxMessageSize - ENVELOPE, packages, isBean);
     }
 
-    private Forms forms(TaskDefinition task) {
-        Forms known = forms.get(task.name());
-        return known != null ? known : forms.computeIfAbsent(task.name(), name -> makeForms(task));
+    private TaskFormats formats(TaskDefinition task) {
+        TaskFormats known = formats.get(task.name());
+        return known != null ? known : formats.computeIfAbsent(task.name(), name -> createFormats(task));
     }
 
-    private Forms makeForms(TaskDefinition task) {
+    private TaskFormats createFormats(TaskDefinition task) {
         Class<?> home = task.method().getDeclaringClass();
         Map<String, Type> arguments = new LinkedHashMap<>();
         Parameter[] parameters = task.method().getParameters();
@@ -77,7 +77,7 @@ public final class StateCodec implements ArgumentCodec {
         error.put("text", String.class);
         error.put("exception", Throwable.class);
         List<Type> signature = signature(task);
-        return new Forms(
+        return new TaskFormats(
                 format.values(arguments, home, signature),
                 format.values(isVoid(task) ? Map.of() : Map.of("result", task.resultType()), home, signature),
                 format.values(Map.of("checkpoint", Object.class), home, signature),
@@ -101,7 +101,7 @@ public final class StateCodec implements ArgumentCodec {
     @Override
     public byte[] writeArguments(TaskDefinition task, @Nullable Object[] arguments) {
         try {
-            return forms(task).arguments().write(arguments);
+            return formats(task).arguments().write(arguments);
         } catch (ValueCodecException e) {
             throw new TaskArgumentException(
                     "Task " + task + " was not started on any node, as what it gets cannot travel: " + e.getMessage()
@@ -113,7 +113,7 @@ public final class StateCodec implements ArgumentCodec {
     @Override
     public @Nullable Object[] readArguments(TaskDefinition task, byte[] json) {
         try {
-            return forms(task).arguments().read(json, null);
+            return formats(task).arguments().read(json, null);
         } catch (ValueCodecException e) {
             throw new CodecException(
                     "The arguments of task " + task + " do not fit its parameters: " + e.getMessage(), e);
@@ -121,7 +121,7 @@ public final class StateCodec implements ArgumentCodec {
     }
 
     @Override
-    public boolean mayBeShared(@Nullable Object value) {
+    public boolean isImmutable(@Nullable Object value) {
         return format.isImmutable(value);
     }
 
@@ -133,7 +133,7 @@ public final class StateCodec implements ArgumentCodec {
             return new byte[0];
         }
         try {
-            return forms(task).result().write(result);
+            return formats(task).result().write(result);
         } catch (ValueCodecException e) {
             log.debug("The result of task {} is lost", task, e);
             return writeLostResult("Task " + task + " was executed and is not executed again, but what it returned"
@@ -152,8 +152,8 @@ public final class StateCodec implements ArgumentCodec {
                 .array();
     }
 
-    private static String lost(byte[] json) {
-        try (JsonParser parser = TEXTS.createParser(json)) {
+    private static String readLostMessage(byte[] json) {
+        try (JsonParser parser = JSON.createParser(json)) {
             return String.valueOf(parser.nextTextValue());
         } catch (IOException e) {
             return "What the task returned is lost";
@@ -166,10 +166,10 @@ public final class StateCodec implements ArgumentCodec {
             return null;
         }
         if (json[0] == '"') {
-            throw new TaskResultException(lost(json), null);
+            throw new TaskResultException(readLostMessage(json), null);
         }
         try {
-            return isVoid(task) ? null : forms(task).result().read(json, null)[0];
+            return isVoid(task) ? null : formats(task).result().read(json, null)[0];
         } catch (ValueCodecException e) {
             throw new TaskResultException(
                     "Task " + task
@@ -184,7 +184,7 @@ public final class StateCodec implements ArgumentCodec {
     @Override
     public byte[] writeCheckpoint(TaskDefinition task, Object value) {
         try {
-            return forms(task).checkpoint().write(value);
+            return formats(task).checkpoint().write(value);
         } catch (ValueCodecException e) {
             throw new CodecException("The checkpoint of task " + task + " cannot be kept: " + e.getMessage(), e);
         }
@@ -206,26 +206,28 @@ public final class StateCodec implements ArgumentCodec {
 
     @Override
     public byte[] writeError(TaskDefinition task, Outcome.Failed failure) {
-        StateFormat.Values errors = forms(task).errors();
+        StateFormat.Values errors = formats(task).errors();
         Throwable error = failure.error();
         String[] types = failure.typeNames().toArray(String[]::new);
         try {
-            return errors.write(types, text(error), error);
+            return errors.write(types, safeMessage(error), error);
         } catch (ValueCodecException e) {
             log.debug("An exception travels as its text alone", e);
         }
         try {
-            return errors.write(types, text(error), null);
+            return errors.write(types, safeMessage(error), null);
         } catch (ValueCodecException e) {
             throw new IllegalStateException("Texts can always be written", e);
         }
     }
 
     /** An exception may have a message that fails. */
-    private static @Nullable String text(Throwable error) {
+    private static @Nullable String safeMessage(Throwable error) {
         try {
             String text = error.getMessage();
-            return text == null || text.length() <= MAX_TEXT ? text : text.substring(0, MAX_TEXT) + "…";
+            return text == null || text.length() <= MAX_MESSAGE_LENGTH
+                    ? text
+                    : text.substring(0, MAX_MESSAGE_LENGTH) + "…";
         } catch (RuntimeException e) {
             return null;
         }
@@ -235,7 +237,7 @@ public final class StateCodec implements ArgumentCodec {
     public Outcome.Failed readError(TaskDefinition task, byte[] json, String nodeId) {
         @Nullable Object[] parts;
         try {
-            parts = forms(task).errors().readErrors(json, nodeId);
+            parts = formats(task).errors().readErrors(json, nodeId);
         } catch (ValueCodecException e) {
             throw new CodecException("The error of task " + task + " from node " + nodeId + " cannot be read", e);
         }

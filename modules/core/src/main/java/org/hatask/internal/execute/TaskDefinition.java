@@ -134,11 +134,11 @@ public record TaskDefinition(
 
     /** Returns the first of its names that the node has, or the current name if there is none or the node does not list its tasks. */
     public String nameOn(Node node) {
-        return formerNames.isEmpty() ? name : nameKnownTo(List.of(node));
+        return formerNames.isEmpty() ? name : mostCommonName(List.of(node));
     }
 
     /** Returns the first of its names that most of these nodes have. During a rollout, that is the name that the old nodes use. */
-    public String nameKnownTo(List<Node> nodes) {
+    public String mostCommonName(List<Node> nodes) {
         String best = name;
         for (String former : formerNames) {
             if (nodesWith(former, nodes) > nodesWith(best, nodes)) {
@@ -167,13 +167,13 @@ public record TaskDefinition(
     }
 
     /** Whether the cluster keeps its planned times and executes each of them once. */
-    public boolean isPlanned() {
+    public boolean hasStorableSchedule() {
         return !timings.isEmpty();
     }
 
     /** Whether executions of it are recorded: all of a durable task, and those at planned times. */
-    public boolean isRecorded() {
-        return isDurable() || isPlanned();
+    public boolean isStored() {
+        return isDurable() || hasStorableSchedule();
     }
 
     /** Whether it returns a {@code Mono}: to call it does nothing, to subscribe to it executes the task. */

@@ -55,10 +55,10 @@ import reactor.core.publisher.Mono;
 public final class TaskDefinitionFactory {
 
     /** What can be counted in nanoseconds, as the engine does. */
-    private static final Duration LONGEST = Duration.ofNanos(Long.MAX_VALUE);
+    private static final Duration MAX_DURATION = Duration.ofNanos(Long.MAX_VALUE);
 
     /** Annotations of methods that are no business of the bean's callers. */
-    private static final List<String> CALLED_BY_THE_CONTAINER = List.of(
+    private static final List<String> CONTAINER_CALLBACKS = List.of(
             "jakarta.annotation.PostConstruct",
             "jakarta.annotation.PreDestroy",
             "org.springframework.beans.factory.annotation.Autowired",
@@ -123,9 +123,9 @@ public final class TaskDefinitionFactory {
     }
 
     /** Where the annotation stands, and whether it was written on the method itself. */
-    private record Found(HaTask annotation, boolean onMethod) {}
+    private record FoundAnnotation(HaTask annotation, boolean onMethod) {}
 
-    private static Map<Method, Found> annotatedMethods(Class<?> anyClass) {
+    private static Map<Method, FoundAnnotation> annotatedMethods(Class<?> anyClass) {
         // A proxy that is a subclass has methods of its own, and is no other type for that.
         Class<?> beanClass = ClassUtils.getUserClass(anyClass);
         // Once for the class: it is asked of every bean of an application, while that starts.
@@ -133,13 +133,13 @@ public final class TaskDefinitionFactory {
         return MethodIntrospector.selectMethods(beanClass, (Method method) -> {
             HaTask onMethod = AnnotatedElementUtils.findMergedAnnotation(method, HaTask.class);
             if (onMethod != null) {
-                return new Found(onMethod, true);
+                return new FoundAnnotation(onMethod, true);
             }
             if (onTypes.isEmpty() || !isBusinessMethod(method)) {
                 return null;
             }
             HaTask onType = annotationOfType(onTypes, beanClass, method);
-            return onType == null ? null : new Found(onType, false);
+            return onType == null ? null : new FoundAnnotation(onType, false);
         });
     }
 
@@ -171,20 +171,20 @@ public final class TaskDefinitionFactory {
         return Modifier.isPublic(method.getModifiers())
                 && !Modifier.isStatic(method.getModifiers())
                 && !ReflectionUtils.isObjectMethod(method)
-                && !isOfTheFramework(method.getDeclaringClass())
-                && CALLED_BY_THE_CONTAINER.stream().noneMatch(name -> AnnotatedElementUtils.isAnnotated(method, name))
+                && !isFrameworkType(method.getDeclaringClass())
+                && CONTAINER_CALLBACKS.stream().noneMatch(name -> AnnotatedElementUtils.isAnnotated(method, name))
                 && Arrays.stream(ClassUtils.getAllInterfacesForClass(method.getDeclaringClass()))
-                        .filter(TaskDefinitionFactory::isOfTheFramework)
+                        .filter(TaskDefinitionFactory::isFrameworkType)
                         .noneMatch(type -> ClassUtils.hasMethod(type, method));
     }
 
-    private static boolean isOfTheFramework(Class<?> type) {
+    private static boolean isFrameworkType(Class<?> type) {
         return type == Object.class
                 || type == AutoCloseable.class
                 || type.getName().startsWith("org.springframework.");
     }
 
-    private TaskDefinition definition(String beanName, Class<?> beanClass, Method method, Found found) {
+    private TaskDefinition definition(String beanName, Class<?> beanClass, Method method, FoundAnnotation found) {
         String where = "Method " + describe(method) + " of bean '" + beanName + "'";
         checkInterceptable(where, beanClass, method);
         checkNotAsync(where, beanClass, method);
@@ -205,8 +205,9 @@ public final class TaskDefinitionFactory {
         List<Type> parameters = parameterTypes(where, beanClass, method);
         boolean async = CompletableFuture.class == method.getReturnType() || Mono.class == method.getReturnType();
         Type result = resultType(where, beanClass, method, async);
-        Duration ownTimeout = time(where, name, "timeout", override.timeout(), annotation.timeout());
-        Duration ownSlowAfter = time(where, name, "slow-after", override.slowAfter(), annotation.slowAfter());
+        Duration ownTimeout = resolveDuration(where, name, "timeout", override.timeout(), annotation.timeout());
+        Duration ownSlowAfter =
+                resolveDuration(where, name, "slow-after", override.slowAfter(), annotation.slowAfter());
         Set<Scheduled> schedules = schedules(method);
         return new TaskDefinition(
                 name,
@@ -291,8 +292,10 @@ public final class TaskDefinitionFactory {
         List<Timing> timings = new ArrayList<>();
         for (Scheduled schedule : schedules) {
             String cron = placeholders.apply(schedule.cron());
-            Duration rate = time(where, schedule.fixedRateString(), schedule.fixedRate(), schedule.timeUnit());
-            Duration delay = time(where, schedule.fixedDelayString(), schedule.fixedDelay(), schedule.timeUnit());
+            Duration rate =
+                    resolveDuration(where, schedule.fixedRateString(), schedule.fixedRate(), schedule.timeUnit());
+            Duration delay =
+                    resolveDuration(where, schedule.fixedDelayString(), schedule.fixedDelay(), schedule.timeUnit());
             Duration pause = rate != null ? rate : delay;
             if (cron.isBlank() && (pause == null || pause.compareTo(Timing.SHORTEST) < 0)) {
                 return List.of();
@@ -320,15 +323,15 @@ public final class TaskDefinitionFactory {
 
     private Duration initialDelay(String where, Set<Scheduled> schedules) {
         return schedules.stream()
-                .map(schedule ->
-                        time(where, schedule.initialDelayString(), schedule.initialDelay(), schedule.timeUnit()))
+                .map(schedule -> resolveDuration(
+                        where, schedule.initialDelayString(), schedule.initialDelay(), schedule.timeUnit()))
                 .filter(Objects::nonNull)
                 .findFirst()
                 .orElse(Duration.ZERO);
     }
 
     /** As Spring understands it; null where nothing is said. */
-    private @Nullable Duration time(String where, String text, long number, TimeUnit unit) {
+    private @Nullable Duration resolveDuration(String where, String text, long number, TimeUnit unit) {
         String written = placeholders.apply(text);
         if (written.isBlank()) {
             return number < 0 ? null : Duration.of(number, unit.toChronoUnit());
@@ -343,7 +346,7 @@ public final class TaskDefinitionFactory {
         }
     }
 
-    private String name(String beanName, Method method, Found found) {
+    private String name(String beanName, Method method, FoundAnnotation found) {
         String written = placeholders.apply(found.annotation().name());
         if (written.isBlank()) {
             return beanName + "." + method.getName();
@@ -351,7 +354,7 @@ public final class TaskDefinitionFactory {
         return found.onMethod() ? written : written + "." + method.getName();
     }
 
-    private List<String> formerNames(String where, Method method, Found found, TaskOverride override) {
+    private List<String> formerNames(String where, Method method, FoundAnnotation found, TaskOverride override) {
         List<String> configured = override.formerNames();
         List<String> written = configured != null
                 ? configured
@@ -373,7 +376,7 @@ public final class TaskDefinitionFactory {
     }
 
     /** Returns the duration that the task declares, or null if it declares none. */
-    private @Nullable Duration time(
+    private @Nullable Duration resolveDuration(
             String where, String name, String attribute, @Nullable Duration override, String annotated) {
         Duration time = override;
         if (time == null) {
@@ -381,14 +384,14 @@ public final class TaskDefinitionFactory {
             if (written.isBlank()) {
                 return null;
             }
-            time = duration(where, attribute, written);
+            time = parseDuration(where, attribute, written);
         }
         check(
                 where,
                 name,
                 attribute,
                 time.toString(),
-                !time.isNegative() && !time.isZero() && time.compareTo(LONGEST) <= 0,
+                !time.isNegative() && !time.isZero() && time.compareTo(MAX_DURATION) <= 0,
                 "more than zero and less than 290 years");
         return Collections.min(List.of(time, TaskDefinition.NO_LIMIT));
     }
@@ -509,8 +512,8 @@ public final class TaskDefinitionFactory {
 
     private RetrySettings retry(
             String where, String name, Retry annotation, TaskOverride.@Nullable RetryOverride override) {
-        Duration delay = duration(where, "retry.delay", placeholders.apply(annotation.delay()));
-        Duration maxDelay = duration(where, "retry.max-delay", placeholders.apply(annotation.maxDelay()));
+        Duration delay = parseDuration(where, "retry.delay", placeholders.apply(annotation.delay()));
+        Duration maxDelay = parseDuration(where, "retry.max-delay", placeholders.apply(annotation.maxDelay()));
         RetrySettings retry = new RetrySettings(
                 annotation.maxAttempts(),
                 delay,
@@ -563,7 +566,7 @@ public final class TaskDefinitionFactory {
         }
     }
 
-    private static Duration duration(String where, String attribute, String text) {
+    private static Duration parseDuration(String where, String attribute, String text) {
         try {
             return DurationFormatterUtils.detectAndParse(text);
         } catch (IllegalArgumentException e) {
@@ -578,7 +581,7 @@ public final class TaskDefinitionFactory {
         Type[] declared = method.getGenericParameterTypes();
         for (int i = 0; i < declared.length; i++) {
             Type type = GenericTypeResolver.resolveType(declared[i], beanClass);
-            requireTravel(where, method.getParameters()[i].getName(), type);
+            requireSerializable(where, method.getParameters()[i].getName(), type);
             types.add(type);
         }
         return types;
@@ -593,12 +596,12 @@ public final class TaskDefinitionFactory {
         }
         Type type = async ? ResolvableType.forType(declared).getGeneric(0).getType() : declared;
         if (type != void.class && type != Void.class) {
-            requireTravel(where, "what it returns", type);
+            requireSerializable(where, "what it returns", type);
         }
         return type;
     }
 
-    private void requireTravel(String where, String what, Type type) {
+    private void requireSerializable(String where, String what, Type type) {
         String problem = format.findProblem(what, type);
         if (problem != null) {
             throw new InvalidTaskException(

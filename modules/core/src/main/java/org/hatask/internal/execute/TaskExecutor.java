@@ -41,10 +41,10 @@ public final class TaskExecutor implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(TaskExecutor.class);
     private static final long WATCH_MILLIS = 50;
     private static final long DRAIN_POLL_MILLIS = 2;
-    private static final int RUNS_KEPT = 64;
+    private static final int DURATIONS_KEPT = 64;
 
     private final Mastership mastership;
-    private final MasterAdmission masterTasks;
+    private final MasterAdmission masterAdmission;
     private final Supplier<Node> self;
     private final TaskInvoker invoker;
     private final LongSupplier nanoTime;
@@ -63,10 +63,10 @@ public final class TaskExecutor implements AutoCloseable {
      * Counts the attempts of other nodes from admission to finish, including futures that hold no thread. Nested attempts are exempt: their
      * parents might have used up the count. The limits of the link bound them.
      */
-    private final Shares admitted;
+    private final FairShares admitted;
 
-    private final Map<String, Pace> paces = new ConcurrentHashMap<>();
-    private final Map<String, LastDurations> runs = new ConcurrentHashMap<>();
+    private final Map<String, TaskThroughput> throughputs = new ConcurrentHashMap<>();
+    private final Map<String, RecentDurations> durations = new ConcurrentHashMap<>();
     private volatile boolean closed;
     private volatile @Nullable String suspicion;
 
@@ -76,7 +76,7 @@ public final class TaskExecutor implements AutoCloseable {
      * @param completed attempts of other nodes that have finished
      * @param abandoned attempts of this node that still run although their callers have stopped waiting
      */
-    private record Pace(LongAdder completed, BusyEstimate busy, AtomicInteger abandoned) {}
+    private record TaskThroughput(LongAdder completed, RetryAfterEstimator retryAfter, AtomicInteger abandoned) {}
 
     /** Wraps the call of a task's method. */
     public interface Decorator {
@@ -101,7 +101,7 @@ public final class TaskExecutor implements AutoCloseable {
             CallerContext callerContext) {
         this.callerContext = callerContext;
         this.mastership = mastership;
-        this.masterTasks = new MasterAdmission(mastership);
+        this.masterAdmission = new MasterAdmission(mastership);
         this.self = self;
         this.invoker = invoker;
         this.threadState = new ThreadState(invoker.classLoader(), callerContext);
@@ -109,10 +109,10 @@ public final class TaskExecutor implements AutoCloseable {
         this.nanoTime = nanoTime;
         this.settings = settings;
         this.admitted =
-                new Shares((int) Math.min((long) settings.threads() + settings.queueCapacity(), Integer.MAX_VALUE));
+                new FairShares((int) Math.min((long) settings.threads() + settings.queueCapacity(), Integer.MAX_VALUE));
         this.threads = new TaskThreads(settings);
         this.deadlocks = new DeadlockDetector(settings.virtualThreads());
-        this.drains = new Drains(running, runs::get, nanoTime);
+        this.drains = new Drains(running, durations::get, nanoTime);
         this.watchdog = new DaemonThreads("ha-watchdog-").newThread(this::watchUntilClosed);
         this.watchdog.start();
     }
@@ -131,26 +131,26 @@ public final class TaskExecutor implements AutoCloseable {
      * @param journal where it writes what it says of itself; null when the task is not durable
      */
     public CompletableFuture<Outcome> submit(Attempt attempt, ArgumentSource arguments, @Nullable Journal journal) {
-        RunningAttempt entry = enter(attempt, arguments, journal);
+        RunningAttempt entry = register(attempt, arguments, journal);
         if (entry.outcome().isDone()) {
             return entry.outcome();
         }
         String task = entry.taskName();
-        Pace pace = pace(task);
+        TaskThroughput pace = throughput(task);
         boolean counted = journal == null && attempt.depth() == 0;
-        if (counted && !admitted.take(task)) {
-            endUncalled(entry, busy(entry, pace));
+        if (counted && !admitted.tryAcquire(task)) {
+            finishWithoutRunning(entry, busyRefusal(entry, pace));
             return entry.outcome();
         }
         CompletableFuture<Outcome> ended = entry.outcome().whenComplete((done, error) -> {
             if (counted) {
-                if (entry.hasBegun()) {
+                if (entry.hasStarted()) {
                     pace.completed().increment();
                 }
-                admitted.giveBack(task);
+                admitted.release(task);
             }
         });
-        TaskThreads.Source source = journal == null ? TaskThreads.Source.REMOTE : TaskThreads.Source.DURABLE;
+        TaskThreads.PoolKind source = journal == null ? TaskThreads.PoolKind.REMOTE : TaskThreads.PoolKind.DURABLE;
         start(entry, threads.pool(source, attempt.depth()), (read, call) -> call);
         // A copy, because cancelling the stage itself would skip its action.
         return ended.copy();
@@ -166,11 +166,11 @@ public final class TaskExecutor implements AutoCloseable {
      * @return completes with the outcome, or exceptionally with an {@link HaException} if the attempt is in a deadlock with its caller
      */
     public CompletableFuture<Outcome> submitLocal(Attempt attempt, ArgumentSource arguments, Decorator decorator) {
-        RunningAttempt entry = enter(attempt, arguments, null);
+        RunningAttempt entry = register(attempt, arguments, null);
         if (entry.outcome().isDone()) {
             return entry.outcome();
         }
-        AtomicInteger abandoned = pace(entry.taskName()).abandoned();
+        AtomicInteger abandoned = throughput(entry.taskName()).abandoned();
         boolean blocking = !attempt.task().async();
         if (blocking) {
             entry.blockCurrentThread();
@@ -182,12 +182,13 @@ public final class TaskExecutor implements AutoCloseable {
                 abandoned.incrementAndGet();
                 entry.outcome().thenRun(abandoned::decrementAndGet);
                 stopIfOverdue(entry, nanoTime.getAsLong());
-                entry.stop(RunningAttempt.Stop.CALLER_GAVE_UP);
+                entry.stop(RunningAttempt.StopCause.CALLER_GAVE_UP);
             }
         });
         // An attempt that ignores its interrupt runs on without a caller, so the pool must limit such attempts.
-        boolean atOnce = blocking && attempt.depth() <= TaskThreads.SHALLOW && abandoned.get() < settings.threads();
-        start(entry, atOnce ? null : threads.pool(TaskThreads.Source.LOCAL, attempt.depth()), decorator);
+        boolean atOnce =
+                blocking && attempt.depth() <= TaskThreads.MAX_SHALLOW_DEPTH && abandoned.get() < settings.threads();
+        start(entry, atOnce ? null : threads.pool(TaskThreads.PoolKind.LOCAL, attempt.depth()), decorator);
         return result;
     }
 
@@ -206,11 +207,11 @@ public final class TaskExecutor implements AutoCloseable {
         Runnable body = () -> execute(entry, decorator);
         // What waits for a thread and is told to stop does not begin any more, so nobody need wait for that thread.
         entry.onStop(() -> {
-            if (!entry.hasBegun()) {
+            if (!entry.hasStarted()) {
                 if (pool != null) {
                     pool.remove(task, body);
                 }
-                endUncalled(entry, notStarted(entry));
+                finishWithoutRunning(entry, notStarted(entry));
             }
         });
         boolean taken = true;
@@ -219,7 +220,7 @@ public final class TaskExecutor implements AutoCloseable {
                 threads.start(body);
             } else if (entry.isDurable()) {
                 // The next durable attempt starts as soon as this outcome is published, and must find the slot free.
-                entry.releaseSlotWith(() -> pool.leave(body));
+                entry.releaseSlotWith(() -> pool.releaseSlotEarly(body));
                 taken = pool.executeNow(task, body);
             } else {
                 pool.execute(task, body);
@@ -228,22 +229,23 @@ public final class TaskExecutor implements AutoCloseable {
             taken = false;
         }
         if (!taken) {
-            endUncalled(entry, busy(entry, pace(task)));
+            finishWithoutRunning(entry, busyRefusal(entry, throughput(task)));
         }
     }
 
-    private Pace pace(String task) {
-        Pace known = paces.get(task);
+    private TaskThroughput throughput(String task) {
+        TaskThroughput known = throughputs.get(task);
         return known != null
                 ? known
-                : paces.computeIfAbsent(
+                : throughputs.computeIfAbsent(
                         task,
-                        name -> new Pace(new LongAdder(), new BusyEstimate(nanoTime.getAsLong()), new AtomicInteger()));
+                        name -> new TaskThroughput(
+                                new LongAdder(), new RetryAfterEstimator(nanoTime.getAsLong()), new AtomicInteger()));
     }
 
-    private Outcome.Refused busy(RunningAttempt entry, Pace pace) {
+    private Outcome.Refused busyRefusal(RunningAttempt entry, TaskThroughput pace) {
         int threads = settings.threads();
-        int others = admitted.of(entry.taskName());
+        int others = admitted.used(entry.taskName());
         int waiting = Math.max(0, others - threads);
         String what = "node " + self.get().id() + " runs " + Math.min(others, threads) + " calls of it and " + waiting
                 + " more wait";
@@ -252,25 +254,24 @@ public final class TaskExecutor implements AutoCloseable {
                 : new Outcome.Refused(
                         Refusal.BUSY,
                         what,
-                        pace.busy()
-                                .comeBackAfter(
-                                        nanoTime.getAsLong(), pace.completed().sum(), waiting));
+                        pace.retryAfter()
+                                .estimate(nanoTime.getAsLong(), pace.completed().sum(), waiting));
     }
 
     /** Registers the attempt; its outcome is complete on return if this node refuses it. */
-    private RunningAttempt enter(Attempt attempt, ArgumentSource arguments, @Nullable Journal journal) {
+    private RunningAttempt register(Attempt attempt, ArgumentSource arguments, @Nullable Journal journal) {
         long now = nanoTime.getAsLong();
         RunningAttempt entry = new RunningAttempt(attempt, arguments, mastership, nanoTime, journal, now);
         running.add(entry);
         Outcome.Refused refused = admit(entry, entry.isDurable(), now);
         if (refused != null) {
-            endUncalled(entry, refused);
+            finishWithoutRunning(entry, refused);
         }
         return entry;
     }
 
-    private void endUncalled(RunningAttempt entry, Outcome what) {
-        entry.end();
+    private void finishWithoutRunning(RunningAttempt entry, Outcome what) {
+        entry.detachThread();
         running.remove(entry);
         entry.complete(what);
     }
@@ -280,16 +281,16 @@ public final class TaskExecutor implements AutoCloseable {
         try {
             readAndRun(entry, decorator);
         } catch (RuntimeException | Error e) {
-            entry.end();
-            entry.engineFailed(e);
+            entry.detachThread();
+            entry.recordEngineError(e);
         }
     }
 
     private void readAndRun(RunningAttempt entry, Decorator decorator) {
         long now = nanoTime.getAsLong();
         Outcome.Refused refused = admit(entry, entry.isDurable(), now);
-        if (refused != null || !entry.begin(now)) {
-            endUncalled(entry, refused != null ? refused : notStarted(entry));
+        if (refused != null || !entry.tryStart(now)) {
+            finishWithoutRunning(entry, refused != null ? refused : notStarted(entry));
             return;
         }
         threadState.prepare();
@@ -298,15 +299,15 @@ public final class TaskExecutor implements AutoCloseable {
             read = entry.readArguments();
         } catch (RuntimeException | Error e) {
             threadState.clear();
-            endUncalled(entry, entry.stopped() == null ? unreadable(entry, e) : notStarted(entry));
+            finishWithoutRunning(entry, entry.stopReason() == null ? badArgumentsRefusal(entry, e) : notStarted(entry));
             return;
         }
         // That may have taken long, and what was allowed before it is not any more.
         now = nanoTime.getAsLong();
         refused = admit(entry, entry.isDurable(), now);
-        if (refused != null || entry.stopped() != null) {
+        if (refused != null || entry.stopReason() != null) {
             threadState.clear();
-            endUncalled(entry, refused != null ? refused : notStarted(entry));
+            finishWithoutRunning(entry, refused != null ? refused : notStarted(entry));
             return;
         }
         methods.run(
@@ -315,7 +316,7 @@ public final class TaskExecutor implements AutoCloseable {
                 decorator.decorate(read, () -> invoker.invoke(entry.details().task(), read)));
     }
 
-    private static Outcome unreadable(RunningAttempt entry, Throwable e) {
+    private static Outcome badArgumentsRefusal(RunningAttempt entry, Throwable e) {
         if (e instanceof CodecException) {
             return new Outcome.Refused(Refusal.BAD_ARGUMENTS, String.valueOf(e.getMessage()));
         }
@@ -331,9 +332,10 @@ public final class TaskExecutor implements AutoCloseable {
 
     private void finish(RunningAttempt entry, Outcome outcome, long tookNanos) {
         if (outcome instanceof Outcome.Succeeded) {
-            runs.computeIfAbsent(entry.taskName(), name -> new LastDurations(RUNS_KEPT))
+            durations
+                    .computeIfAbsent(entry.taskName(), name -> new RecentDurations(DURATIONS_KEPT))
                     .add(tookNanos);
-            drains.succeeded(entry, tookNanos);
+            drains.recordSuccess(entry, tookNanos);
         }
         running.remove(entry);
         entry.complete(outcome);
@@ -363,7 +365,7 @@ public final class TaskExecutor implements AutoCloseable {
             return new Outcome.Refused(Refusal.TOO_LATE, "its time was over before it could start");
         }
         return attempt.task().role() == Role.MASTER
-                ? masterTasks.refusal(attempt.partition(), attempt.epoch(), node.id())
+                ? masterAdmission.refusal(attempt.partition(), attempt.epoch(), node.id())
                 : null;
     }
 
@@ -395,8 +397,8 @@ public final class TaskExecutor implements AutoCloseable {
     }
 
     /** Returns how many more durable attempts of the task would start at once. */
-    public int room(String task) {
-        return threads.pool(TaskThreads.Source.DURABLE, 0).room(task);
+    public int freeSlots(String task) {
+        return threads.pool(TaskThreads.PoolKind.DURABLE, 0).freeSlots(task);
     }
 
     /**
@@ -414,8 +416,8 @@ public final class TaskExecutor implements AutoCloseable {
     }
 
     private static Outcome notStarted(RunningAttempt entry) {
-        RunningAttempt.Stop stop = entry.stopped();
-        return switch (stop == null ? RunningAttempt.Stop.SHUTDOWN : stop) {
+        RunningAttempt.StopCause stop = entry.stopReason();
+        return switch (stop == null ? RunningAttempt.StopCause.SHUTDOWN : stop) {
             case TIMED_OUT -> new Outcome.Refused(Refusal.TOO_LATE, "its time was over before it could start");
             case MASTERSHIP_LOST ->
                 new Outcome.Refused(Refusal.NOT_MASTER, "the mastership ended before it could start");
@@ -467,14 +469,14 @@ public final class TaskExecutor implements AutoCloseable {
 
     private void watch() {
         long now = nanoTime.getAsLong();
-        paces.forEach((task, pace) ->
-                pace.busy().observe(now, pace.completed().sum(), admitted.of(task) >= settings.threads()));
+        throughputs.forEach((task, pace) ->
+                pace.retryAfter().sample(now, pace.completed().sum(), admitted.used(task) >= settings.threads()));
         for (RunningAttempt entry : running) {
             Throwable error = entry.engineError();
             if (error == null) {
                 stopIfOverdue(entry, now);
             } else {
-                endUncalled(entry, new Outcome.Unknown("the executor failed with " + error, false));
+                finishWithoutRunning(entry, new Outcome.Unknown("the executor failed with " + error, false));
                 log.error("The executor failed while it ran task {}; the outcome is unknown", entry.details(), error);
             }
         }
@@ -482,12 +484,12 @@ public final class TaskExecutor implements AutoCloseable {
     }
 
     private static void stopIfOverdue(RunningAttempt entry, long now) {
-        if (entry.isOverdue(now) && entry.stopped() == null) {
+        if (entry.isOverdue(now) && entry.stopReason() == null) {
             log.warn(
                     "Task {} is told to stop after its timeout of {}",
                     entry.details(),
                     entry.details().task().timeoutText());
-            entry.stop(RunningAttempt.Stop.TIMED_OUT);
+            entry.stop(RunningAttempt.StopCause.TIMED_OUT);
         }
     }
 
@@ -522,7 +524,7 @@ public final class TaskExecutor implements AutoCloseable {
      *
      * @param reason for messages; null means to take work again
      */
-    public void suspect(@Nullable String reason) {
+    public void setSuspect(@Nullable String reason) {
         suspicion = reason;
     }
 
@@ -542,7 +544,7 @@ public final class TaskExecutor implements AutoCloseable {
             if (entry.details().number() == attemptNumber
                     && entry.details().taskId().equals(taskId)) {
                 log.debug("Task {} is told to stop: {}", entry.details(), reason);
-                entry.stop(RunningAttempt.Stop.CALLER_GAVE_UP);
+                entry.stop(RunningAttempt.StopCause.CALLER_GAVE_UP);
             }
         }
     }
@@ -554,25 +556,25 @@ public final class TaskExecutor implements AutoCloseable {
      *
      * @param whose which attempts are of that process
      */
-    public void callerGone(Predicate<Attempt> whose) {
+    public void stopForDepartedCaller(Predicate<Attempt> whose) {
         List<RunningAttempt> theirs =
                 running.stream().filter(entry -> whose.test(entry.details())).toList();
         // What only waits comes first: the end of the others would start it.
-        theirs.stream().filter(entry -> entry.runningFor().isZero()).forEach(TaskExecutor::stopForGoneCaller);
-        theirs.forEach(TaskExecutor::stopForGoneCaller);
+        theirs.stream().filter(entry -> entry.runningFor().isZero()).forEach(TaskExecutor::stopOrphan);
+        theirs.forEach(TaskExecutor::stopOrphan);
     }
 
-    private static void stopForGoneCaller(RunningAttempt entry) {
-        if (entry.stopped() == null) {
+    private static void stopOrphan(RunningAttempt entry) {
+        if (entry.stopReason() == null) {
             Attempt attempt = entry.details();
             log.info("Task {} is told to stop: its caller {} has left the cluster", attempt, attempt.callerNode());
-            entry.stop(RunningAttempt.Stop.CALLER_GONE);
+            entry.stop(RunningAttempt.StopCause.CALLER_GONE);
         }
     }
 
     /** Which tasks for the master may begin here; closed until it is opened. */
-    public MasterAdmission masterTasks() {
-        return masterTasks;
+    public MasterAdmission masterAdmission() {
+        return masterAdmission;
     }
 
     /** Returns the drains, which end running attempts before a hand-over or a shutdown. */
@@ -583,7 +585,7 @@ public final class TaskExecutor implements AutoCloseable {
     /** Whether an attempt for the master of this partition runs that has taken longer than this, or usually does. */
     public boolean runsLongMasterTask(Partition partition, Duration limit) {
         return running.stream()
-                .filter(entry -> entry.isForMasterOf(partition) && !entry.isDeaf(Drain.STOP_WAIT))
+                .filter(entry -> entry.isForMasterOf(partition) && !entry.ignoresStop(Drain.STOP_WAIT))
                 .anyMatch(entry -> {
                     Duration usual = usualDuration(entry.taskName());
                     return entry.age().compareTo(limit) >= 0 || usual != null && usual.compareTo(limit) >= 0;
@@ -592,7 +594,7 @@ public final class TaskExecutor implements AutoCloseable {
 
     /** The mastership of this epoch is over: stops the tasks that run under it. */
     public void stopMasterTasks(Partition partition, long epoch) {
-        drains.forget(partition, epoch);
+        drains.removeHandOver(partition, epoch);
         for (RunningAttempt entry : running) {
             if (entry.isForMasterOf(partition) && entry.details().epoch() == epoch) {
                 log.warn(
@@ -600,32 +602,32 @@ public final class TaskExecutor implements AutoCloseable {
                         entry.details(),
                         partition,
                         epoch);
-                entry.stop(RunningAttempt.Stop.MASTERSHIP_LOST);
+                entry.stop(RunningAttempt.StopCause.MASTERSHIP_LOST);
             }
         }
     }
 
     /** The attempts that run here now, the oldest first. */
-    public List<Running> running() {
-        List<Running> list = new ArrayList<>();
+    public List<AttemptSummary> running() {
+        List<AttemptSummary> list = new ArrayList<>();
         for (RunningAttempt entry : running) {
             Attempt attempt = entry.details();
-            list.add(new Running(
+            list.add(new AttemptSummary(
                     attempt.task().name(), attempt.taskId(), attempt.number(), attempt.callerNode(), entry.age()));
         }
-        list.sort(Comparator.comparing(Running::age).reversed());
+        list.sort(Comparator.comparing(AttemptSummary::age).reversed());
         return list;
     }
 
     /** How long the task usually runs here: the median of its last successful runs; null before the first. */
     public @Nullable Duration usualDuration(String taskName) {
-        LastDurations last = runs.get(taskName);
+        RecentDurations last = durations.get(taskName);
         return last == null ? null : last.sorted().percentile(50);
     }
 
     /** How often the task has run here with success. */
-    public long executed(String taskName) {
-        LastDurations last = runs.get(taskName);
+    public long successCount(String taskName) {
+        RecentDurations last = durations.get(taskName);
         return last == null ? 0 : last.count();
     }
 
@@ -655,13 +657,13 @@ public final class TaskExecutor implements AutoCloseable {
      * @param callerNode whose call it is
      * @param age since it was taken on
      */
-    public record Running(String task, String taskId, int attempt, String callerNode, Duration age) {}
+    public record AttemptSummary(String task, String taskId, int attempt, String callerNode, Duration age) {}
 
     /** Stops what still runs and refuses what still waits. */
     @Override
     public void close() {
         drains.close();
-        running.forEach(entry -> entry.stop(RunningAttempt.Stop.SHUTDOWN));
+        running.forEach(entry -> entry.stop(RunningAttempt.StopCause.SHUTDOWN));
         threads.close().forEach(Runnable::run);
         closed = true;
         LockSupport.unpark(watchdog);

@@ -45,7 +45,7 @@ public final class TaskInvoker {
         });
         executing.set(task);
         try {
-            return future(method.invoke(bean, arguments));
+            return toFuture(method.invoke(bean, arguments));
         } catch (InvocationTargetException e) {
             if (e.getTargetException() instanceof Exception exception) {
                 throw exception;
@@ -59,7 +59,7 @@ public final class TaskInvoker {
         }
     }
 
-    private static @Nullable Object future(@Nullable Object result) {
+    private static @Nullable Object toFuture(@Nullable Object result) {
         // Operators may call other tasks on any thread, so the depth goes into the subscriber's context.
         return result instanceof Mono<?> mono
                 ? mono.contextWrite(Context.of(Nesting.class, Nesting.depthOfNextCall()))
@@ -71,7 +71,7 @@ public final class TaskInvoker {
      * For the interceptor: whether the call of this task on this thread is the one made by {@link #invoke}. Answers so only
      * once, since calls the method makes in turn are calls of their own.
      */
-    public boolean isExecuting(TaskDefinition task) {
+    public boolean consumeMarker(TaskDefinition task) {
         TaskDefinition marked = executing.get();
         if (marked == null || !marked.equals(task)) {
             return false;

@@ -14,19 +14,19 @@ public interface TaskObserver {
     /** Watches nothing. */
     TaskObserver NONE = new TaskObserver() {
         @Override
-        public Call called(TaskDefinition task, String taskId) {
-            return Call.NONE;
+        public CallObserver callStarted(TaskDefinition task, String taskId) {
+            return CallObserver.NONE;
         }
 
         @Override
-        public Run begun(Attempt attempt, Origin origin) {
-            return Run.NONE;
+        public RunObserver runStarted(Attempt attempt, AttemptOrigin origin) {
+            return RunObserver.NONE;
         }
     };
 
     /** One that tells all of them, in this order. */
     static TaskObserver of(List<TaskObserver> observers) {
-        return observers.stream().reduce(BothObservers::new).orElse(NONE);
+        return observers.stream().reduce(CompositeObserver::new).orElse(NONE);
     }
 
     /**
@@ -35,23 +35,23 @@ public interface TaskObserver {
      *
      * @param taskId id of the execution
      */
-    Call called(TaskDefinition task, String taskId);
+    CallObserver callStarted(TaskDefinition task, String taskId);
 
     /** The method of an attempt is about to be called on this node. Told on the thread that calls it. */
-    Run begun(Attempt attempt, Origin origin);
+    RunObserver runStarted(Attempt attempt, AttemptOrigin origin);
 
     /** A call under way. */
-    interface Call {
+    interface CallObserver {
 
         /** Watches nothing. */
-        Call NONE = new Call() {
+        CallObserver NONE = new CallObserver() {
             @Override
-            public Try tried(Node node, Attempt attempt, boolean here) {
-                return Try.NONE;
+            public AttemptObserver attemptStarted(Node node, Attempt attempt, boolean here) {
+                return AttemptObserver.NONE;
             }
 
             @Override
-            public void ended(Ending ending, @Nullable Throwable error, long tookNanos) {}
+            public void finished(CallResult ending, @Nullable Throwable error, long tookNanos) {}
         };
 
         /**
@@ -60,7 +60,7 @@ public interface TaskObserver {
          *
          * @param here whether it is this node
          */
-        Try tried(Node node, Attempt attempt, boolean here);
+        AttemptObserver attemptStarted(Node node, Attempt attempt, boolean here);
 
         /**
          * It is over, told once.
@@ -68,16 +68,16 @@ public interface TaskObserver {
          * @param error what its caller gets to see, or null
          * @param tookNanos since it was made
          */
-        void ended(Ending ending, @Nullable Throwable error, long tookNanos);
+        void finished(CallResult ending, @Nullable Throwable error, long tookNanos);
     }
 
     /** An attempt under way, seen by its caller's node. */
-    interface Try {
+    interface AttemptObserver {
 
         /** Watches nothing. */
-        Try NONE = (outcome, tookNanos) -> {};
+        AttemptObserver NONE = (outcome, tookNanos) -> {};
 
-        /** What the attempt takes along: it is with {@link Attempt#trace()} where it {@linkplain TaskObserver#begun begins}. */
+        /** What the attempt takes along: it is with {@link Attempt#trace()} where it {@linkplain TaskObserver#runStarted begins}. */
         default Trace trace() {
             return Trace.NONE;
         }
@@ -87,14 +87,14 @@ public interface TaskObserver {
          *
          * @param tookNanos since it was tried
          */
-        void ended(Outcome outcome, long tookNanos);
+        void finished(Outcome outcome, long tookNanos);
     }
 
     /** An attempt under way, seen by the node that executes it. */
-    interface Run {
+    interface RunObserver {
 
         /** Watches nothing. */
-        Run NONE = (outcome, tookNanos) -> {};
+        RunObserver NONE = (outcome, tookNanos) -> {};
 
         /** The method has returned or thrown. Told on the thread that called it, before the end. */
         default void returned() {}
@@ -104,11 +104,11 @@ public interface TaskObserver {
          *
          * @param tookNanos since it began
          */
-        void ended(Outcome outcome, long tookNanos);
+        void finished(Outcome outcome, long tookNanos);
     }
 
     /** How a call ended. */
-    enum Ending {
+    enum CallResult {
         /** With a result. */
         SUCCEEDED,
         /** With the exception of its last attempt. */
@@ -122,7 +122,7 @@ public interface TaskObserver {
     }
 
     /** Whose attempt it is. */
-    enum Origin {
+    enum AttemptOrigin {
         /** A call of this node. */
         LOCAL,
         /** A call of another node. */

@@ -19,7 +19,7 @@ import java.util.concurrent.TimeUnit;
 final class TaskThreads {
 
     /** Up to this depth, local calls have high limits. Deeper calls are probably a recursion and get few threads. */
-    static final int SHALLOW = 4;
+    static final int MAX_SHALLOW_DEPTH = 4;
 
     /** As many as Tomcat has request threads by default, so that each request can wait for a future of its own. */
     private static final int LOCAL_THREADS = 200;
@@ -29,17 +29,17 @@ final class TaskThreads {
     private static final Duration IDLE = Duration.ofSeconds(60);
 
     /** Where an attempt comes from. */
-    enum Source {
+    enum PoolKind {
         LOCAL,
         REMOTE,
         DURABLE
     }
 
-    private record Key(Source source, int depth) {}
+    private record PoolKey(PoolKind source, int depth) {}
 
     private final ExecutorSettings settings;
     private final ExecutorService threads;
-    private final Map<Key, FairPool> pools = new ConcurrentHashMap<>();
+    private final Map<PoolKey, FairPool> pools = new ConcurrentHashMap<>();
     private boolean closed;
 
     TaskThreads(ExecutorSettings settings) {
@@ -72,13 +72,13 @@ final class TaskThreads {
     }
 
     /** Returns the pool for this source and depth. After {@link #close()} the returned pool is closed too. */
-    FairPool pool(Source source, int depth) {
-        Key key = new Key(depth > SHALLOW ? Source.REMOTE : source, depth);
+    FairPool pool(PoolKind source, int depth) {
+        PoolKey key = new PoolKey(depth > MAX_SHALLOW_DEPTH ? PoolKind.REMOTE : source, depth);
         FairPool known = pools.get(key);
         return known != null ? known : create(key);
     }
 
-    private synchronized FairPool create(Key key) {
+    private synchronized FairPool create(PoolKey key) {
         FairPool pool = pools.computeIfAbsent(key, k -> new FairPool(size(k), threads, !settings.virtualThreads()));
         if (closed) {
             pool.close();
@@ -86,11 +86,11 @@ final class TaskThreads {
         return pool;
     }
 
-    private int size(Key key) {
-        if (key.depth() > SHALLOW) {
+    private int size(PoolKey key) {
+        if (key.depth() > MAX_SHALLOW_DEPTH) {
             return Math.min(settings.threads(), DEEP_THREADS);
         }
-        return key.source() == Source.LOCAL ? Math.max(settings.threads(), LOCAL_THREADS) : settings.threads();
+        return key.source() == PoolKind.LOCAL ? Math.max(settings.threads(), LOCAL_THREADS) : settings.threads();
     }
 
     /**

@@ -113,7 +113,7 @@ public final class StuckTaskWatchdog {
 
     private void refuse(@Nullable String before, @Nullable String suspect) {
         if (suspect == null) {
-            executor.suspect(null);
+            executor.setSuspect(null);
             returnFromAside();
             if (before != null) {
                 log.info("Node {} takes tasks again: what was stuck on it has ended", nodeId.get());
@@ -121,7 +121,7 @@ public final class StuckTaskWatchdog {
             return;
         }
         boolean resting = replaceable.getAsBoolean();
-        executor.suspect(resting ? suspect : null);
+        executor.setSuspect(resting ? suspect : null);
         if (before == null) {
             log.info(
                     "Node {} is suspect and {}: {}",

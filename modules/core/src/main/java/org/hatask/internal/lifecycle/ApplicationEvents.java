@@ -36,7 +36,7 @@ final class ApplicationEvents implements AutoCloseable {
         this.publisher = publisher;
         this.loop = loop;
         this.problems = problems;
-        this.thread = DaemonThreads.oneWhileNeeded("ha-application-events-");
+        this.thread = DaemonThreads.newSerialExecutor("ha-application-events-");
         thread.setRejectedExecutionHandler((task, closed) -> log.trace("dropped after close"));
     }
 

@@ -19,7 +19,7 @@ public final class GroupRole implements GroupListener {
     private final Supplier<TaskExecutor> executor;
     private final Audience audience;
     private final ClusterState cluster;
-    private final Drains.Limits limits;
+    private final Drains.DrainLimits limits;
 
     /** Told when it has happened. */
     public interface Audience {
@@ -35,7 +35,8 @@ public final class GroupRole implements GroupListener {
      * @param executor looked up late, as it knows the mastership
      * @param audience told of what was gained and lost
      */
-    public GroupRole(Supplier<TaskExecutor> executor, Audience audience, ClusterState cluster, Drains.Limits limits) {
+    public GroupRole(
+            Supplier<TaskExecutor> executor, Audience audience, ClusterState cluster, Drains.DrainLimits limits) {
         this.executor = executor;
         this.audience = audience;
         this.cluster = cluster;

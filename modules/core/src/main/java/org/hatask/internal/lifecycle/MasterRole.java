@@ -34,7 +34,7 @@ public final class MasterRole implements MastershipListener, Supervised {
     private final Supplier<Parts> parts;
     private final MastershipListener audience;
     private final Executor duties;
-    private final Drains.Limits limits;
+    private final Drains.DrainLimits limits;
     private final FirstError errors = new FirstError("a promotion or demotion of this node");
 
     /** Belongs to the thread of the duties. */
@@ -105,7 +105,7 @@ public final class MasterRole implements MastershipListener, Supervised {
      *     not waited for then
      * @param duties one thread
      */
-    public MasterRole(Supplier<Parts> parts, MastershipListener audience, Executor duties, Drains.Limits limits) {
+    public MasterRole(Supplier<Parts> parts, MastershipListener audience, Executor duties, Drains.DrainLimits limits) {
         this.parts = parts;
         this.audience = audience;
         this.duties = step -> duties.execute(() -> {
@@ -145,7 +145,7 @@ public final class MasterRole implements MastershipListener, Supervised {
     }
 
     private void open(Gain gain) {
-        parts.get().executor().masterTasks().open(gain.epoch);
+        parts.get().executor().masterAdmission().open(gain.epoch);
         active = true;
         if (gain.isOver()) {
             // In between: whoever came first, it ends closed.
@@ -155,7 +155,7 @@ public final class MasterRole implements MastershipListener, Supervised {
 
     private void close() {
         active = false;
-        parts.get().executor().masterTasks().close();
+        parts.get().executor().masterAdmission().close();
     }
 
     private void takeUp(Gain gain) {

@@ -64,7 +64,7 @@ public final class NodeLifecycle implements SmartLifecycle {
     private final LinkTransport transport;
     private final Consumer<Duration> awaitCalls;
     private final Predicate<TaskDefinition> runsElsewhere;
-    private final Drains.Limits limits;
+    private final Drains.DrainLimits limits;
     private final boolean operated;
     private volatile Runnable beforeLeaving = () -> {};
     private volatile boolean running;
@@ -89,7 +89,7 @@ public final class NodeLifecycle implements SmartLifecycle {
             LinkTransport transport,
             Consumer<Duration> awaitCalls,
             Predicate<TaskDefinition> runsElsewhere,
-            Drains.Limits limits,
+            Drains.DrainLimits limits,
             boolean operated) {
         this.clusterName = clusterName;
         this.cluster = cluster;
@@ -206,7 +206,7 @@ public final class NodeLifecycle implements SmartLifecycle {
                 .join();
     }
 
-    private final class Peers implements Drains.Peers {
+    private final class Peers implements Drains.DrainPeers {
 
         @Override
         public boolean canExecute(TaskDefinition task) {

@@ -1,6 +1,6 @@
 package org.hatask.internal.link;
 
-import org.hatask.internal.execute.Shares;
+import org.hatask.internal.execute.FairShares;
 
 /**
  * Bytes that this node keeps for its peers: large frames that are still coming, calls until they are answered, and all that waits to
@@ -8,11 +8,11 @@ import org.hatask.internal.execute.Shares;
  */
 final class Backlog {
 
-    private final Shares kibibytes;
+    private final FairShares kibibytes;
 
     /** @param most bytes of one peer while no other has any; all together have twice as much at most */
     Backlog(long most) {
-        this.kibibytes = new Shares(places(most));
+        this.kibibytes = new FairShares(places(most));
     }
 
     /** Part of a peer, whatever its links are. */
@@ -35,16 +35,16 @@ final class Backlog {
 
         /** Whether there is room for so many more; they have to be {@linkplain #giveBack given back}. */
         boolean take(long bytes) {
-            return kibibytes.take(peer, places(bytes));
+            return kibibytes.tryAcquire(peer, places(bytes));
         }
 
         /** So many more are there, whether there is room for them or not. */
         void add(long bytes) {
-            kibibytes.add(peer, places(bytes));
+            kibibytes.forceAcquire(peer, places(bytes));
         }
 
         void giveBack(long bytes) {
-            kibibytes.giveBack(peer, places(bytes));
+            kibibytes.release(peer, places(bytes));
         }
     }
 }

@@ -221,9 +221,9 @@ final class Link {
 
     private Outcome outcome(TaskDefinition task, Frame.Answer answer) {
         if (answer instanceof Frame.Result result) {
-            return new Outcome.Unread(Outcome.Kind.SUCCEEDED, () -> result(task, result.json()));
+            return new Outcome.Undecoded(Outcome.OutcomeKind.SUCCEEDED, () -> result(task, result.json()));
         } else if (answer instanceof Frame.Error error) {
-            return new Outcome.Unread(Outcome.Kind.FAILED, () -> error(task, error.json()));
+            return new Outcome.Undecoded(Outcome.OutcomeKind.FAILED, () -> error(task, error.json()));
         } else if (answer instanceof Frame.Refused refused) {
             return new Outcome.Refused(
                     refused.refusal(), refused.message(), Duration.ofMillis(refused.comeBackMillis()));

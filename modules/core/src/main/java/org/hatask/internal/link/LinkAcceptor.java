@@ -26,7 +26,7 @@ final class LinkAcceptor {
     private final LinkRegistry registry;
     private final Admission admission;
     private final Set<Endpoint> handshakes = ConcurrentHashMap.newKeySet();
-    private final ExecutorService closers = DaemonThreads.whileNeeded(4, "ha-link-close-");
+    private final ExecutorService closers = DaemonThreads.newElasticPool(4, "ha-link-close-");
     private final LogThrottle<String> anyWarning = new LogThrottle<>(Duration.ofSeconds(1));
     private final LogThrottle<String> sameWarning = new LogThrottle<>(Duration.ofMinutes(10));
     private volatile boolean stopped;

@@ -52,7 +52,7 @@ final class LinkDialler {
     private final LinkRegistry registry;
     private final ScheduledExecutorService timer;
     private final Listener listener;
-    private final ExecutorService threads = DaemonThreads.whileNeeded(MAX_DIALS, "ha-link-dial-");
+    private final ExecutorService threads = DaemonThreads.newElasticPool(MAX_DIALS, "ha-link-dial-");
     private final LogThrottle<Peer> warnings = new LogThrottle<>(Duration.ofMinutes(10));
 
     LinkDialler(

@@ -129,7 +129,7 @@ public final class TaskReceiver {
         Set<AttemptKey> gone = calls.stream()
                 .map(call -> new AttemptKey(call.taskId(), call.attempt()))
                 .collect(Collectors.toSet());
-        executor.callerGone(attempt -> gone.contains(new AttemptKey(attempt.taskId(), attempt.number())));
+        executor.stopForDepartedCaller(attempt -> gone.contains(new AttemptKey(attempt.taskId(), attempt.number())));
     }
 
     private record AttemptKey(String taskId, int number) {}
@@ -146,7 +146,7 @@ public final class TaskReceiver {
                 return new Frame.Refused(
                         id,
                         refused.refusal(),
-                        Math.toIntExact(refused.comeBackAfter().toMillis()),
+                        Math.toIntExact(refused.retryAfter().toMillis()),
                         refused.message());
             } else if (outcome instanceof Outcome.Unknown unknown) {
                 return new Frame.Unknown(id, unknown.cause(), unknown.reason());

@@ -19,7 +19,7 @@ public interface TaskTransport extends AutoCloseable {
      * {@link Outcome.Unknown} as soon as no answer can come any more. It completes exceptionally, with
      * {@link org.hatask.TaskArgumentException}, only when the arguments are too large for the way. It does not watch the
      * attempt's deadline: the caller does. It may complete on a thread that reads connections, so what is chained to it must
-     * not block, nor {@linkplain Outcome#read() read} the outcome.
+     * not block, nor {@linkplain Outcome#decode() read} the outcome.
      *
      * <p>To cancel the future tells the other node to stop the attempt, without waiting for it.
      *

@@ -13,8 +13,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.hatask.HaException;
 import org.hatask.internal.cluster.MasterDuties;
-import org.hatask.internal.standby.PrimaryScope.Phase;
-import org.hatask.internal.standby.StandbyStatus.State;
+import org.hatask.internal.standby.PrimaryScope.ScopePhase;
+import org.hatask.internal.standby.StandbyStatus.StandbyState;
 import org.hatask.internal.supervision.EngineThreads;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -79,8 +79,8 @@ public final class ColdStandby
         this.nanoTime = nanoTime;
         this.lifecycles = new MarkedLifecycles(context.getBeanFactory(), scope, stopTimeout, progress);
         int total = (int) scope.marked().stream().filter(bean -> !bean.lazy()).count();
-        this.status = new StandbyStatus(State.STANDBY, clock.instant(), 0, total, null, null);
-        scope.watch(progress);
+        this.status = new StandbyStatus(StandbyState.STANDBY, clock.instant(), 0, total, null, null);
+        scope.listener(progress);
     }
 
     /** How far they are, now. From any thread. */
@@ -97,10 +97,10 @@ public final class ColdStandby
      */
     @Override
     public void onPromoted(long epoch) throws InterruptedException {
-        scope.work().lockInterruptibly();
+        scope.lock().lockInterruptibly();
         scope.busy().enter();
         try {
-            if (scope.phase() == Phase.OPEN) {
+            if (scope.phase() == ScopePhase.OPEN) {
                 return;
             }
             promote(epoch);
@@ -109,31 +109,31 @@ public final class ColdStandby
             if (closed) {
                 Thread.interrupted(); // Meant for the promotion, which may have been done just then.
             }
-            scope.work().unlock();
+            scope.lock().unlock();
         }
     }
 
     private void promote(long epoch) {
         long start = nanoTime.getAsLong();
         progress.reset();
-        to(State.STARTING);
-        scope.phase(Phase.OPENING);
+        setState(StandbyState.STARTING);
+        scope.phase(ScopePhase.OPENING);
         try {
             refreshed.await();
             log.info("Promotion to primary in epoch {}: beans of the primary to start: {}", epoch, status.total());
-            makeAll();
+            createAll();
             lifecycles.onRefresh();
-            goOn();
+            checkNotInterrupted();
             for (String name : oldestFirst()) {
-                beginSchedule(scope.marked(name));
+                startSchedules(scope.marked(name));
             }
-            goOn();
+            checkNotInterrupted();
         } catch (Throwable e) { // Not even a missing class may leave half of them running.
-            throw failed(e, start);
+            throw rollBack(e, start);
         }
-        scope.phase(Phase.OPEN);
+        scope.phase(ScopePhase.OPEN);
         status = status.withProblem(null);
-        to(State.ACTIVE);
+        setState(StandbyState.ACTIVE);
         log.info(
                 "Beans of the primary started: {} of {}, in {} ms",
                 status.started(),
@@ -141,40 +141,40 @@ public final class ColdStandby
                 millisSince(start));
     }
 
-    private void makeAll() throws InterruptedException {
+    private void createAll() throws InterruptedException {
         for (MarkedBean bean : scope.marked()) {
             if (!bean.lazy()) {
-                goOn();
-                scope.find(bean);
+                checkNotInterrupted();
+                scope.getOrCreate(bean);
             }
         }
         for (String name : oldestFirst()) {
             MarkedBean bean = scope.marked(name);
             if (scope.existing(bean) instanceof SmartInitializingSingleton complete) {
-                progress.on(bean);
+                progress.startStep(bean);
                 complete.afterSingletonsInstantiated();
-                progress.done(bean);
+                progress.finishStep(bean);
             }
         }
     }
 
-    private void goOn() throws InterruptedException {
+    private void checkNotInterrupted() throws InterruptedException {
         if (closed || Thread.interrupted()) {
             throw new InterruptedException(closed ? "the application stops" : "the promotion was interrupted");
         }
     }
 
-    private void beginSchedule(MarkedBean bean) {
+    private void startSchedules(MarkedBean bean) {
         Object instance = scope.existing(bean);
         if (instance != null) {
-            progress.on(bean);
-            scope.schedules().begin(bean, instance);
-            progress.done(bean);
+            progress.startStep(bean);
+            scope.schedules().start(bean, instance);
+            progress.finishStep(bean);
         }
     }
 
-    private HaException failed(Throwable error, long start) {
-        scope.busy().shield();
+    private HaException rollBack(Throwable error, long start) {
+        scope.busy().disableInterrupts();
         String bean = progress.failing;
         Throwable cause = NestedExceptionUtils.getMostSpecificCause(error);
         String reason = closed
@@ -182,8 +182,8 @@ public final class ColdStandby
                 : cause.getClass().getSimpleName() + (cause.getMessage() == null ? "" : ": " + cause.getMessage());
         String problem = bean == null ? "Promotion failed: " + reason : "Bean '" + bean + "' cannot start: " + reason;
         status = status.withProblem(problem);
-        takeDown();
-        to(State.FAILED);
+        stopAndDestroyAll();
+        setState(StandbyState.FAILED);
         log.warn(
                 "{}. Everything is stopped again after {} ms; this node stays on standby", problem, millisSince(start));
         return new HaException(problem, error);
@@ -193,28 +193,28 @@ public final class ColdStandby
 
     @Override
     public void onDemoted(long epoch) {
-        if (scope.phase() == Phase.CLOSED) {
+        if (scope.phase() == ScopePhase.CLOSED) {
             return; // Nothing was taken up, or it was undone already.
         }
         if (!lockOrInterrupt()) {
             log.warn("{} is still being made after {} and an interruption; waiting for it", status.bean(), stopTimeout);
-            scope.work().lock();
+            scope.lock().lock();
         }
         try {
             demote("Demotion in epoch " + epoch);
         } finally {
-            scope.work().unlock();
+            scope.lock().unlock();
         }
     }
 
     /** Nobody but a promotion or the maker of a lazy bean can have the lock: what it makes is wanted no more. */
     private boolean lockOrInterrupt() {
         try {
-            if (scope.work().tryLock(closed ? 0 : stopTimeout.toNanos(), TimeUnit.NANOSECONDS)) {
+            if (scope.lock().tryLock(closed ? 0 : stopTimeout.toNanos(), TimeUnit.NANOSECONDS)) {
                 return true;
             }
             scope.busy().interrupt();
-            return scope.work().tryLock(stopTimeout.toNanos(), TimeUnit.NANOSECONDS);
+            return scope.lock().tryLock(stopTimeout.toNanos(), TimeUnit.NANOSECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return false;
@@ -222,21 +222,21 @@ public final class ColdStandby
     }
 
     private void demote(String cause) {
-        if (scope.phase() != Phase.OPEN) {
+        if (scope.phase() != ScopePhase.OPEN) {
             return;
         }
         long start = nanoTime.getAsLong();
         List<String> made = scope.newestFirst();
         log.info("{}: beans of the primary to stop: {}", cause, made.size());
-        takeDown();
-        to(State.STANDBY);
+        stopAndDestroyAll();
+        setState(StandbyState.STANDBY);
         log.info("Beans of the primary stopped: {}, in {} ms", made.size(), millisSince(start));
     }
 
     /** Never fails: each bean's failure is logged, and the next one's turn comes. */
-    private void takeDown() {
-        to(State.STOPPING);
-        scope.phase(Phase.CLOSING);
+    private void stopAndDestroyAll() {
+        setState(StandbyState.STOPPING);
+        scope.phase(ScopePhase.CLOSING);
         for (String name : scope.newestFirst()) {
             MarkedBean bean = scope.marked(name);
             Object instance = scope.existing(bean);
@@ -247,16 +247,16 @@ public final class ColdStandby
         lifecycles.stop();
         for (String name : scope.newestFirst()) {
             long start = nanoTime.getAsLong();
-            progress.stepTo(name);
+            progress.replaceStep(name);
             scope.destroy(name);
-            progress.gone(name);
+            progress.markDestroyed(name);
             long millis = millisSince(start);
             if (millis > SLOW.toMillis()) {
                 log.info("Bean '{}' took {} ms to end", name, millis);
             }
         }
         progress.reset();
-        scope.phase(Phase.CLOSED);
+        scope.phase(ScopePhase.CLOSED);
     }
 
     // ---- with the application
@@ -286,7 +286,7 @@ public final class ColdStandby
         try {
             demote("The application stops");
         } finally {
-            scope.work().unlock();
+            scope.lock().unlock();
         }
     }
 
@@ -324,7 +324,7 @@ public final class ColdStandby
             refreshed.countDown();
         } else if (event instanceof ContextClosedEvent) {
             closed = true;
-            if (scope.phase() == Phase.OPENING) {
+            if (scope.phase() == ScopePhase.OPENING) {
                 scope.busy().interrupt();
             }
         }
@@ -342,8 +342,8 @@ public final class ColdStandby
         return names;
     }
 
-    private void to(State state) {
-        status = status.in(state, clock.instant());
+    private void setState(StandbyState state) {
+        status = status.withState(state, clock.instant());
     }
 
     private long millisSince(long start) {
@@ -351,53 +351,53 @@ public final class ColdStandby
     }
 
     /** What is being done with which bean; called by whoever holds the lock. */
-    private final class Progress implements PrimaryScope.Watch, MarkedLifecycles.Watch {
+    private final class Progress implements PrimaryScope.CreationListener, MarkedLifecycles.StartStopListener {
 
         private final Set<String> ready = new HashSet<>();
-        private final ArrayDeque<Step> steps = new ArrayDeque<>();
+        private final ArrayDeque<BeanStep> steps = new ArrayDeque<>();
 
         /** The innermost bean in whose step an exception began. */
         private @Nullable String failing;
 
-        private record Step(String bean, long since) {}
+        private record BeanStep(String bean, long since) {}
 
         void reset() {
             ready.clear();
             steps.clear();
             failing = null;
-            show();
+            publish();
         }
 
-        void on(MarkedBean bean) {
-            steps.addLast(new Step(bean.name(), nanoTime.getAsLong()));
+        void startStep(MarkedBean bean) {
+            steps.addLast(new BeanStep(bean.name(), nanoTime.getAsLong()));
             failing = bean.name();
-            show();
+            publish();
         }
 
-        void done(MarkedBean bean) {
-            Step step = steps.pollLast();
+        void finishStep(MarkedBean bean) {
+            BeanStep step = steps.pollLast();
             failing = steps.isEmpty() ? null : steps.getLast().bean();
             if (step != null && millisSince(step.since()) > SLOW.toMillis()) {
                 log.info("Bean '{}' took {} ms", bean.name(), millisSince(step.since()));
             }
-            show();
+            publish();
         }
 
         /** On the way down one follows the other, and nothing is noted as failing any more. */
-        void stepTo(String name) {
+        void replaceStep(String name) {
             steps.clear();
-            steps.addLast(new Step(name, nanoTime.getAsLong()));
-            show();
+            steps.addLast(new BeanStep(name, nanoTime.getAsLong()));
+            publish();
         }
 
-        void gone(String name) {
+        void markDestroyed(String name) {
             ready.remove(name);
             steps.clear();
-            show();
+            publish();
         }
 
-        private void show() {
-            status = status.at(
+        private void publish() {
+            status = status.withProgress(
                     ready.size(), steps.isEmpty() ? null : steps.getLast().bean());
         }
 
@@ -408,45 +408,45 @@ public final class ColdStandby
         }
 
         @Override
-        public void making(MarkedBean bean) {
-            on(bean);
+        public void creating(MarkedBean bean) {
+            startStep(bean);
         }
 
         @Override
-        public void made(MarkedBean bean, Object instance) {
-            if (!MarkedLifecycles.isStarted(instance)) {
+        public void created(MarkedBean bean, Object instance) {
+            if (!MarkedLifecycles.isAutoStartup(instance)) {
                 ready(bean);
             }
-            done(bean);
-            if (scope.phase() == Phase.OPEN) {
-                scope.schedules().begin(bean, instance);
+            finishStep(bean);
+            if (scope.phase() == ScopePhase.OPEN) {
+                scope.schedules().start(bean, instance);
             }
         }
 
         /** Keeps {@link #failing}: the exception goes up through the beans that wanted this one. */
         @Override
-        public void notMade(MarkedBean bean) {
+        public void creationFailed(MarkedBean bean) {
             steps.pollLast();
-            if (scope.phase() == Phase.OPEN) {
+            if (scope.phase() == ScopePhase.OPEN) {
                 failing = null;
             }
-            show();
+            publish();
         }
 
         @Override
         public void starting(MarkedBean bean) {
-            on(bean);
+            startStep(bean);
         }
 
         @Override
         public void started(MarkedBean bean) {
             ready(bean);
-            done(bean);
+            finishStep(bean);
         }
 
         @Override
         public void stopping(MarkedBean bean) {
-            stepTo(bean.name());
+            replaceStep(bean.name());
         }
     }
 }

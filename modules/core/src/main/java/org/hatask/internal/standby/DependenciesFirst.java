@@ -30,19 +30,19 @@ final class DependenciesFirst implements InstantiationStrategy, BeanPostProcesso
         beans.addBeanPostProcessor(first);
     }
 
-    private void makeDependencies(@Nullable String beanName) {
-        MarkedBean bean = scope.ofTarget(beanName);
-        if (bean != null && scope.isMaking(bean)) {
-            scope.makeDependencies(bean);
+    private void createDependencies(@Nullable String beanName) {
+        MarkedBean bean = scope.findByTargetName(beanName);
+        if (bean != null && scope.isCreating(bean)) {
+            scope.createDependencies(bean);
         }
     }
 
     @Override
     public Object postProcessBeforeInitialization(Object bean, String beanName) {
-        MarkedBean marked = scope.ofTarget(beanName);
-        if (marked != null && scope.isMaking(marked)) {
-            scope.learnDependencies(marked);
-            scope.makeDependencies(marked);
+        MarkedBean marked = scope.findByTargetName(beanName);
+        if (marked != null && scope.isCreating(marked)) {
+            scope.recordDependencies(marked);
+            scope.createDependencies(marked);
         }
         return bean;
     }
@@ -59,7 +59,7 @@ final class DependenciesFirst implements InstantiationStrategy, BeanPostProcesso
             BeanFactory owner,
             Constructor<?> constructor,
             Object... arguments) {
-        makeDependencies(beanName);
+        createDependencies(beanName);
         return delegate.instantiate(definition, beanName, owner, constructor, arguments);
     }
 
@@ -71,7 +71,7 @@ final class DependenciesFirst implements InstantiationStrategy, BeanPostProcesso
             @Nullable Object factoryBean,
             Method factoryMethod,
             Object... arguments) {
-        makeDependencies(beanName);
+        createDependencies(beanName);
         return delegate.instantiate(definition, beanName, owner, factoryBean, factoryMethod, arguments);
     }
 

@@ -18,10 +18,10 @@ import org.springframework.context.support.DefaultLifecycleProcessor;
 final class MarkedLifecycles extends DefaultLifecycleProcessor {
 
     private final PrimaryScope scope;
-    private final Watch watch;
+    private final StartStopListener listener;
 
     /** Hears what is being started and stopped. */
-    interface Watch {
+    interface StartStopListener {
 
         void starting(MarkedBean bean);
 
@@ -30,15 +30,16 @@ final class MarkedLifecycles extends DefaultLifecycleProcessor {
         void stopping(MarkedBean bean);
     }
 
-    MarkedLifecycles(ConfigurableListableBeanFactory beans, PrimaryScope scope, Duration stopTimeout, Watch watch) {
+    MarkedLifecycles(
+            ConfigurableListableBeanFactory beans, PrimaryScope scope, Duration stopTimeout, StartStopListener watch) {
         this.scope = scope;
-        this.watch = watch;
+        this.listener = watch;
         setBeanFactory(beans);
         setTimeoutPerShutdownPhase(stopTimeout.toMillis());
     }
 
     /** Whether a promotion starts the bean. */
-    static boolean isStarted(@Nullable Object instance) {
+    static boolean isAutoStartup(@Nullable Object instance) {
         return instance instanceof SmartLifecycle smart && smart.isAutoStartup();
     }
 
@@ -51,26 +52,27 @@ final class MarkedLifecycles extends DefaultLifecycleProcessor {
             MarkedBean bean = scope.marked(newestFirst.get(i));
             Object instance = scope.existing(bean);
             if (instance instanceof SmartLifecycle smart) {
-                beans.put(bean.name(), new WatchedSmart(bean, smart, watch));
+                beans.put(bean.name(), new ReportingSmartLifecycle(bean, smart, listener));
             } else if (instance instanceof Lifecycle plain) {
-                beans.put(bean.name(), new Watched(bean, plain, watch));
+                beans.put(bean.name(), new ReportingLifecycle(bean, plain, listener));
             }
         }
         return beans;
     }
 
-    private record Watched(MarkedBean bean, Lifecycle delegate, Watch watch) implements Lifecycle, Phased {
+    private record ReportingLifecycle(MarkedBean bean, Lifecycle delegate, StartStopListener listener)
+            implements Lifecycle, Phased {
 
         @Override
         public void start() {
-            watch.starting(bean);
+            listener.starting(bean);
             delegate.start();
-            watch.started(bean);
+            listener.started(bean);
         }
 
         @Override
         public void stop() {
-            watch.stopping(bean);
+            listener.stopping(bean);
             delegate.stop();
         }
 
@@ -85,24 +87,25 @@ final class MarkedLifecycles extends DefaultLifecycleProcessor {
         }
     }
 
-    private record WatchedSmart(MarkedBean bean, SmartLifecycle delegate, Watch watch) implements SmartLifecycle {
+    private record ReportingSmartLifecycle(MarkedBean bean, SmartLifecycle delegate, StartStopListener listener)
+            implements SmartLifecycle {
 
         @Override
         public void start() {
-            watch.starting(bean);
+            listener.starting(bean);
             delegate.start();
-            watch.started(bean);
+            listener.started(bean);
         }
 
         @Override
         public void stop() {
-            watch.stopping(bean);
+            listener.stopping(bean);
             delegate.stop();
         }
 
         @Override
         public void stop(Runnable callback) {
-            watch.stopping(bean);
+            listener.stopping(bean);
             delegate.stop(callback);
         }
 

@@ -29,20 +29,20 @@ import org.springframework.util.ReflectionUtils;
 final class PrimaryGate implements MethodInterceptor {
 
     /** Who answers a call where the bean is not. */
-    private enum Kind {
+    private enum MethodKind {
         /** Nobody: that is an error. */
         BUSINESS,
         /** Hears nothing. */
         LISTENER,
         /** Does not run. */
-        LIFE_CYCLE,
+        LIFECYCLE,
         /** What containers and logs ask of any bean. */
-        ABOUT
+        METADATA
     }
 
     private final PrimaryScope scope;
     private final MarkedBean bean;
-    private final Map<Method, Kind> kinds = new ConcurrentHashMap<>();
+    private final Map<Method, MethodKind> kinds = new ConcurrentHashMap<>();
 
     PrimaryGate(PrimaryScope scope, MarkedBean bean) {
         this.scope = scope;
@@ -55,40 +55,43 @@ final class PrimaryGate implements MethodInterceptor {
         if (method.getDeclaringClass() == ScopedObject.class) {
             return scopedObject(method);
         }
-        Kind kind = kinds.computeIfAbsent(method, this::kindOf);
-        Object target = makesTheBean(kind) ? scope.find(bean) : scope.existing(bean);
+        MethodKind kind = kinds.computeIfAbsent(method, this::kindOf);
+        Object target = createsBean(kind) ? scope.getOrCreate(bean) : scope.existing(bean);
         if (target != null) {
             Object result = AopUtils.invokeJoinpointUsingReflection(target, method, invocation.getArguments());
             return result == target && invocation instanceof ProxyMethodInvocation own ? own.getProxy() : result;
         }
         return switch (kind) {
-            case BUSINESS -> throw new StandbyException(refusal());
+            case BUSINESS -> throw new StandbyException(standbyMessage());
             case LISTENER -> DefaultReturnValue.of(method.getReturnType());
-            case LIFE_CYCLE -> lifeCycle(method, invocation.getArguments());
-            case ABOUT -> about(method);
+            case LIFECYCLE -> lifecycleDefault(method, invocation.getArguments());
+            case METADATA -> metadataDefault(method);
         };
     }
 
     /** Nothing but a call of its own makes a bean, and an event only a lazy one on the primary. */
-    private boolean makesTheBean(Kind kind) {
-        return kind == Kind.BUSINESS || kind == Kind.LISTENER && scope.phase() == PrimaryScope.Phase.OPEN;
+    private boolean createsBean(MethodKind kind) {
+        return kind == MethodKind.BUSINESS
+                || kind == MethodKind.LISTENER && scope.phase() == PrimaryScope.ScopePhase.OPEN;
     }
 
-    private Kind kindOf(Method method) {
+    private MethodKind kindOf(Method method) {
         if (isOnApplicationEvent(method)) {
-            return Kind.LISTENER;
+            return MethodKind.LISTENER;
         }
         if (!method.getName().equals("start")
                 && (is(method, SmartLifecycle.class) || is(method, Lifecycle.class) || is(method, Phased.class))) {
-            return Kind.LIFE_CYCLE;
+            return MethodKind.LIFECYCLE;
         }
         if (ReflectionUtils.isToStringMethod(method)
                 || is(method, Ordered.class)
                 || is(method, ApplicationListener.class)) {
-            return Kind.ABOUT;
+            return MethodKind.METADATA;
         }
         Method specific = AopUtils.getMostSpecificMethod(method, bean.type());
-        return AnnotatedElementUtils.hasAnnotation(specific, EventListener.class) ? Kind.LISTENER : Kind.BUSINESS;
+        return AnnotatedElementUtils.hasAnnotation(specific, EventListener.class)
+                ? MethodKind.LISTENER
+                : MethodKind.BUSINESS;
     }
 
     private boolean is(Method method, Class<?> type) {
@@ -105,7 +108,7 @@ final class PrimaryGate implements MethodInterceptor {
     }
 
     /** As one that does not run and shall not be started: it is started with its node's promotion. */
-    private @Nullable Object lifeCycle(Method method, @Nullable Object[] arguments) {
+    private @Nullable Object lifecycleDefault(Method method, @Nullable Object[] arguments) {
         if (arguments.length == 1 && arguments[0] instanceof Runnable stopped) {
             stopped.run();
         }
@@ -114,7 +117,7 @@ final class PrimaryGate implements MethodInterceptor {
                 : DefaultReturnValue.of(method.getReturnType());
     }
 
-    private Object about(Method method) {
+    private Object metadataDefault(Method method) {
         if (method.getReturnType() == boolean.class) {
             return true;
         }
@@ -127,14 +130,14 @@ final class PrimaryGate implements MethodInterceptor {
         if (method.getName().equals("removeFromScope")) {
             scope.remove(bean.targetName());
         }
-        Object target = scope.find(bean);
+        Object target = scope.getOrCreate(bean);
         if (target == null) {
-            throw new StandbyException(refusal());
+            throw new StandbyException(standbyMessage());
         }
         return target;
     }
 
-    private String refusal() {
+    private String standbyMessage() {
         String why =
                 switch (scope.phase()) {
                     case CLOSED -> "this node is on standby";

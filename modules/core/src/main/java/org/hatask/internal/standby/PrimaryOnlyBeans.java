@@ -28,7 +28,7 @@ import org.springframework.core.annotation.OrderUtils;
  */
 public final class PrimaryOnlyBeans implements BeanDefinitionRegistryPostProcessor {
 
-    private final Map<String, Boolean> lazyAsWritten = new HashMap<>();
+    private final Map<String, Boolean> declaredLazy = new HashMap<>();
 
     private @Nullable PrimaryScope scope;
 
@@ -43,7 +43,7 @@ public final class PrimaryOnlyBeans implements BeanDefinitionRegistryPostProcess
     @Override
     public void postProcessBeanDefinitionRegistry(BeanDefinitionRegistry registry) {
         for (String name : registry.getBeanDefinitionNames()) {
-            lazyAsWritten.put(name, registry.getBeanDefinition(name).isLazyInit());
+            declaredLazy.put(name, registry.getBeanDefinition(name).isLazyInit());
         }
     }
 
@@ -54,7 +54,7 @@ public final class PrimaryOnlyBeans implements BeanDefinitionRegistryPostProcess
     public void postProcessBeanFactory(ConfigurableListableBeanFactory factory) {
         DefaultListableBeanFactory beans = (DefaultListableBeanFactory) factory;
         Map<String, MarkedBean> marked = new LinkedHashMap<>();
-        Refusals refusals = new Refusals(beans);
+        PrimaryOnlyValidator refusals = new PrimaryOnlyValidator(beans);
         for (String name : beans.getBeanDefinitionNames()) {
             BeanDefinition definition = beans.getBeanDefinition(name);
             boolean proxy = definition instanceof RootBeanDefinition root && root.getDecoratedDefinition() != null;
@@ -65,8 +65,7 @@ public final class PrimaryOnlyBeans implements BeanDefinitionRegistryPostProcess
                 refusals.check(original(name), type, beans.getMergedBeanDefinition(name));
                 if (type != null) {
                     marked.put(
-                            name,
-                            new MarkedBean(name, type, lazyAsWritten.getOrDefault(name, definition.isLazyInit())));
+                            name, new MarkedBean(name, type, declaredLazy.getOrDefault(name, definition.isLazyInit())));
                 }
             }
         }

@@ -47,7 +47,7 @@ final class PrimaryProxyFactoryBean extends ScopedProxyFactoryBean implements Be
     @Override
     public void setBeanFactory(BeanFactory beans) {
         PrimaryScope scope = (PrimaryScope) ((ConfigurableBeanFactory) beans).getRegisteredScope(PrimaryScope.NAME);
-        MarkedBean bean = scope == null ? null : scope.ofTarget(ScopedProxyUtils.getTargetBeanName(name));
+        MarkedBean bean = scope == null ? null : scope.findByTargetName(ScopedProxyUtils.getTargetBeanName(name));
         if (scope == null || bean == null) {
             throw new IllegalStateException("Bean '" + name + "' is not marked in this bean factory");
         }

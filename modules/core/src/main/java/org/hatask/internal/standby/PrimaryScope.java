@@ -25,7 +25,7 @@ import org.springframework.beans.factory.config.Scope;
 /**
  * Holds the instances of the marked beans while there are any, in the order in which they were completed: dependencies first.
  *
- * <p>Whoever makes or destroys beans holds {@link #work}: the thread that promotes or demotes, and for a lazy bean the one that
+ * <p>Whoever makes or destroys beans holds {@link #lock}: the thread that promotes or demotes, and for a lazy bean the one that
  * calls it first. Calls of beans that exist need no lock.
  */
 final class PrimaryScope implements Scope {
@@ -35,7 +35,7 @@ final class PrimaryScope implements Scope {
     private static final Logger log = LoggerFactory.getLogger(PrimaryScope.class);
 
     /** Whether beans may be made. */
-    enum Phase {
+    enum ScopePhase {
         CLOSED,
         /** By the thread that opens, and by no other. */
         OPENING,
@@ -45,58 +45,58 @@ final class PrimaryScope implements Scope {
     }
 
     /** Hears what is being made, on the thread that makes it. */
-    interface Watch {
+    interface CreationListener {
 
-        void making(MarkedBean bean);
+        void creating(MarkedBean bean);
 
         /** @param instance the bean, behind the application's own advice where it has some */
-        void made(MarkedBean bean, Object instance);
+        void created(MarkedBean bean, Object instance);
 
-        void notMade(MarkedBean bean);
+        void creationFailed(MarkedBean bean);
     }
 
     private final ConfigurableListableBeanFactory beans;
     private final Map<String, MarkedBean> marked;
-    private final ScheduleHold schedules = new ScheduleHold(this);
+    private final DeferredSchedules schedules = new DeferredSchedules(this);
     private final Map<String, Object> instances = new ConcurrentHashMap<>();
 
     // Guarded by work.
-    private final ReentrantLock work = new ReentrantLock();
+    private final ReentrantLock lock = new ReentrantLock();
     private final Deque<String> newestFirst = new ArrayDeque<>();
     private final Map<String, Runnable> destructions = new LinkedHashMap<>();
-    private final Map<String, Set<MarkedBean>> learnt = new HashMap<>();
-    private final Set<String> making = new LinkedHashSet<>();
+    private final Map<String, Set<MarkedBean>> injectedDependencies = new HashMap<>();
+    private final Set<String> creating = new LinkedHashSet<>();
 
     /** Guarded by its own monitor: who may be interrupted. */
     private final BusyThreads busy = new BusyThreads();
 
-    private volatile @Nullable Watch watch;
+    private volatile @Nullable CreationListener listener;
 
-    private volatile Phase phase = Phase.CLOSED;
+    private volatile ScopePhase phase = ScopePhase.CLOSED;
 
     PrimaryScope(ConfigurableListableBeanFactory beans, Map<String, MarkedBean> marked) {
         this.beans = beans;
         this.marked = marked;
     }
 
-    void watch(Watch newWatch) {
-        this.watch = newWatch;
+    void listener(CreationListener newWatch) {
+        this.listener = newWatch;
     }
 
-    ScheduleHold schedules() {
+    DeferredSchedules schedules() {
         return schedules;
     }
 
-    Phase phase() {
+    ScopePhase phase() {
         return phase;
     }
 
-    void phase(Phase next) {
+    void phase(ScopePhase next) {
         phase = next;
     }
 
-    ReentrantLock work() {
-        return work;
+    ReentrantLock lock() {
+        return lock;
     }
 
     BusyThreads busy() {
@@ -105,7 +105,7 @@ final class PrimaryScope implements Scope {
 
     /** The marked bean behind this name of a target, or null where it is another scope's. */
     @Nullable
-    MarkedBean ofTarget(@Nullable String targetName) {
+    MarkedBean findByTargetName(@Nullable String targetName) {
         return ScopedProxyUtils.isScopedTarget(targetName)
                 ? marked.get(ScopedProxyUtils.getOriginalBeanName(targetName))
                 : null;
@@ -119,17 +119,17 @@ final class PrimaryScope implements Scope {
 
     /** The instance; made first where that is allowed now. Null on standby. */
     @Nullable
-    Object find(MarkedBean bean) {
+    Object getOrCreate(MarkedBean bean) {
         Object instance = instances.get(bean.name());
-        if (instance == null && mayMake()) {
+        if (instance == null && mayCreate()) {
             beans.getBean(bean.targetName());
             instance = instances.get(bean.name());
         }
         return instance;
     }
 
-    private boolean mayMake() {
-        return phase == Phase.OPEN || phase == Phase.OPENING && work.isHeldByCurrentThread();
+    private boolean mayCreate() {
+        return phase == ScopePhase.OPEN || phase == ScopePhase.OPENING && lock.isHeldByCurrentThread();
     }
 
     /** The names of all that exist, the newest first. */
@@ -143,7 +143,7 @@ final class PrimaryScope implements Scope {
      */
     @Override
     public Object get(String targetName, ObjectFactory<?> factory) {
-        MarkedBean bean = ofTarget(targetName);
+        MarkedBean bean = findByTargetName(targetName);
         if (bean == null) {
             throw new IllegalStateException(
                     "Scope " + NAME + " is for beans marked with @PrimaryOnly, not for '" + targetName + "'");
@@ -152,27 +152,27 @@ final class PrimaryScope implements Scope {
         if (instance != null) {
             return instance;
         }
-        if (!mayMake()) {
+        if (!mayCreate()) {
             return beans.getBean(bean.name());
         }
-        work.lock();
+        lock.lock();
         busy.enter();
         try {
             instance = instances.get(bean.name());
-            return instance != null ? instance : mayMake() ? make(bean, factory) : beans.getBean(bean.name());
+            return instance != null ? instance : mayCreate() ? create(bean, factory) : beans.getBean(bean.name());
         } finally {
             busy.leave();
-            work.unlock();
+            lock.unlock();
         }
     }
 
-    private Object make(MarkedBean bean, ObjectFactory<?> factory) {
-        Watch hears = Objects.requireNonNull(watch, "nobody promotes");
-        making.add(bean.name());
-        hears.making(bean);
+    private Object create(MarkedBean bean, ObjectFactory<?> factory) {
+        CreationListener hears = Objects.requireNonNull(listener, "nobody promotes");
+        creating.add(bean.name());
+        hears.creating(bean);
         boolean done = false;
         try {
-            makeDependencies(bean);
+            createDependencies(bean);
             Object instance = factory.getObject();
             if (instance.equals(null)) {
                 throw new IllegalStateException("its @Bean method returned null");
@@ -180,13 +180,13 @@ final class PrimaryScope implements Scope {
             instances.put(bean.name(), instance);
             newestFirst.addFirst(bean.name());
             done = true;
-            hears.made(bean, instance);
+            hears.created(bean, instance);
             return instance;
         } finally {
-            making.remove(bean.name());
+            creating.remove(bean.name());
             if (!done) {
                 destructions.remove(bean.name());
-                hears.notMade(bean);
+                hears.creationFailed(bean);
             }
         }
     }
@@ -195,12 +195,12 @@ final class PrimaryScope implements Scope {
      * Makes the marked beans that this one depends on, as far as the bean factory knows them by now. A circle ends at the bean
      * that is being made: its proxy is enough.
      */
-    void makeDependencies(MarkedBean bean) {
-        for (MarkedBean dependency : learnt.getOrDefault(bean.name(), dependencies(bean))) {
+    void createDependencies(MarkedBean bean) {
+        for (MarkedBean dependency : injectedDependencies.getOrDefault(bean.name(), dependencies(bean))) {
             // For the order in which life cycles start and stop, too.
             beans.registerDependentBean(dependency.name(), bean.name());
-            if (!making.contains(dependency.name())) {
-                find(dependency);
+            if (!creating.contains(dependency.name())) {
+                getOrCreate(dependency);
             }
         }
     }
@@ -209,15 +209,16 @@ final class PrimaryScope implements Scope {
      * All that is injected was injected: what the factory notes of this bean later comes from what it looks up while it works,
      * such as through {@code @Lazy}, and must not order the next promotion.
      */
-    void learnDependencies(MarkedBean bean) {
-        learnt.putIfAbsent(bean.name(), dependencies(bean));
+    void recordDependencies(MarkedBean bean) {
+        injectedDependencies.putIfAbsent(bean.name(), dependencies(bean));
     }
 
     private Set<MarkedBean> dependencies(MarkedBean bean) {
         Set<MarkedBean> found = new LinkedHashSet<>();
         for (String depending : List.of(bean.targetName(), bean.name())) {
             for (String name : beans.getDependenciesForBean(depending)) {
-                MarkedBean dependency = ScopedProxyUtils.isScopedTarget(name) ? ofTarget(name) : marked.get(name);
+                MarkedBean dependency =
+                        ScopedProxyUtils.isScopedTarget(name) ? findByTargetName(name) : marked.get(name);
                 if (dependency != null && !dependency.equals(bean)) {
                     found.add(dependency);
                 }
@@ -227,8 +228,8 @@ final class PrimaryScope implements Scope {
     }
 
     /** Whether this bean is being made now, by the thread that asks. */
-    boolean isMaking(MarkedBean bean) {
-        return work.isHeldByCurrentThread() && making.contains(bean.name());
+    boolean isCreating(MarkedBean bean) {
+        return lock.isHeldByCurrentThread() && creating.contains(bean.name());
     }
 
     /** Destroys the bean; goes on when its callbacks fail. */
@@ -297,7 +298,7 @@ final class PrimaryScope implements Scope {
         }
 
         /** What follows must not be interrupted: forgets that it was. */
-        synchronized void shield() {
+        synchronized void disableInterrupts() {
             threads.removeIf(thread -> thread == Thread.currentThread());
             Thread.interrupted();
         }

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param problem why the last promotion failed, or null when none did since the last successful one
  */
 public record StandbyStatus(
-        State state,
+        StandbyState state,
         Instant since,
         int started,
         int total,
@@ -22,7 +22,7 @@ public record StandbyStatus(
         @Nullable String problem) {
 
     /** What the beans of the primary are on this node. */
-    public enum State {
+    public enum StandbyState {
         /** Not there. */
         STANDBY,
         /** Being made and started: a promotion is under way. */
@@ -35,11 +35,11 @@ public record StandbyStatus(
         FAILED
     }
 
-    StandbyStatus in(State next, Instant now) {
+    StandbyStatus withState(StandbyState next, Instant now) {
         return new StandbyStatus(next, now, started, total, null, problem);
     }
 
-    StandbyStatus at(int nowStarted, @Nullable String nowBean) {
+    StandbyStatus withProgress(int nowStarted, @Nullable String nowBean) {
         return new StandbyStatus(state, since, nowStarted, total, nowBean, problem);
     }
 

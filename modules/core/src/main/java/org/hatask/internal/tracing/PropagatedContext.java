@@ -46,7 +46,7 @@ public final class PropagatedContext implements CallerContext {
             .build();
 
     /** What travels, by the name that goes with the value. */
-    private enum Kind {
+    private enum ValueKind {
         TEXT(String.class),
         FLAG(Boolean.class),
         INT(Integer.class),
@@ -62,32 +62,32 @@ public final class PropagatedContext implements CallerContext {
 
         private final Class<?> type;
 
-        Kind(Class<?> type) {
+        ValueKind(Class<?> type) {
             this.type = type;
         }
 
-        static @Nullable Kind of(Object value) {
+        static @Nullable ValueKind of(Object value) {
             if (value instanceof BigDecimal number && Math.abs((long) number.scale()) > MAX_LENGTH) {
                 // Any arithmetic would write out that many digits.
                 return null;
             }
-            for (Kind kind : values()) {
+            for (ValueKind kind : values()) {
                 if (kind.type.isInstance(value)) {
-                    return kind != TEXTS || areTexts((Map<?, ?>) value) ? kind : null;
+                    return kind != TEXTS || containsOnlyStrings((Map<?, ?>) value) ? kind : null;
                 }
             }
             return null;
         }
 
-        private static boolean areTexts(Map<?, ?> map) {
+        private static boolean containsOnlyStrings(Map<?, ?> map) {
             return map.entrySet().stream()
                     .allMatch(entry -> entry.getKey() instanceof String && entry.getValue() instanceof String);
         }
     }
 
     private final ContextRegistry registry;
-    private final Set<String> staying = ConcurrentHashMap.newKeySet();
-    private final Set<Object> uncleared = ConcurrentHashMap.newKeySet();
+    private final Set<String> loggedUnsupported = ConcurrentHashMap.newKeySet();
+    private final Set<Object> loggedUncleared = ConcurrentHashMap.newKeySet();
 
     public PropagatedContext(ContextRegistry registry) {
         this.registry = registry;
@@ -104,14 +104,14 @@ public final class PropagatedContext implements CallerContext {
                 put(values, String.valueOf(accessor.key()), value);
             }
         }
-        return values == null || values.isEmpty() ? "" : text(values);
+        return values == null || values.isEmpty() ? "" : toJson(values);
     }
 
     private void put(ObjectNode values, String key, Object value) {
-        Kind kind = Kind.of(value);
+        ValueKind kind = ValueKind.of(value);
         if (kind != null) {
             values.putObject(key).set(kind.name(), JSON.valueToTree(value));
-        } else if (staying.add(key)) {
+        } else if (loggedUnsupported.add(key)) {
             log.info(
                     "The context value '{}' does not travel with tasks, on no node: it is a {}. Texts, numbers, dates, locales and maps"
                             + " of texts do: register an accessor that gives one",
@@ -120,7 +120,7 @@ public final class PropagatedContext implements CallerContext {
         }
     }
 
-    private static String text(ObjectNode values) {
+    private static String toJson(ObjectNode values) {
         String text;
         try {
             // Within texts only, and the one character that is ASCII but not printable and not escaped.
@@ -168,7 +168,7 @@ public final class PropagatedContext implements CallerContext {
                     accessor.setValue();
                 }
             } catch (RuntimeException e) {
-                if (uncleared.add(accessor.key())) {
+                if (loggedUncleared.add(accessor.key())) {
                     log.warn(
                             "The context value '{}' could not be cleared after a task; the next task may see it."
                                     + " Implement setValue() without parameters in its ThreadLocalAccessor",
@@ -188,8 +188,8 @@ public final class PropagatedContext implements CallerContext {
     @SuppressWarnings("unchecked")
     private static <V> void set(ThreadLocalAccessor<V> accessor, String kind, JsonNode json) {
         try {
-            Object value = JSON.treeToValue(json, Kind.valueOf(kind).type);
-            if (value == null || Kind.of(value) == null) {
+            Object value = JSON.treeToValue(json, ValueKind.valueOf(kind).type);
+            if (value == null || ValueKind.of(value) == null) {
                 throw new IllegalArgumentException();
             }
             accessor.setValue((V) value);

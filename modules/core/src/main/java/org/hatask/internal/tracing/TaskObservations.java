@@ -38,7 +38,7 @@ public final class TaskObservations implements TaskObserver {
 
     private final Supplier<ObservationRegistry> registry;
     private final Supplier<String> self;
-    private volatile boolean troubled;
+    private volatile boolean failureLogged;
 
     /**
      * @param registry asked at the first call, and not before: a registry may be customised by beans that need the engine, of
@@ -57,43 +57,43 @@ public final class TaskObservations implements TaskObserver {
     }
 
     @Override
-    public Call called(TaskDefinition task, String taskId) {
+    public CallObserver callStarted(TaskDefinition task, String taskId) {
         Observation execution = start(EXECUTION, Observation.Context::new, made -> describe(made, task, taskId, ""));
-        return execution.isNoop() ? Call.NONE : new ObservedCall(execution);
+        return execution.isNoop() ? CallObserver.NONE : new ObservedCall(execution);
     }
 
     @Override
-    public Run begun(Attempt attempt, Origin origin) {
-        if (attempt.trace() instanceof ObservedTry here) {
+    public RunObserver runStarted(Attempt attempt, AttemptOrigin origin) {
+        if (attempt.trace() instanceof ObservedAttempt here) {
             return enter(here.observation, false);
         }
-        if (origin == Origin.LOCAL) {
-            return Run.NONE;
+        if (origin == AttemptOrigin.LOCAL) {
+            return RunObserver.NONE;
         }
         Supplier<Observation.Context> context =
-                origin == Origin.REMOTE ? () -> received(attempt.trace()) : Observation.Context::new;
+                origin == AttemptOrigin.REMOTE ? () -> receiverContext(attempt.trace()) : Observation.Context::new;
         return enter(start(RUN, context, made -> describeRun(made, attempt, origin)), true);
     }
 
     /** @param ends whether the observation ends with the run */
-    private Run enter(Observation observation, boolean ends) {
-        return observation.isNoop() ? Run.NONE : new ObservedRun(observation, ends);
+    private RunObserver enter(Observation observation, boolean ends) {
+        return observation.isNoop() ? RunObserver.NONE : new ObservedRun(observation, ends);
     }
 
     /** A method that runs in the scope of an observation, which is open from the start on. */
-    private final class ObservedRun implements Run {
+    private final class ObservedRun implements RunObserver {
 
         private final Observation observation;
-        private final boolean ends;
+        private final boolean ownsObservation;
         private final Observation.@Nullable Scope outer = registry.get().getCurrentObservationScope();
         private Observation.@Nullable Scope scope;
 
         ObservedRun(Observation observation, boolean ends) {
             this.observation = observation;
-            this.ends = ends;
+            this.ownsObservation = ends;
             guarded(() -> scope = observation.openScope());
             if (scope == null) {
-                leave();
+                restoreOuterScope();
             }
         }
 
@@ -101,24 +101,24 @@ public final class TaskObservations implements TaskObserver {
         public void returned() {
             if (scope != null) {
                 guarded(scope::close);
-                leave();
+                restoreOuterScope();
             }
         }
 
         /** Whatever handlers have done: the thread has other work afterwards. */
-        private void leave() {
+        private void restoreOuterScope() {
             registry.get().setCurrentObservationScope(outer);
         }
 
         @Override
-        public void ended(Outcome outcome, long tookNanos) {
-            if (ends) {
+        public void finished(Outcome outcome, long tookNanos) {
+            if (ownsObservation) {
                 stop(observation, outcome);
             }
         }
     }
 
-    private final class ObservedCall implements Call {
+    private final class ObservedCall implements CallObserver {
 
         private final Observation execution;
 
@@ -127,27 +127,27 @@ public final class TaskObservations implements TaskObserver {
         }
 
         @Override
-        public Try tried(Node node, Attempt attempt, boolean here) {
+        public AttemptObserver attemptStarted(Node node, Attempt attempt, boolean here) {
             Map<String, String> headers = here ? Map.of() : new LinkedHashMap<>();
-            Supplier<Observation.Context> context = here ? Observation.Context::new : () -> sent(headers);
+            Supplier<Observation.Context> context = here ? Observation.Context::new : () -> senderContext(headers);
             Observation observation =
-                    startBelow(execution, ATTEMPT, context, made -> describeAttempt(made, attempt, node, here));
-            return observation.isNoop() ? Try.NONE : new ObservedTry(observation, headers);
+                    startChild(execution, ATTEMPT, context, made -> describeAttempt(made, attempt, node, here));
+            return observation.isNoop() ? AttemptObserver.NONE : new ObservedAttempt(observation, headers);
         }
 
         @Override
-        public void ended(Ending ending, @Nullable Throwable error, long tookNanos) {
+        public void finished(CallResult ending, @Nullable Throwable error, long tookNanos) {
             stop(execution, ending, error);
         }
     }
 
     /** An attempt of this node, which may be executed here: then its observation is found by it. */
-    private final class ObservedTry implements Try, Trace {
+    private final class ObservedAttempt implements AttemptObserver, Trace {
 
         private final Observation observation;
         private final Map<String, String> headers;
 
-        ObservedTry(Observation observation, Map<String, String> headers) {
+        ObservedAttempt(Observation observation, Map<String, String> headers) {
             this.observation = observation;
             this.headers = headers;
         }
@@ -163,19 +163,19 @@ public final class TaskObservations implements TaskObserver {
         }
 
         @Override
-        public void ended(Outcome outcome, long tookNanos) {
+        public void finished(Outcome outcome, long tookNanos) {
             stop(observation, outcome);
         }
     }
 
-    private static SenderContext<Map<String, String>> sent(Map<String, String> headers) {
+    private static SenderContext<Map<String, String>> senderContext(Map<String, String> headers) {
         SenderContext<Map<String, String>> context =
                 new SenderContext<>((carrier, name, value) -> headers.put(name, value), Kind.CLIENT);
         context.setCarrier(headers);
         return context;
     }
 
-    private static ReceiverContext<Map<String, String>> received(Trace trace) {
+    private static ReceiverContext<Map<String, String>> receiverContext(Trace trace) {
         ReceiverContext<Map<String, String>> context =
                 new ReceiverContext<>((carrier, name) -> carrier.get(name), Kind.SERVER);
         context.setCarrier(trace.headers());
@@ -205,7 +205,7 @@ public final class TaskObservations implements TaskObserver {
                 .highCardinalityKeyValue("ha.node", node.id());
     }
 
-    private void describeRun(Observation observation, Attempt attempt, Origin origin) {
+    private void describeRun(Observation observation, Attempt attempt, AttemptOrigin origin) {
         describe(observation, attempt, " run");
         observation
                 .lowCardinalityKeyValue("ha.origin", lower(origin))
@@ -232,7 +232,7 @@ public final class TaskObservations implements TaskObserver {
     }
 
     /** In the parent's scope: to tracers the span of the thread is the parent, whatever the observation says. */
-    private Observation startBelow(
+    private Observation startChild(
             Observation parent, String name, Supplier<Observation.Context> context, Consumer<Observation> description) {
         Observation[] started = {Observation.NOOP};
         Observation.Scope outer = registry.get().getCurrentObservationScope();
@@ -269,8 +269,8 @@ public final class TaskObservations implements TaskObserver {
         try {
             work.run();
         } catch (RuntimeException e) {
-            if (!troubled) {
-                troubled = true;
+            if (!failureLogged) {
+                failureLogged = true;
                 log.warn("A handler of observations failed. Tasks go on without; further failures are not told", e);
             }
         }

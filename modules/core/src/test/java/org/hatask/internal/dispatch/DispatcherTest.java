@@ -19,7 +19,6 @@ import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.OperatorCommands;
 import org.hatask.internal.execute.Attempt;
-import org.hatask.internal.execute.ByValue;
 import org.hatask.internal.execute.CallerContext;
 import org.hatask.internal.execute.ExecutorSettings;
 import org.hatask.internal.execute.Outcome;
@@ -28,6 +27,7 @@ import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.execute.TaskInvoker;
 import org.hatask.internal.execute.TaskObserver;
 import org.hatask.internal.execute.Tasks;
+import org.hatask.internal.execute.ValueCopier;
 import org.hatask.internal.link.TaskTransport;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -113,7 +113,7 @@ class DispatcherTest {
                     callback.run();
                 },
                 TaskObserver.NONE,
-                new ByValue(Tasks.CODEC, false));
+                new ValueCopier(Tasks.CODEC, false));
     }
 
     @AfterEach

@@ -131,7 +131,7 @@ class ExecutionTest {
                         (which, key, candidates) ->
                                 strategyWantsNone ? Optional.empty() : Optional.of(candidates.get(0)),
                         fitness,
-                        MasterOutlook.ELECTED,
+                        MasterWaitPolicy.ELECTED,
                         () -> stopped,
                         ELECTION_WAIT,
                         () -> lastStop,
@@ -140,9 +140,9 @@ class ExecutionTest {
                         recorder));
     }
 
-    private static Step.Try tried(Step step) {
-        assertThat(step).isInstanceOf(Step.Try.class);
-        return (Step.Try) step;
+    private static Step.SendAttempt tried(Step step) {
+        assertThat(step).isInstanceOf(Step.SendAttempt.class);
+        return (Step.SendAttempt) step;
     }
 
     private static Throwable thrown(Step step) {
@@ -159,9 +159,9 @@ class ExecutionTest {
     private List<String> allEndWith(Execution execution, Outcome outcome) {
         List<String> nodes = new ArrayList<>();
         for (Step step = execution.next(); !(step instanceof Step.Throw); step = execution.next()) {
-            if (step instanceof Step.Try next) {
+            if (step instanceof Step.SendAttempt next) {
                 nodes.add(next.node().id());
-                execution.judge(next.node(), outcome);
+                execution.onOutcome(next.node(), outcome);
             } else {
                 pass(step);
             }
@@ -174,7 +174,7 @@ class ExecutionTest {
     void aSuccessIsTheEnd() {
         Execution execution = execution("any");
 
-        execution.judge(tried(execution.next()).node(), new Outcome.Succeeded("x"));
+        execution.onOutcome(tried(execution.next()).node(), new Outcome.Succeeded("x"));
 
         assertThat(execution.next()).isEqualTo(new Step.Return("x"));
         assertThat(execution.startedAttempts()).isOne();
@@ -184,11 +184,11 @@ class ExecutionTest {
     void whatWasNotSentOrRefusedMovesOnAndIsTheSameAttempt() {
         Execution execution = execution("any");
 
-        Step.Try first = tried(execution.next());
-        execution.judge(first.node(), NOT_SENT);
-        Step.Try second = tried(execution.next());
-        execution.judge(second.node(), BUSY);
-        Step.Try third = tried(execution.next());
+        Step.SendAttempt first = tried(execution.next());
+        execution.onOutcome(first.node(), NOT_SENT);
+        Step.SendAttempt second = tried(execution.next());
+        execution.onOutcome(second.node(), BUSY);
+        Step.SendAttempt third = tried(execution.next());
 
         assertThat(List.of(first.node(), second.node(), third.node())).containsExactly(n1, n2, n3);
         assertThat(List.of(first, second, third)).allSatisfy(step -> {
@@ -252,27 +252,27 @@ class ExecutionTest {
     @Test
     void aDeadNodeIsLeftAtOnceAndAFailureAfterAPauseThatGrows() {
         Execution died = execution("retried");
-        died.judge(tried(died.next()).node(), DIED);
-        assertThat(died.next()).isInstanceOf(Step.Try.class);
+        died.onOutcome(tried(died.next()).node(), DIED);
+        assertThat(died.next()).isInstanceOf(Step.SendAttempt.class);
 
         Execution failed = execution("retried");
-        failed.judge(tried(failed.next()).node(), Outcome.Failed.of(new IOException()));
+        failed.onOutcome(tried(failed.next()).node(), Outcome.Failed.of(new IOException()));
         Step firstPause = failed.next();
         assertThat(((Step.Wait) firstPause).atMost()).isEqualTo(Duration.ofMillis(100));
         pass(firstPause);
-        failed.judge(tried(failed.next()).node(), Outcome.Failed.of(new IOException()));
+        failed.onOutcome(tried(failed.next()).node(), Outcome.Failed.of(new IOException()));
         assertThat(((Step.Wait) failed.next()).atMost()).isEqualTo(Duration.ofMillis(200));
     }
 
     @Test
     void everyAttemptHasItsOwnTime() {
         Execution execution = execution("retried");
-        Step.Try first = tried(execution.next());
+        Step.SendAttempt first = tried(execution.next());
         nanos += Duration.ofSeconds(10).toNanos();
-        execution.judge(first.node(), TIMED_OUT);
+        execution.onOutcome(first.node(), TIMED_OUT);
         pass(execution.next());
 
-        Step.Try second = tried(execution.next());
+        Step.SendAttempt second = tried(execution.next());
 
         assertThat(second.attempt().number()).isEqualTo(2);
         assertThat(second.attempt().deadlineNanos() - nanos)
@@ -282,12 +282,12 @@ class ExecutionTest {
     @Test
     void noAttemptOutlivesTheTaskThatCalls() {
         Execution execution = execution("retried", false, Duration.ofSeconds(4));
-        Step.Try first = tried(execution.next());
+        Step.SendAttempt first = tried(execution.next());
 
         assertThat(first.attempt().deadlineNanos() - nanos)
                 .isEqualTo(Duration.ofSeconds(4).toNanos());
         nanos += Duration.ofSeconds(4).toNanos();
-        execution.judge(first.node(), TIMED_OUT);
+        execution.onOutcome(first.node(), TIMED_OUT);
         assertThat(thrown(execution.next())).isInstanceOf(TaskTimeoutException.class);
     }
 
@@ -346,7 +346,7 @@ class ExecutionTest {
     void aRetryGoesToAFitNodeThatWasTriedRatherThanToOneThatIsNotFit() {
         fitness.unfit.addAll(List.of("n2", "n3"));
         Execution execution = execution("retried");
-        execution.judge(tried(execution.next()).node(), DIED);
+        execution.onOutcome(tried(execution.next()).node(), DIED);
 
         assertThat(tried(execution.next()).node()).isEqualTo(n1);
     }
@@ -390,9 +390,9 @@ class ExecutionTest {
     void theOutcomeOfEveryAttemptIsToldOnce() {
         Execution execution = execution("retried");
 
-        execution.judge(tried(execution.next()).node(), BUSY);
-        execution.judge(tried(execution.next()).node(), DIED);
-        execution.judge(tried(execution.next()).node(), new Outcome.Succeeded("x"));
+        execution.onOutcome(tried(execution.next()).node(), BUSY);
+        execution.onOutcome(tried(execution.next()).node(), DIED);
+        execution.onOutcome(tried(execution.next()).node(), new Outcome.Succeeded("x"));
 
         assertThat(fitness.told)
                 .containsExactly(
@@ -425,7 +425,7 @@ class ExecutionTest {
             assertThat(wait.atMost()).isEqualTo(ELECTION_WAIT);
         });
         view = view(new Master("n2", "n2-a", 8, Instant.EPOCH, "next"), n1, n2);
-        Step.Try next = tried(execution.next());
+        Step.SendAttempt next = tried(execution.next());
         assertThat(next.node()).isEqualTo(n2);
         assertThat(next.attempt().epoch()).isEqualTo(8);
     }
@@ -447,7 +447,7 @@ class ExecutionTest {
     @Test
     void aMasterThatRefusesIsAskedAgainUntilThereIsAnother() {
         Execution execution = execution("master");
-        execution.judge(tried(execution.next()).node(), DRAINING);
+        execution.onOutcome(tried(execution.next()).node(), DRAINING);
 
         Step wait = execution.next();
         assertThat(wait).isInstanceOfSatisfying(Step.Wait.class, step -> {
@@ -470,9 +470,9 @@ class ExecutionTest {
         assertThat(execution.next()).isInstanceOf(Step.Wait.class);
 
         view = view(new Master("n2", "n2-a", 8, Instant.EPOCH, "next"), n2, n3);
-        Step.Try next = tried(execution.next());
+        Step.SendAttempt next = tried(execution.next());
         assertThat(next.node()).isEqualTo(n2);
-        execution.judge(n2, new Outcome.Refused(Refusal.NOT_MASTER, "just taking up its mastership"));
+        execution.onOutcome(n2, new Outcome.Refused(Refusal.NOT_MASTER, "just taking up its mastership"));
 
         Step.Wait soon = (Step.Wait) execution.next();
         assertThat(soon.atMost()).isEqualTo(Duration.ofMillis(5));
@@ -481,7 +481,7 @@ class ExecutionTest {
     }
 
     private static Step.Wait tryInVain(Execution execution) {
-        execution.judge(tried(execution.next()).node(), NOT_SENT);
+        execution.onOutcome(tried(execution.next()).node(), NOT_SENT);
         return (Step.Wait) execution.next();
     }
 
@@ -537,32 +537,32 @@ class ExecutionTest {
                 .hasMessageContaining("no such task");
     }
 
-    private static Step.Ask asked(Step step) {
-        assertThat(step).isInstanceOf(Step.Ask.class);
-        return (Step.Ask) step;
+    private static Step.QueryOutcome asked(Step step) {
+        assertThat(step).isInstanceOf(Step.QueryOutcome.class);
+        return (Step.QueryOutcome) step;
     }
 
     /** An execution whose first attempt was with n1 when the connection broke. */
     private Execution broken(String method) {
         Execution execution = execution(method);
-        execution.judge(tried(execution.next()).node(), BROKE);
+        execution.onOutcome(tried(execution.next()).node(), BROKE);
         return execution;
     }
 
     @Test
     void afterABrokenConnectionTheNodeIsAskedAndItsAnswerIsTheOutcome() {
         Execution succeeded = execution("any");
-        Step.Try first = tried(succeeded.next());
-        succeeded.judge(first.node(), BROKE);
+        Step.SendAttempt first = tried(succeeded.next());
+        succeeded.onOutcome(first.node(), BROKE);
 
-        assertThat(succeeded.next()).isEqualTo(new Step.Ask(first.node(), first.attempt(), 77));
-        succeeded.judge(n1, new Outcome.Succeeded("x"));
+        assertThat(succeeded.next()).isEqualTo(new Step.QueryOutcome(first.node(), first.attempt(), 77));
+        succeeded.onOutcome(n1, new Outcome.Succeeded("x"));
         assertThat(succeeded.next()).isEqualTo(new Step.Return("x"));
         assertThat(succeeded.startedAttempts()).isOne();
 
         Execution failed = broken("any");
         IllegalStateException error = new IllegalStateException("x");
-        failed.judge(asked(failed.next()).node(), Outcome.Failed.of(error));
+        failed.onOutcome(asked(failed.next()).node(), Outcome.Failed.of(error));
         assertThat(thrown(failed.next())).isSameAs(error);
     }
 
@@ -570,12 +570,12 @@ class ExecutionTest {
     void whatTheNodeNeverReceivedMovesOnAsTheSameAttemptWithoutRetry() {
         Execution execution = broken("any");
 
-        execution.judge(asked(execution.next()).node(), new Outcome.Refused(Refusal.NOT_RECEIVED, "never seen"));
+        execution.onOutcome(asked(execution.next()).node(), new Outcome.Refused(Refusal.NOT_RECEIVED, "never seen"));
 
-        Step.Try second = tried(execution.next());
+        Step.SendAttempt second = tried(execution.next());
         assertThat(second.node()).isEqualTo(n2);
         assertThat(second.attempt().number()).isOne();
-        execution.judge(second.node(), new Outcome.Succeeded("x"));
+        execution.onOutcome(second.node(), new Outcome.Succeeded("x"));
         assertThat(execution.next()).isEqualTo(new Step.Return("x"));
         assertThat(execution.startedAttempts()).isOne();
     }
@@ -584,7 +584,7 @@ class ExecutionTest {
     void whatTheOnlyNodeNeverReceivedIsSentThereAgain() {
         view = view(null, n1);
         Execution execution = broken("any");
-        execution.judge(asked(execution.next()).node(), new Outcome.Refused(Refusal.NOT_RECEIVED, "never seen"));
+        execution.onOutcome(asked(execution.next()).node(), new Outcome.Refused(Refusal.NOT_RECEIVED, "never seen"));
 
         pass(execution.next());
 
@@ -595,7 +595,7 @@ class ExecutionTest {
     void whatTheNodeDoesNotKnowStaysUnknownAndBothReasonsAreTold() {
         Execution execution = broken("any");
 
-        execution.judge(asked(execution.next()).node(), new Outcome.Unknown("it does not remember", false));
+        execution.onOutcome(asked(execution.next()).node(), new Outcome.Unknown("it does not remember", false));
 
         assertThat(thrown(execution.next()))
                 .isInstanceOf(TaskOutcomeUnknownException.class)
@@ -610,9 +610,9 @@ class ExecutionTest {
 
         int asked = 0;
         for (Step step = execution.next(); !(step instanceof Step.Throw); step = execution.next()) {
-            if (step instanceof Step.Ask ask) {
+            if (step instanceof Step.QueryOutcome ask) {
                 asked++;
-                execution.judge(ask.node(), NOT_SENT);
+                execution.onOutcome(ask.node(), NOT_SENT);
             } else {
                 assertThat(((Step.Wait) step).wake()).isSameAs(view.changed());
                 pass(step);
@@ -620,7 +620,7 @@ class ExecutionTest {
         }
 
         assertThat(asked).isBetween(20, 30);
-        assertThat(Duration.ofNanos(nanos - start)).isBetween(Duration.ofSeconds(4), Execution.ASK_PATIENCE);
+        assertThat(Duration.ofNanos(nanos - start)).isBetween(Duration.ofSeconds(4), Execution.QUERY_TIMEOUT);
         assertThat(thrown(execution.next()))
                 .isInstanceOf(TaskOutcomeUnknownException.class)
                 .hasMessageContaining("connection refused");
@@ -629,20 +629,20 @@ class ExecutionTest {
     @Test
     void withRetryANodeThatIsNotReachedAtOnceIsLeftForAnother() {
         Execution execution = broken("retried");
-        execution.judge(asked(execution.next()).node(), NOT_SENT);
+        execution.onOutcome(asked(execution.next()).node(), NOT_SENT);
 
-        Step.Try second = tried(execution.next());
+        Step.SendAttempt second = tried(execution.next());
         assertThat(second.node()).isEqualTo(n2);
         assertThat(second.attempt().number()).isEqualTo(2);
-        execution.judge(n2, BROKE);
-        execution.judge(asked(execution.next()).node(), NOT_SENT);
+        execution.onOutcome(n2, BROKE);
+        execution.onOutcome(asked(execution.next()).node(), NOT_SENT);
 
         // There is no fourth attempt, so of the third everything is tried to find out.
-        execution.judge(tried(execution.next()).node(), BROKE);
-        execution.judge(asked(execution.next()).node(), NOT_SENT);
+        execution.onOutcome(tried(execution.next()).node(), BROKE);
+        execution.onOutcome(asked(execution.next()).node(), NOT_SENT);
         pass(execution.next());
         assertThat(asked(execution.next()).attempt().number()).isEqualTo(3);
-        execution.judge(n3, new Outcome.Succeeded("x"));
+        execution.onOutcome(n3, new Outcome.Succeeded("x"));
         assertThat(execution.next()).isEqualTo(new Step.Return("x"));
         assertThat(execution.startedAttempts()).isEqualTo(3);
     }
@@ -652,10 +652,10 @@ class ExecutionTest {
         Execution execution = broken("any");
         for (int i = 0; i < 10; i++) {
             nanos += Duration.ofMillis(900).toNanos();
-            execution.judge(asked(execution.next()).node(), BROKE);
+            execution.onOutcome(asked(execution.next()).node(), BROKE);
         }
 
-        execution.judge(asked(execution.next()).node(), new Outcome.Succeeded("x"));
+        execution.onOutcome(asked(execution.next()).node(), new Outcome.Succeeded("x"));
 
         assertThat(execution.next()).isEqualTo(new Step.Return("x"));
     }
@@ -689,7 +689,7 @@ class ExecutionTest {
         assertThat(thrown(late.next())).isInstanceOf(TaskOutcomeUnknownException.class);
 
         Execution noAnswer = broken("any");
-        noAnswer.judge(asked(noAnswer.next()).node(), TIMED_OUT);
+        noAnswer.onOutcome(asked(noAnswer.next()).node(), TIMED_OUT);
         assertThat(thrown(noAnswer.next())).isInstanceOf(TaskTimeoutException.class);
     }
 
@@ -707,11 +707,11 @@ class ExecutionTest {
     @Test
     void neitherATimeoutNorADeathIsAskedAbout() {
         Execution timedOut = execution("any");
-        timedOut.judge(tried(timedOut.next()).node(), TIMED_OUT);
+        timedOut.onOutcome(tried(timedOut.next()).node(), TIMED_OUT);
         assertThat(thrown(timedOut.next())).isInstanceOf(TaskTimeoutException.class);
 
         Execution died = execution("any");
-        died.judge(tried(died.next()).node(), DIED);
+        died.onOutcome(tried(died.next()).node(), DIED);
         assertThat(thrown(died.next())).isInstanceOf(TaskOutcomeUnknownException.class);
     }
 
@@ -784,7 +784,7 @@ class ExecutionTest {
     @Test
     void anEarlierUnknownOutcomeIsNotHiddenByALaterLackOfNodes() {
         Execution execution = execution("retried");
-        execution.judge(tried(execution.next()).node(), DIED);
+        execution.onOutcome(tried(execution.next()).node(), DIED);
         view = view(null);
 
         Step wait = execution.next();
@@ -813,7 +813,7 @@ class ExecutionTest {
     void cancelledIsTheEndAlsoWithRetry() {
         Execution execution = execution("retried");
 
-        execution.judge(tried(execution.next()).node(), new Outcome.Cancelled());
+        execution.onOutcome(tried(execution.next()).node(), new Outcome.Cancelled());
 
         assertThat(thrown(execution.next())).isInstanceOf(CancellationException.class);
     }
@@ -825,9 +825,9 @@ class ExecutionTest {
     @Test
     void whenAllAreBusyTheFirstThatWantsToBeAskedAgainIsWaitedForAndNobodyEarlier() {
         Execution execution = execution("any");
-        execution.judge(tried(execution.next()).node(), busy(Duration.ofSeconds(3)));
-        execution.judge(tried(execution.next()).node(), busy(Duration.ofSeconds(1)));
-        execution.judge(tried(execution.next()).node(), busy(Duration.ofSeconds(2)));
+        execution.onOutcome(tried(execution.next()).node(), busy(Duration.ofSeconds(3)));
+        execution.onOutcome(tried(execution.next()).node(), busy(Duration.ofSeconds(1)));
+        execution.onOutcome(tried(execution.next()).node(), busy(Duration.ofSeconds(2)));
 
         Step.Wait first = (Step.Wait) execution.next();
         assertThat(first.atMost()).isEqualTo(Duration.ofSeconds(1));
@@ -873,7 +873,7 @@ class ExecutionTest {
         int explained = 0;
         long start = nanos;
         for (int i = 0; i < calls; i++) {
-            budget.called();
+            budget.recordCall();
             Execution execution = execution("choosy");
             attempts += allEndWith(execution, Outcome.Failed.of(new IOException("down")))
                     .size();
@@ -910,11 +910,11 @@ class ExecutionTest {
         List<Execution> lost = new ArrayList<>();
         for (int i = 0; i < 12; i++) {
             Execution execution = execution("retried");
-            execution.judge(tried(execution.next()).node(), DIED);
+            execution.onOutcome(tried(execution.next()).node(), DIED);
             lost.add(execution);
         }
 
-        assertThat(lost.get(1).next()).isInstanceOf(Step.Try.class);
+        assertThat(lost.get(1).next()).isInstanceOf(Step.SendAttempt.class);
         for (int i = 2; i < 12; i++) {
             Step step = lost.get(i).next();
             assertThat(step).isInstanceOf(Step.Wait.class);
@@ -928,8 +928,8 @@ class ExecutionTest {
     void movingOnWithoutARunCostsNoBudget() {
         budget = new RetryBudget(0, 0, () -> nanos);
         Execution execution = execution("any");
-        execution.judge(tried(execution.next()).node(), NOT_SENT);
-        execution.judge(tried(execution.next()).node(), BUSY);
+        execution.onOutcome(tried(execution.next()).node(), NOT_SENT);
+        execution.onOutcome(tried(execution.next()).node(), BUSY);
 
         assertThat(tried(execution.next()).node()).isEqualTo(n3);
         assertThat(budget.denied()).isZero();
@@ -938,8 +938,8 @@ class ExecutionTest {
     @Test
     void everyChoiceIsRememberedWithItsOutcome() {
         Execution execution = execution("retried");
-        execution.judge(tried(execution.next()).node(), NOT_SENT);
-        execution.judge(tried(execution.next()).node(), DIED);
+        execution.onOutcome(tried(execution.next()).node(), NOT_SENT);
+        execution.onOutcome(tried(execution.next()).node(), DIED);
         nanos++;
         execution.next();
 
@@ -1002,9 +1002,9 @@ class ExecutionTest {
     @Test
     void anObserverIsToldOfEveryTryAndOnceOfTheEnd() {
         Execution execution = execution("retried");
-        execution.judge(tried(execution.next()).node(), NOT_SENT);
-        execution.judge(tried(execution.next()).node(), DIED);
-        execution.judge(tried(execution.next()).node(), new Outcome.Succeeded("x"));
+        execution.onOutcome(tried(execution.next()).node(), NOT_SENT);
+        execution.onOutcome(tried(execution.next()).node(), DIED);
+        execution.onOutcome(tried(execution.next()).node(), new Outcome.Succeeded("x"));
         execution.next();
         execution.abandon();
 
@@ -1026,11 +1026,11 @@ class ExecutionTest {
         nanos += 1;
         Node first = tried(execution.next()).node();
         nanos += 2;
-        execution.judge(first, NOT_SENT);
+        execution.onOutcome(first, NOT_SENT);
         nanos += 4;
         Node second = tried(execution.next()).node();
         nanos += 8;
-        execution.judge(second, new Outcome.Succeeded("x"));
+        execution.onOutcome(second, new Outcome.Succeeded("x"));
 
         assertThat(recorder.tookNanos).containsExactly(2L, 8L, 15L);
         assertThat(execution.tookNanos()).isEqualTo(15);
@@ -1068,7 +1068,7 @@ class ExecutionTest {
     @Test
     void aCallWhoseSecondAttemptNobodyTakesHasEndedLikeItsFirst() {
         Execution execution = execution("retried");
-        execution.judge(tried(execution.next()).node(), Outcome.Failed.of(new IOException()));
+        execution.onOutcome(tried(execution.next()).node(), Outcome.Failed.of(new IOException()));
 
         allEndWith(execution, NOT_SENT);
 
@@ -1090,9 +1090,9 @@ class ExecutionTest {
     void anAttemptThatIsAskedForIsOneForAnObserver() {
         Execution execution = execution("any");
         Node node = tried(execution.next()).node();
-        execution.judge(node, BROKE);
-        assertThat(execution.next()).isInstanceOf(Step.Ask.class);
-        execution.judge(node, new Outcome.Succeeded("x"));
+        execution.onOutcome(node, BROKE);
+        assertThat(execution.next()).isInstanceOf(Step.QueryOutcome.class);
+        execution.onOutcome(node, new Outcome.Succeeded("x"));
 
         assertThat(recorder.told).containsExactly("called t1", "try n1#1 here", "SUCCEEDED n1#1", "ended SUCCEEDED");
     }
@@ -1108,7 +1108,7 @@ class ExecutionTest {
     @Test
     void withRetryAnInterruptionBypassesRetryForAndUsesUpNoAttempt() {
         Execution execution = execution("choosy");
-        execution.judge(tried(execution.next()).node(), INTERRUPTED);
+        execution.onOutcome(tried(execution.next()).node(), INTERRUPTED);
 
         assertThat(allEndWith(execution, Outcome.Failed.of(new IOException()))).hasSize(9);
     }
@@ -1128,10 +1128,10 @@ class ExecutionTest {
     @Test
     void aScheduledRunHasNoDeadlineAndRestartsWithoutRetry() {
         Execution execution = execution(Tasks.of(Desk.class, "onlyFailures").asRun(), false, null);
-        Step.Try first = tried(execution.next());
+        Step.SendAttempt first = tried(execution.next());
         assertThat(Duration.ofNanos(first.attempt().deadlineNanos() - nanos)).isEqualTo(TaskDefinition.NO_LIMIT);
 
-        execution.judge(first.node(), DIED);
+        execution.onOutcome(first.node(), DIED);
 
         assertThat(tried(execution.next()).node()).isNotEqualTo(first.node());
     }
@@ -1139,18 +1139,19 @@ class ExecutionTest {
     @Test
     void aScheduledRunRestartsWhenItsNestedCallLosesItsNode() {
         Execution nested = execution("any", false, TaskDefinition.NO_LIMIT);
-        nested.judge(tried(nested.next()).node(), DIED);
+        nested.onOutcome(tried(nested.next()).node(), DIED);
         Throwable lost = ((Step.Throw) nested.next()).error();
         Execution run = execution(Tasks.of(Desk.class, "any").asRun(), false, null);
 
-        run.judge(tried(run.next()).node(), Outcome.Failed.of(new IllegalStateException(lost)));
+        run.onOutcome(tried(run.next()).node(), Outcome.Failed.of(new IllegalStateException(lost)));
 
-        assertThat(run.next()).isInstanceOf(Step.Try.class);
+        assertThat(run.next()).isInstanceOf(Step.SendAttempt.class);
     }
 
     @Test
     void aTaskWithoutATimeoutGivesItsNestedCallsTheirOwn() {
-        Step.Try nested = tried(execution("any", false, TaskDefinition.NO_LIMIT).next());
+        Step.SendAttempt nested =
+                tried(execution("any", false, TaskDefinition.NO_LIMIT).next());
 
         assertThat(Duration.ofNanos(nested.attempt().deadlineNanos() - nanos)).hasSeconds(10);
     }

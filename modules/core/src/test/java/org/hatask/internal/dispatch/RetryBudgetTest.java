@@ -16,7 +16,7 @@ class RetryBudgetTest {
 
     private static int takeAll(RetryBudget budget) {
         int taken = 0;
-        while (budget.take()) {
+        while (budget.tryAcquire()) {
             taken++;
         }
         return taken;
@@ -30,7 +30,7 @@ class RetryBudgetTest {
     void aShareOfTheCallsAndAFewASecond() {
         RetryBudget budget = budget(0.2, 3);
         for (int i = 0; i < 100; i++) {
-            budget.called();
+            budget.recordCall();
         }
 
         assertThat(takeAll(budget)).isEqualTo(20 + 3);
@@ -43,20 +43,20 @@ class RetryBudgetTest {
     void partsOfBothKindsMakeOne() {
         RetryBudget budget = budget(0.5, 1);
         assertThat(takeAll(budget)).isOne();
-        budget.called();
-        assertThat(budget.take()).isFalse();
+        budget.recordCall();
+        assertThat(budget.tryAcquire()).isFalse();
 
         // The half has faded a little meanwhile.
         pass(Duration.ofMillis(550));
 
-        assertThat(budget.take()).isTrue();
+        assertThat(budget.tryAcquire()).isTrue();
     }
 
     @Test
     void aQuietHourDoesNotPayForAStorm() {
         RetryBudget budget = budget(0.2, 3);
         for (int i = 0; i < 10_000; i++) {
-            budget.called();
+            budget.recordCall();
         }
         budget.available();
 
@@ -70,7 +70,7 @@ class RetryBudgetTest {
         RetryBudget budget = budget(0.2, 0);
         for (int second = 0; second < 600; second++) {
             for (int i = 0; i < 100; i++) {
-                budget.called();
+                budget.recordCall();
             }
             pass(Duration.ofSeconds(1));
         }
@@ -89,21 +89,21 @@ class RetryBudgetTest {
         }
 
         assertThat(budget.reserve(Duration.ofSeconds(5))).isNegative();
-        assertThat(budget.take()).isFalse();
+        assertThat(budget.tryAcquire()).isFalse();
         assertThat(budget.denied()).isEqualTo(2);
         pass(Duration.ofSeconds(5));
-        assertThat(budget.take()).isFalse();
+        assertThat(budget.tryAcquire()).isFalse();
         pass(Duration.ofMillis(510));
-        assertThat(budget.take()).isTrue();
+        assertThat(budget.tryAcquire()).isTrue();
     }
 
     @Test
     void nothingIsTriedAgainWhereBothAreZero() {
         RetryBudget budget = budget(0, 0);
-        budget.called();
+        budget.recordCall();
         pass(Duration.ofSeconds(10));
 
-        assertThat(budget.take()).isFalse();
+        assertThat(budget.tryAcquire()).isFalse();
         assertThat(budget.reserve(Duration.ofHours(1))).isNegative();
     }
 }

@@ -17,7 +17,7 @@ class TaskStatisticsTest {
     private double rateAfter(int seconds, int perSecond) {
         for (int call = 0; call < seconds * perSecond; call++) {
             now += SECOND / perSecond;
-            statistics.finished(now, 1, false, 1);
+            statistics.recordCall(now, 1, false, 1);
         }
         return statistics.snapshot(now).perSecond();
     }
@@ -34,11 +34,11 @@ class TaskStatisticsTest {
     @Test
     void callsAreBlockedByWhatHoldsUpTheFirstUntilTheyAreWoken() {
         CompletableFuture<Void> first = new CompletableFuture<>();
-        statistics.blocked(new Step.Obstacle(now - 9 * SECOND, () -> "no master"), first);
-        statistics.blocked(new Step.Obstacle(now - SECOND, () -> "busy"), first.copy());
+        statistics.recordBlocked(new Step.Obstacle(now - 9 * SECOND, () -> "no master"), first);
+        statistics.recordBlocked(new Step.Obstacle(now - SECOND, () -> "busy"), first.copy());
 
         assertThat(statistics.snapshot(now).blocked())
-                .isEqualTo(new TaskStatistics.Blocked(2, Duration.ofSeconds(9), "no master"));
+                .isEqualTo(new TaskStatistics.BlockedCalls(2, Duration.ofSeconds(9), "no master"));
         first.complete(null);
         assertThat(statistics.snapshot(now).blocked()).isNull();
     }

@@ -248,7 +248,7 @@ class BoundedDecodingTest {
     @Test
     void theSenderRefusesWhatTheReceiverWouldRefuse() {
         refusedValues().forEach(value -> {
-            assertThat(Tasks.CODEC.mayBeShared(value.getPayload())).isFalse();
+            assertThat(Tasks.CODEC.isImmutable(value.getPayload())).isFalse();
             assertThatExceptionOfType(TaskArgumentException.class)
                     .isThrownBy(() -> Tasks.CODEC.writeArguments(ANY, new Object[] {value.getPayload()}))
                     .withMessageContaining(value.getName());
@@ -266,7 +266,7 @@ class BoundedDecodingTest {
 
         assertThat(lists.get(0) == lists.get(1)).isTrue();
         assertThat(copy.left() == copy.right()).isTrue();
-        assertThat(Tasks.CODEC.mayBeShared(tree)).isFalse();
+        assertThat(Tasks.CODEC.isImmutable(tree)).isFalse();
     }
 
     @Test

@@ -28,7 +28,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Hand-overs under streams of calls, with the default limits and a simulated clock. Times are in milliseconds. */
 class DrainsTest {
 
-    private static final Drains.Limits LIMITS = new Drains.Limits(Duration.ofSeconds(20), Duration.ofSeconds(30));
+    private static final Drains.DrainLimits LIMITS =
+            new Drains.DrainLimits(Duration.ofSeconds(20), Duration.ofSeconds(30));
     private static final long STEP = 10;
     private static final long ENDLESS = 1_000_000;
 
@@ -59,7 +60,7 @@ class DrainsTest {
     private final Journal journal = mock(Journal.class);
     private final Map<String, TaskDefinition> tasks = new HashMap<>();
     private final Map<RunningAttempt, Call> running = new ConcurrentHashMap<>();
-    private final Map<String, LastDurations> durations = new HashMap<>();
+    private final Map<String, RecentDurations> durations = new HashMap<>();
     private final List<Stream> streams = new ArrayList<>();
     private final List<Call> held = new ArrayList<>();
     private final Map<String, Long> longestHold = new HashMap<>();
@@ -101,8 +102,8 @@ class DrainsTest {
         if (drains.refusal(self, entry, definition.isDurable(), nanos()) != null) {
             return false;
         }
-        entry.begin(nanos());
-        entry.end(); // The test's thread must not get the interrupt.
+        entry.tryStart(nanos());
+        entry.detachThread(); // The test's thread must not get the interrupt.
         running.put(entry, new Call(task, takes, depth, now));
         return true;
     }
@@ -129,9 +130,9 @@ class DrainsTest {
             running.remove(entry);
         } else if (now - call.since() >= call.takes()) {
             durations
-                    .computeIfAbsent(entry.taskName(), name -> new LastDurations(64))
+                    .computeIfAbsent(entry.taskName(), name -> new RecentDurations(64))
                     .add(call.takes() * 1_000_000);
-            drains.succeeded(entry, call.takes() * 1_000_000);
+            drains.recordSuccess(entry, call.takes() * 1_000_000);
             running.remove(entry);
             if (loops) {
                 held.add(new Call(call.task(), call.takes(), call.depth(), now));

@@ -71,12 +71,12 @@ class FairPoolTest {
 
     @Test
     void whatMustNotWaitIsRefusedWhenItWouldHaveTo() {
-        assertThat(pool.room("a")).isEqualTo(2);
+        assertThat(pool.freeSlots("a")).isEqualTo(2);
         assertThat(pool.executeNow("a", this::hold)).isTrue();
         assertThat(pool.executeNow("a", this::hold)).isTrue();
 
         assertThat(pool.executeNow("a", () -> done.add("a"))).isFalse();
-        assertThat(pool.room("a")).isZero();
+        assertThat(pool.freeSlots("a")).isZero();
         assertThat(pool.executeNow("b", () -> done.add("b"))).isTrue();
         await().atMost(LONG).until(() -> done.equals(List.of("b")));
 
@@ -91,10 +91,10 @@ class FairPoolTest {
             @Override
             public void run() {
                 done.add("before " + pool.executeNow("a", () -> done.add("ran too early")));
-                pool.leave(() -> {}); // Not its own.
+                pool.releaseSlotEarly(() -> {}); // Not its own.
                 done.add("others " + pool.executeNow("a", () -> done.add("ran too early")));
-                pool.leave(this);
-                pool.leave(this);
+                pool.releaseSlotEarly(this);
+                pool.releaseSlotEarly(this);
                 done.add("next " + pool.executeNow("a", () -> done.add("ran")));
                 done.add("more " + pool.executeNow("a", () -> done.add("ran, too")));
             }
@@ -103,7 +103,7 @@ class FairPoolTest {
 
         await().atMost(LONG).until(() -> done.size() == 5);
         assertThat(done).containsExactly("before false", "others false", "next true", "more false", "ran");
-        await().atMost(LONG).until(() -> pool.room("a") == 1);
+        await().atMost(LONG).until(() -> pool.freeSlots("a") == 1);
     }
 
     @Test
@@ -211,7 +211,7 @@ class FairPoolTest {
         }
         failing.execute("a", () -> done.add("after"));
 
-        await().atMost(LONG).until(() -> done.contains("after") && failing.room("a") == 1);
+        await().atMost(LONG).until(() -> done.contains("after") && failing.freeSlots("a") == 1);
     }
 
     @Test

@@ -14,11 +14,11 @@ public final class Recorder implements TaskObserver {
     public final List<Long> tookNanos = new CopyOnWriteArrayList<>();
 
     @Override
-    public Call called(TaskDefinition task, String taskId) {
+    public CallObserver callStarted(TaskDefinition task, String taskId) {
         told.add("called " + taskId);
-        return new Call() {
+        return new CallObserver() {
             @Override
-            public Try tried(Node node, Attempt attempt, boolean here) {
+            public AttemptObserver attemptStarted(Node node, Attempt attempt, boolean here) {
                 String what = node.id() + "#" + attempt.number();
                 told.add("try " + what + (here ? " here" : ""));
                 return (outcome, nanos) -> {
@@ -28,7 +28,7 @@ public final class Recorder implements TaskObserver {
             }
 
             @Override
-            public void ended(Ending ending, @Nullable Throwable error, long nanos) {
+            public void finished(CallResult ending, @Nullable Throwable error, long nanos) {
                 tookNanos.add(nanos);
                 told.add("ended " + ending
                         + (error == null ? "" : " " + error.getClass().getSimpleName()));
@@ -37,7 +37,7 @@ public final class Recorder implements TaskObserver {
     }
 
     @Override
-    public Run begun(Attempt attempt, Origin origin) {
+    public RunObserver runStarted(Attempt attempt, AttemptOrigin origin) {
         told.add("begun " + origin + " on " + Thread.currentThread().getName().replaceAll("[0-9]+$", ""));
         return (outcome, nanos) -> {
             told.add("ran " + outcome.kind());

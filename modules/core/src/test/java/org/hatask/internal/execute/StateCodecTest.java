@@ -130,12 +130,12 @@ class StateCodecTest {
 
     @Test
     void onlyWhatNobodyCanChangeAndWhatCouldTravelMayBeShared() {
-        assertThat(codec.mayBeShared(null)).isTrue();
-        assertThat(codec.mayBeShared("text")).isTrue();
-        assertThat(codec.mayBeShared(Instant.MAX)).isTrue();
-        assertThat(codec.mayBeShared(new Note("x"))).isFalse();
-        assertThat(codec.mayBeShared(trade)).isFalse();
-        assertThat(codec.mayBeShared(new ArrayList<>())).isFalse();
-        assertThat(codec.mayBeShared("x".repeat(1024 * 1024))).isFalse();
+        assertThat(codec.isImmutable(null)).isTrue();
+        assertThat(codec.isImmutable("text")).isTrue();
+        assertThat(codec.isImmutable(Instant.MAX)).isTrue();
+        assertThat(codec.isImmutable(new Note("x"))).isFalse();
+        assertThat(codec.isImmutable(trade)).isFalse();
+        assertThat(codec.isImmutable(new ArrayList<>())).isFalse();
+        assertThat(codec.isImmutable("x".repeat(1024 * 1024))).isFalse();
     }
 }

@@ -164,7 +164,7 @@ class TaskExecutorTest {
     @Test
     void theLogNamesTheAttemptWhileItsMethodRuns() {
         heldEpoch.set(7);
-        executor.masterTasks().open(7);
+        executor.masterAdmission().open(7);
         List<Map<String, String>> seen = new ArrayList<>();
         Attempt outer = attempt("master", LONG, 7);
         Attempt inner = new Attempt(Tasks.of(Desk.class, "context"), "t2", 3, 0, outer.deadlineNanos(), "n7");
@@ -246,7 +246,7 @@ class TaskExecutorTest {
         executor.submit(attempt("hold"), () -> new Object[] {"a"});
         desk.entered.await();
 
-        assertThat(executor.room("bean.hold")).isOne();
+        assertThat(executor.freeSlots("bean.hold")).isOne();
     }
 
     @Test
@@ -374,8 +374,8 @@ class TaskExecutorTest {
 
         assertThat(executor.submit(attempt("hold"), () -> new Object[] {"c"}))
                 .succeedsWithin(LONG)
-                .isInstanceOfSatisfying(Outcome.Refused.class, refused -> assertThat(refused.comeBackAfter())
-                        .isBetween(BusyEstimate.SHORTEST, BusyEstimate.LONGEST));
+                .isInstanceOfSatisfying(Outcome.Refused.class, refused -> assertThat(refused.retryAfter())
+                        .isBetween(RetryAfterEstimator.SHORTEST, RetryAfterEstimator.LONGEST));
     }
 
     @Test
@@ -478,7 +478,7 @@ class TaskExecutorTest {
     @ValueSource(booleans = {false, true})
     void aTaskOfTheMasterIsNotStartedWhenTheMastershipEndsWhileItsArgumentsAreRead(boolean told) throws Exception {
         heldEpoch.set(4);
-        executor.masterTasks().open(4);
+        executor.masterAdmission().open(4);
         CountDownLatch reading = new CountDownLatch(1);
         CountDownLatch goOn = new CountDownLatch(1);
         CompletableFuture<Outcome> outcome = executor.submit(attempt("master", LONG, 4), () -> {
@@ -525,13 +525,13 @@ class TaskExecutorTest {
         Journal journal = Mockito.mock(Journal.class);
         CompletableFuture<Outcome> first = executor.submit(attempt("hold"), () -> new Object[] {"a"}, journal);
         desk.entered.await();
-        assertThat(executor.room("bean.hold")).isZero();
+        assertThat(executor.freeSlots("bean.hold")).isZero();
 
         assertRefused(executor.submit(attempt("hold"), () -> new Object[] {"b"}, journal), Refusal.BUSY);
 
         desk.leave.countDown();
         assertThat(first).succeedsWithin(LONG).isEqualTo(new Outcome.Succeeded("a"));
-        await().atMost(LONG).until(() -> executor.room("bean.hold") == 1);
+        await().atMost(LONG).until(() -> executor.freeSlots("bean.hold") == 1);
         assertThat(executor.submit(attempt("hold"), () -> new Object[] {"c"}, journal))
                 .succeedsWithin(LONG)
                 .isEqualTo(new Outcome.Succeeded("c"));
@@ -555,9 +555,9 @@ class TaskExecutorTest {
         Attempt other = new Attempt(Tasks.of(Desk.class, "hold"), "t2", 1, 0, System.nanoTime() + LONG.toNanos(), "n7");
         CompletableFuture<Outcome> waiting = executor.submit(other, () -> new Object[] {"b"});
 
-        executor.callerGone(attempt -> attempt.callerNode().equals("n8"));
+        executor.stopForDepartedCaller(attempt -> attempt.callerNode().equals("n8"));
         assertThat(desk.interrupted).isFalse();
-        executor.callerGone(attempt -> attempt.callerNode().equals("n7"));
+        executor.stopForDepartedCaller(attempt -> attempt.callerNode().equals("n7"));
 
         assertThat(running).succeedsWithin(LONG).isInstanceOfSatisfying(Outcome.Unknown.class, unknown -> {
             assertThat(unknown.timedOut()).isFalse();
@@ -642,7 +642,7 @@ class TaskExecutorTest {
         assertRefused(executor.submit(attempt("master", LONG, 3), () -> new Object[0]), Refusal.NOT_MASTER);
 
         heldEpoch.set(4);
-        executor.masterTasks().open(4);
+        executor.masterAdmission().open(4);
         assertRefused(executor.submit(attempt("master", LONG, 3), () -> new Object[0]), Refusal.STALE_EPOCH);
         assertThat(executor.submit(attempt("master", LONG, 4), () -> new Object[0]))
                 .succeedsWithin(LONG)
@@ -652,7 +652,7 @@ class TaskExecutorTest {
     @Test
     void theMastershipIsCheckedAgainWhenTheTaskLeavesTheQueue() throws InterruptedException {
         heldEpoch.set(4);
-        executor.masterTasks().open(4);
+        executor.masterAdmission().open(4);
         executor.submit(attempt("master", LONG, 4), () -> new Object[0]);
         desk.entered.await();
         CompletableFuture<Outcome> waiting = executor.submit(attempt("master", LONG, 4), () -> new Object[0]);
@@ -666,7 +666,7 @@ class TaskExecutorTest {
     @Test
     void theEndOfTheMastershipInterruptsItsTasksAndNoOthers() throws InterruptedException {
         heldEpoch.set(4);
-        executor.masterTasks().open(4);
+        executor.masterAdmission().open(4);
         CompletableFuture<Outcome> outcome = executor.submit(attempt("master", LONG, 4), () -> new Object[0]);
         desk.entered.await();
 
@@ -679,7 +679,7 @@ class TaskExecutorTest {
     @Test
     void checkMasterThrowsOnceTheMastershipIsOver() {
         heldEpoch.set(4);
-        executor.masterTasks().open(4);
+        executor.masterAdmission().open(4);
         Outcome outcome = local(attempt("master", LONG, 4), () -> {
                     TaskContext.current().checkMaster();
                     heldEpoch.set(0);
@@ -700,7 +700,7 @@ class TaskExecutorTest {
     @Test
     void aMethodThatReturnsAfterAFailedMasterCheckWasInterrupted() {
         heldEpoch.set(4);
-        executor.masterTasks().open(4);
+        executor.masterAdmission().open(4);
 
         assertInterrupted(local(attempt("master", LONG, 4), () -> {
             heldEpoch.set(0);
@@ -716,7 +716,7 @@ class TaskExecutorTest {
     @Test
     void anyExceptionAfterTheEndOfTheMastershipIsAnInterruption() {
         heldEpoch.set(4);
-        executor.masterTasks().open(4);
+        executor.masterAdmission().open(4);
 
         assertInterrupted(local(attempt("master", LONG, 4), () -> {
             heldEpoch.set(0);
@@ -727,7 +727,7 @@ class TaskExecutorTest {
     @Test
     void aTaskThatRunsOutOfMemoryHasFailedEvenIfThatCostTheMastership() {
         heldEpoch.set(4);
-        executor.masterTasks().open(4);
+        executor.masterAdmission().open(4);
 
         assertThat(local(attempt("master", LONG, 4), () -> {
                     heldEpoch.set(0);
@@ -756,7 +756,7 @@ class TaskExecutorTest {
     @Test
     void nobodyWaitsForATaskThatDoesNotHearThatItIsToStop() throws InterruptedException {
         heldEpoch.set(4);
-        executor.masterTasks().open(4);
+        executor.masterAdmission().open(4);
         CountDownLatch entered = new CountDownLatch(1);
         CountDownLatch leave = new CountDownLatch(1);
         CompletableFuture<Outcome> deaf = CompletableFuture.supplyAsync(() -> local(attempt("master", LONG, 4), () -> {
@@ -769,7 +769,7 @@ class TaskExecutorTest {
                 .join());
         entered.await();
         CompletableFuture<Boolean> handedOver =
-                executor.drains().handOver(Partition.CLUSTER, 4, new Drains.Limits(LONG, LONG));
+                executor.drains().handOver(Partition.CLUSTER, 4, new Drains.DrainLimits(LONG, LONG));
         assertThat(handedOver).isNotDone();
 
         executor.cancel("t1", 1, "test");
@@ -787,7 +787,7 @@ class TaskExecutorTest {
         desk.entered.await();
         CompletableFuture<Outcome> waiting = executor.submit(attempt("hold"), () -> new Object[] {"b"});
 
-        Drains.Peers peers = new Drains.Peers() {
+        Drains.DrainPeers peers = new Drains.DrainPeers() {
             @Override
             public boolean canExecute(TaskDefinition task) {
                 return true;
@@ -808,7 +808,8 @@ class TaskExecutorTest {
                 return false;
             }
         };
-        CompletableFuture<Boolean> drained = executor.drains().shutDown("n1", new Drains.Limits(LONG, LONG), peers);
+        CompletableFuture<Boolean> drained =
+                executor.drains().shutDown("n1", new Drains.DrainLimits(LONG, LONG), peers);
 
         assertThat(drained).isNotDone();
         assertRefused(executor.submit(attempt("hold"), () -> new Object[] {"c"}), Refusal.DRAINING);
@@ -910,7 +911,7 @@ class TaskExecutorTest {
         executor.submit(attempt("hold"), () -> new Object[] {"a"});
         desk.entered.await();
 
-        List<TaskExecutor.Running> running = executor.running();
+        List<TaskExecutor.AttemptSummary> running = executor.running();
 
         assertThat(running).hasSize(1);
         assertThat(running.get(0).task()).isEqualTo("bean.hold");

@@ -62,7 +62,8 @@ class MasterRoleTest {
             .iterator()
             .next();
 
-    private static final Drains.Limits LIMITS = new Drains.Limits(Duration.ofSeconds(20), Duration.ofSeconds(30));
+    private static final Drains.DrainLimits LIMITS =
+            new Drains.DrainLimits(Duration.ofSeconds(20), Duration.ofSeconds(30));
 
     private final List<String> happened = new ArrayList<>();
     private final Queue<Runnable> dutiesThread = new ConcurrentLinkedQueue<>();

@@ -24,9 +24,9 @@ import org.hatask.internal.dispatch.Dispatcher;
 import org.hatask.internal.dispatch.FakeFitness;
 import org.hatask.internal.dispatch.NodeLoads;
 import org.hatask.internal.dispatch.RetryBudget;
-import org.hatask.internal.execute.ByValue;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.TaskObserver;
+import org.hatask.internal.execute.ValueCopier;
 import org.hatask.support.net.TcpProxy;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -75,7 +75,7 @@ class AskAfterBreakTest {
                 Duration.ofSeconds(5),
                 threads,
                 TaskObserver.NONE,
-                new ByValue(new TestTasks.Codec(), false));
+                new ValueCopier(new TestTasks.Codec(), false));
         // The link stands. A busy machine may need longer to load what a first one needs than a link is waited for.
         await().until(() -> TestTasks.get(a.transport.send(
                         behindProxy,

@@ -111,7 +111,7 @@ class LinkTest {
 
     @Test
     void aCallTellsOfItsTraceWhereThereIsRoom() throws Exception {
-        Attempt traced = TestTasks.attempt("t").in(Trace.of(HEADERS));
+        Attempt traced = TestTasks.attempt("t").withTrace(Trace.of(HEADERS));
         int largest = TestNode.settings(Duration.ofSeconds(1), 1).maxMessageSize() - 100;
 
         link().call(PendingCall.of(9, traced, new byte[1]));

@@ -153,9 +153,9 @@ class LinkTransportTest {
         switch (where) {
             case "result" -> assertThat(outcome).isInstanceOf(Outcome.Unknown.class);
             default ->
-                assertThat(outcome)
-                        .isInstanceOfSatisfying(Outcome.Succeeded.class, succeeded -> assertThat(succeeded.lost())
-                                .hasMessageContaining("reading"));
+                assertThat(outcome).isInstanceOfSatisfying(Outcome.Succeeded.class, succeeded -> assertThat(
+                                succeeded.resultError())
+                        .hasMessageContaining("reading"));
         }
         assertThat(TestTasks.get(a.call(b, "hello"))).isEqualTo(new Outcome.Succeeded("hello"));
         assertThat(b.transport.links())
@@ -226,7 +226,7 @@ class LinkTransportTest {
 
         b.tasks.behaviours.put("echo", (attempt, argument) -> TestTasks.succeeded(tooLarge));
         assertThat(TestTasks.get(a.call(b, "x")))
-                .isInstanceOfSatisfying(Outcome.Succeeded.class, succeeded -> assertThat(succeeded.lost())
+                .isInstanceOfSatisfying(Outcome.Succeeded.class, succeeded -> assertThat(succeeded.resultError())
                         .hasMessageContaining("ha.link.max-message-size"));
         b.tasks.behaviours.put("echo", (attempt, argument) -> TestTasks.succeeded(argument));
         assertThat(TestTasks.get(a.call(b, "x"))).isEqualTo(new Outcome.Succeeded("x"));

@@ -72,7 +72,7 @@ final class TestTasks {
                     return null;
                 })
                 .when(executor)
-                .callerGone(any());
+                .stopForDepartedCaller(any());
         TaskRegistry registry = new TaskRegistry(definitions.length == 0 ? List.of(ECHO) : List.of(definitions));
         receiver = new TaskReceiver(() -> registry, new Codec(), executor);
     }
@@ -126,7 +126,7 @@ final class TestTasks {
     }
 
     static Outcome get(CompletableFuture<Outcome> outcome) {
-        return outcome.orTimeout(20, TimeUnit.SECONDS).join().read();
+        return outcome.orTimeout(20, TimeUnit.SECONDS).join().decode();
     }
 
     /** Strings as bytes; "slow to read" takes a minute as a result, and "error in …" breaks what it names. */
@@ -166,7 +166,7 @@ final class TestTasks {
         }
 
         @Override
-        public boolean mayBeShared(Object value) {
+        public boolean isImmutable(Object value) {
             return true;
         }
 

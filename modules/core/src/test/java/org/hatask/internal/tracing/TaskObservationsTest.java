@@ -94,17 +94,18 @@ class TaskObservationsTest {
     }
 
     private static Attempt attempt(Trace trace) {
-        return new Attempt(TASK, "t1", 1, 0, 0, "n1").in(trace);
+        return new Attempt(TASK, "t1", 1, 0, 0, "n1").withTrace(trace);
     }
 
     private void callInPlace() {
-        TaskObserver.Call call = observations.called(TASK, "t1");
-        TaskObserver.Try tried = call.tried(NODE, attempt(Trace.NONE), true);
-        TaskObserver.Run run = observations.begun(attempt(tried.trace()), TaskObserver.Origin.LOCAL);
+        TaskObserver.CallObserver call = observations.callStarted(TASK, "t1");
+        TaskObserver.AttemptObserver tried = call.attemptStarted(NODE, attempt(Trace.NONE), true);
+        TaskObserver.RunObserver run =
+                observations.runStarted(attempt(tried.trace()), TaskObserver.AttemptOrigin.LOCAL);
         run.returned();
-        run.ended(DONE, 1);
-        tried.ended(DONE, 1);
-        call.ended(TaskObserver.Ending.SUCCEEDED, null, 1);
+        run.finished(DONE, 1);
+        tried.finished(DONE, 1);
+        call.finished(TaskObserver.CallResult.SUCCEEDED, null, 1);
     }
 
     @Test
@@ -135,16 +136,18 @@ class TaskObservationsTest {
 
     @Test
     void whatGoesElsewhereTakesHeadersAlong() {
-        TaskObserver.Try tried = observations.called(TASK, "t1").tried(NODE, attempt(Trace.NONE), false);
+        TaskObserver.AttemptObserver tried =
+                observations.callStarted(TASK, "t1").attemptStarted(NODE, attempt(Trace.NONE), false);
 
         assertThat(tried.trace().headers()).isEqualTo(Map.of("traceparent", "of ha.attempt"));
     }
 
     @Test
     void whatComesFromElsewhereIsObservedToItsEnd() {
-        TaskObserver.Run run = observations.begun(attempt(Trace.of(Map.of("a", "b"))), TaskObserver.Origin.REMOTE);
+        TaskObserver.RunObserver run =
+                observations.runStarted(attempt(Trace.of(Map.of("a", "b"))), TaskObserver.AttemptOrigin.REMOTE);
         run.returned();
-        run.ended(new Outcome.Unknown("interrupted", true), 1);
+        run.finished(new Outcome.Unknown("interrupted", true), 1);
 
         assertThat(told).containsExactly("start ha.run", "open ha.run", "close ha.run", "error ha.run", "stop ha.run");
     }
@@ -153,9 +156,9 @@ class TaskObservationsTest {
     void whereNobodyListensNothingIsMade() {
         TaskObservations unheard = new TaskObservations(ObservationRegistry::create, () -> "n1");
 
-        assertThat(unheard.called(TASK, "t1")).isSameAs(TaskObserver.Call.NONE);
-        assertThat(unheard.begun(attempt(Trace.NONE), TaskObserver.Origin.REMOTE))
-                .isSameAs(TaskObserver.Run.NONE);
+        assertThat(unheard.callStarted(TASK, "t1")).isSameAs(TaskObserver.CallObserver.NONE);
+        assertThat(unheard.runStarted(attempt(Trace.NONE), TaskObserver.AttemptOrigin.REMOTE))
+                .isSameAs(TaskObserver.RunObserver.NONE);
     }
 
     @Test

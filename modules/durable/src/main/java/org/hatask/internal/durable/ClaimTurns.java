@@ -26,9 +26,9 @@ public final class ClaimTurns {
         Set<String> others =
                 Objects.requireNonNull(request.tasks().get(task.task())).others();
         long hash = Rendezvous.hash(task.id());
-        long own = Rendezvous.number(hash, request.holder().nodeId());
+        long own = Rendezvous.score(hash, request.holder().nodeId());
         long before = others.stream()
-                .filter(node -> !node.equals(task.lastNode()) && Rendezvous.number(hash, node) > own)
+                .filter(node -> !node.equals(task.lastNode()) && Rendezvous.score(hash, node) > own)
                 .count();
         return task.dueAt().plus(MAX_DELAY.multipliedBy(before).dividedBy(Math.max(1, others.size())));
     }

@@ -12,7 +12,7 @@ import java.util.concurrent.Future;
 import java.util.function.Predicate;
 import org.hatask.internal.durable.ClaimedTask.ClaimState;
 import org.hatask.internal.execute.Attempt;
-import org.hatask.internal.execute.Shares;
+import org.hatask.internal.execute.FairShares;
 import org.hatask.internal.execute.TaskExecutor;
 import org.jspecify.annotations.Nullable;
 
@@ -30,7 +30,7 @@ final class ClaimedTasks {
     private final int concurrency;
     private final Predicate<String> isScheduled;
     private final TaskExecutor executor;
-    private final Shares slots;
+    private final FairShares slots;
     private final Set<ClaimedTask> tasks = new LinkedHashSet<>();
     private final Set<ClaimedTask> unrecorded = new LinkedHashSet<>();
     private Map<String, Integer> freedSlots = new HashMap<>();
@@ -42,7 +42,7 @@ final class ClaimedTasks {
         this.isScheduled = isScheduled;
         this.concurrency = concurrency;
         this.executor = executor;
-        this.slots = new Shares(concurrency);
+        this.slots = new FairShares(concurrency);
     }
 
     /** Tracks a new claim. Returns false after {@link #close}: the task is then finishing, and the caller must release it. */
@@ -68,7 +68,7 @@ final class ClaimedTasks {
             if (claimed.state() == ClaimState.WAITING && !full.contains(name)) {
                 if (startableCount(name) > 0) {
                     claimed.moveTo(ClaimState.STARTING);
-                    slots.add(name);
+                    slots.forceAcquire(name);
                     return claimed;
                 }
                 full.add(name);
@@ -91,7 +91,7 @@ final class ClaimedTasks {
         boolean hadSlot = claimed.state().hasSlot();
         claimed.moveTo(ClaimState.FINISHING);
         if (hadSlot) {
-            slots.giveBack(claimed.task().name());
+            slots.release(claimed.task().name());
             freedSlots.merge(claimed.task().name(), 1, Integer::sum);
         }
     }
@@ -169,14 +169,14 @@ final class ClaimedTasks {
 
     /** Returns for how many more tasks of this name there is both a slot and a thread. */
     private int startableCount(String name) {
-        int free = slots.room(name);
+        int free = slots.available(name);
         // One scheduled run may always start, even if long durable tasks hold all slots.
         boolean extra = free <= 0
                 && isScheduled.test(name)
                 && tasks.stream()
                         .noneMatch(claimed ->
-                                claimed.state().hasSlot() && claimed.task().isPlanned());
-        return Math.min(extra ? 1 : free, executor.room(name) - count(name, ClaimState.STARTING));
+                                claimed.state().hasSlot() && claimed.task().hasStorableSchedule());
+        return Math.min(extra ? 1 : free, executor.freeSlots(name) - count(name, ClaimState.STARTING));
     }
 
     /** @param name null for all names */

@@ -69,7 +69,7 @@ final class DeclaredSchedules {
         this.schedules = schedules;
         this.updater = change;
         this.declared = registry.all().stream()
-                .filter(task -> declares && task.isPlanned())
+                .filter(task -> declares && task.hasStorableSchedule())
                 .toList();
     }
 

@@ -97,13 +97,13 @@ public final class DurableTasks implements HaTasks, DurableCalls {
     }
 
     @Override
-    public void fired(TaskDefinition task, @Nullable Throwable error) {
+    public void recordFiring(TaskDefinition task, @Nullable Throwable error) {
         manager.recordUnstoredRun(task.name(), error);
     }
 
     @Override
     public boolean isScheduled(TaskDefinition task) {
-        return task.isPlanned() && manager.store().isShared();
+        return task.hasStorableSchedule() && manager.store().isShared();
     }
 
     @Override
@@ -241,7 +241,7 @@ public final class DurableTasks implements HaTasks, DurableCalls {
             }
             Optional<TaskRecord> known = key == null ? Optional.empty() : manager.find(task.name(), key);
             return known.map(TaskRecord::task)
-                    .orElseGet(() -> task.nameKnownTo(cluster.view().members()));
+                    .orElseGet(() -> task.mostCommonName(cluster.view().members()));
         }
 
         private TaskRecord toRecord(String id, Instant now) {

@@ -37,7 +37,7 @@ public final class LongRunDetector {
 
     private final TaskStore store;
     private final TaskRegistry registry;
-    private final Supplier<List<TaskExecutor.Running>> unstoredRuns;
+    private final Supplier<List<TaskExecutor.AttemptSummary>> unstoredRuns;
     private volatile List<LongRun> longRuns = List.of();
 
     /** The end of the previous page; null if that was the last page. */
@@ -54,7 +54,7 @@ public final class LongRunDetector {
     public record LongRun(String task, String id, String node, Instant startedAt, Duration expected) {}
 
     /** @param unstored the scheduled runs on this node that are in no store, because Spring's scheduler has started them */
-    LongRunDetector(TaskStore store, TaskRegistry registry, Supplier<List<TaskExecutor.Running>> unstored) {
+    LongRunDetector(TaskStore store, TaskRegistry registry, Supplier<List<TaskExecutor.AttemptSummary>> unstored) {
         this.store = store;
         this.registry = registry;
         this.unstoredRuns = unstored;
@@ -84,7 +84,7 @@ public final class LongRunDetector {
             });
         }
         longRunIds = oldestLongRuns(runs, now).stream().map(LongRun::id).toList();
-        for (TaskExecutor.Running run : unstoredRuns.get()) {
+        for (TaskExecutor.AttemptSummary run : unstoredRuns.get()) {
             registry.find(run.task())
                     .ifPresent(task -> runs.add(new LongRun(
                             run.task(), run.taskId(), nodeId, now.minus(run.age()), threshold(task, List.of()))));

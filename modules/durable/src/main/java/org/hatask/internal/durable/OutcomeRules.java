@@ -78,8 +78,8 @@ final class OutcomeRules {
             return record -> Transitions.park(record, store.now(), refused.message());
         }
         if (outcome instanceof Outcome.Refused refused) {
-            Duration pause = refused.comeBackAfter().compareTo(MIN_DELAY_AFTER_REFUSAL) > 0
-                    ? refused.comeBackAfter()
+            Duration pause = refused.retryAfter().compareTo(MIN_DELAY_AFTER_REFUSAL) > 0
+                    ? refused.retryAfter()
                     : MIN_DELAY_AFTER_REFUSAL;
             return record -> Transitions.release(record, store.now().plus(pause));
         }

@@ -80,7 +80,7 @@ final class RenameCheck {
 
     /** Returns 0 for an unrelated task. Equal times or signatures count more than the same bean or method. */
     private static int similarity(TaskDefinition task, String old, int signature, @Nullable Recurrence schedule) {
-        if (schedule != null ? !task.isPlanned() : !task.isDurable()) {
+        if (schedule != null ? !task.hasStorableSchedule() : !task.isDurable()) {
             return 0;
         }
         boolean same = schedule != null

@@ -280,7 +280,7 @@ public final class Schedules {
     }
 
     private TaskRecord submit(TaskDefinition task, String id, Recurrence fresh, Instant now) {
-        String name = task.nameKnownTo(cluster.view().members());
+        String name = task.mostCommonName(cluster.view().members());
         return store.submit(List.of(record(task, name, key(id), fresh, now))).get(0);
     }
 
@@ -304,7 +304,7 @@ public final class Schedules {
         Map<String, HaSchedule> schedules = new LinkedHashMap<>();
         Set<String> paused = store.paused();
         for (TaskDefinition task : registry.all()) {
-            if (task.isPlanned()) {
+            if (task.hasStorableSchedule()) {
                 record(task.name(), "")
                         .ifPresent(record -> schedules.put(record.id(), view(record, task.name(), paused)));
             }

@@ -80,7 +80,7 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
 
     @Override
     public void start() {
-        if (runtime.isEmpty() && registry().all().stream().anyMatch(TaskDefinition::isRecorded)) {
+        if (runtime.isEmpty() && registry().all().stream().anyMatch(TaskDefinition::isStored)) {
             DurableRuntime created = new DurableRuntime(this, dependencies, workerSettings.get());
             runtime = Optional.of(created);
             created.worker.start();
@@ -97,7 +97,7 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
     }
 
     /** Returns the attempts of scheduled tasks on this node, if Spring's scheduler starts them because the store is not shared. */
-    List<TaskExecutor.Running> unstoredRuns() {
+    List<TaskExecutor.AttemptSummary> unstoredRuns() {
         if (storesSchedules()) {
             return List.of();
         }
@@ -194,7 +194,7 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
     /** Returns whether this node has a durable task; true while its tasks are not known yet. */
     private boolean hasTasks() {
         try {
-            return registry().all().stream().anyMatch(TaskDefinition::isRecorded);
+            return registry().all().stream().anyMatch(TaskDefinition::isStored);
         } catch (IllegalStateException e) {
             return true;
         }
@@ -402,7 +402,7 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
         store().waiting().stream()
                 .filter(kind -> !TaskRuns.isDormantSignature(kind.signature()))
                 .forEach(kind -> names.add(kind.task()));
-        registry().all().stream().filter(TaskDefinition::isRecorded).forEach(task -> names.add(task.name()));
+        registry().all().stream().filter(TaskDefinition::isStored).forEach(task -> names.add(task.name()));
         return names;
     }
 

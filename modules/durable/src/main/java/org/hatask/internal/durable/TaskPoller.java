@@ -156,7 +156,7 @@ final class TaskPoller {
     private Map<String, ClaimRequest.Claimable> executableTasks(ClusterView view) {
         Map<String, ClaimRequest.Claimable> executable = new HashMap<>();
         for (TaskDefinition task : registry.all()) {
-            if (task.isRecorded() && hasRole(view, task) && runner.admits(task)) {
+            if (task.isStored() && hasRole(view, task) && runner.admits(task)) {
                 executable.put(
                         task.name(),
                         new ClaimRequest.Claimable(

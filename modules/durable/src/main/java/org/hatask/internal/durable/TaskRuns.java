@@ -42,7 +42,7 @@ public final class TaskRuns {
             return Optional.of(Recurrence.of(task).scheduledTime());
         }
         return task.key() != null && task.key().startsWith(Schedules.KEY + RUN_SEPARATOR)
-                ? ScheduledTimes.in(task.key())
+                ? ScheduledTimes.parse(task.key())
                 : Optional.empty();
     }
 

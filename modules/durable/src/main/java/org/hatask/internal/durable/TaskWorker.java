@@ -82,7 +82,9 @@ final class TaskWorker {
         lease = new WorkerLease(store, watch, incarnation, settings.lease(), nanoTime, this::onLeaseChanged);
         claimedTasks = new ClaimedTasks(
                 settings.concurrency(),
-                task -> registry.find(task).filter(TaskDefinition::isPlanned).isPresent(),
+                task -> registry.find(task)
+                        .filter(TaskDefinition::hasStorableSchedule)
+                        .isPresent(),
                 parts.executor());
         runner = new AttemptRunner(
                 store,

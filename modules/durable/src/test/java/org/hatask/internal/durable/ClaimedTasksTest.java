@@ -22,7 +22,7 @@ class ClaimedTasksTest {
     @BeforeEach
     void claimTwoTasksForOneSlot() {
         when(mail.name()).thenReturn("mail");
-        when(executor.room("mail")).thenReturn(10);
+        when(executor.freeSlots("mail")).thenReturn(10);
         tasks.add(first);
         tasks.add(second);
         assertThat(tasks.assignSlot()).isSameAs(first);

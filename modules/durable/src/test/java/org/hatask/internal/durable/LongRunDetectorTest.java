@@ -37,7 +37,7 @@ class LongRunDetectorTest {
     private Instant now = Instant.parse("2026-01-01T00:00:00Z");
     private final InstantSource time = () -> now;
     private final TaskStore store = new MemoryTaskStore(time.withZone(ZoneOffset.UTC), 1000);
-    private final List<TaskExecutor.Running> unstored = new ArrayList<>();
+    private final List<TaskExecutor.AttemptSummary> unstored = new ArrayList<>();
     private final LongRunDetector longRuns = new LongRunDetector(
             store,
             new TaskRegistry(List.of(Tasks.of(Jobs.class, "export"), Tasks.of(Jobs.class, "mail"))),
@@ -136,7 +136,7 @@ class LongRunDetectorTest {
 
     @Test
     void slowAfterSetsTheThresholdAlsoForRunsThatAreInNoStore() {
-        unstored.add(new TaskExecutor.Running("bean.mail", "fired", 1, "n1", Duration.ofSeconds(6)));
+        unstored.add(new TaskExecutor.AttemptSummary("bean.mail", "fired", 1, "n1", Duration.ofSeconds(6)));
 
         assertThat(foundAfter(0)).containsExactly("fired on n1");
     }

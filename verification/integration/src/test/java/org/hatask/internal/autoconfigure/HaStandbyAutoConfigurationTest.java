@@ -137,7 +137,7 @@ class HaStandbyAutoConfigurationTest {
                 .withPropertyValues("management.endpoints.web.exposure.include=ha")
                 .run(context -> {
                     HaEndpoint endpoint = context.getBean(HaEndpoint.class);
-                    assertThat(endpoint.report().standby().state()).isEqualTo(StandbyStatus.State.STANDBY);
+                    assertThat(endpoint.report().standby().state()).isEqualTo(StandbyStatus.StandbyState.STANDBY);
 
                     context.getBean(MasterDuties.class).onPromoted(1);
 
@@ -187,7 +187,7 @@ class HaStandbyAutoConfigurationTest {
         cold.run(context -> {
             context.getBean(MasterDuties.class).onPromoted(1);
             assertThat(context.getBean(ColdStandby.class).status())
-                    .matches(status -> status.state() == StandbyStatus.State.ACTIVE && status.total() == 0);
+                    .matches(status -> status.state() == StandbyStatus.StandbyState.ACTIVE && status.total() == 0);
         });
     }
 

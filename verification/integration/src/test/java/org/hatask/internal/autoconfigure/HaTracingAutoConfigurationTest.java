@@ -66,9 +66,9 @@ class HaTracingAutoConfigurationTest {
         HaMetricsAutoConfigurationTest.failingCall(context.getBean(HaMetricsAutoConfigurationTest.Desk.class));
     }
 
-    private static TaskObserver.Call observedCall(ApplicationContext context) {
+    private static TaskObserver.CallObserver observedCall(ApplicationContext context) {
         return context.getBean(TaskObservations.class)
-                .called(Tasks.of(HaMetricsAutoConfigurationTest.Desk.class, "any"), "t1");
+                .callStarted(Tasks.of(HaMetricsAutoConfigurationTest.Desk.class, "any"), "t1");
     }
 
     @Test
@@ -90,7 +90,7 @@ class HaTracingAutoConfigurationTest {
     void whereOnlyMetersWouldBeMadeOfObservationsNoneIs() {
         runner.run(context -> {
             assertThat(context).hasSingleBean(MeterObservationHandler.class);
-            assertThat(observedCall(context)).isSameAs(TaskObserver.Call.NONE);
+            assertThat(observedCall(context)).isSameAs(TaskObserver.CallObserver.NONE);
         });
     }
 
@@ -129,7 +129,7 @@ class HaTracingAutoConfigurationTest {
                     call(context);
 
                     assertThat(context.getBean(Handler.class).ended).isEmpty();
-                    assertThat(observedCall(context)).isSameAs(TaskObserver.Call.NONE);
+                    assertThat(observedCall(context)).isSameAs(TaskObserver.CallObserver.NONE);
                 });
     }
 

@@ -376,7 +376,7 @@ class MetricsTest {
                             .contains(value.split("\\|"));
                 } else if (label.equals("outcome")) {
                     assertThat(value.toUpperCase(Locale.ROOT))
-                            .isIn(Stream.of(TaskObserver.Ending.values())
+                            .isIn(Stream.of(TaskObserver.CallResult.values())
                                     .map(Enum::name)
                                     .toList());
                 }

@@ -19,7 +19,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.hatask.HaException;
 import org.hatask.PrimaryOnly;
 import org.hatask.StandbyException;
-import org.hatask.internal.standby.StandbyStatus.State;
+import org.hatask.internal.standby.StandbyStatus.StandbyState;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -261,7 +261,7 @@ class ColdStandbyTest {
         ColdStandby standby = start(TRADING);
 
         assertThat(LOG).isEmpty();
-        assertThat(standby.status().state()).isEqualTo(State.STANDBY);
+        assertThat(standby.status().state()).isEqualTo(StandbyState.STANDBY);
         assertThat(standby.status().total()).isEqualTo(3);
         assertThatExceptionOfType(StandbyException.class)
                 .isThrownBy(context.getBean(Shop.class)::trade)
@@ -287,7 +287,7 @@ class ColdStandbyTest {
                         "start book",
                         "start feed");
         assertThat(standby.status()).satisfies(status -> {
-            assertThat(status.state()).isEqualTo(State.ACTIVE);
+            assertThat(status.state()).isEqualTo(StandbyState.ACTIVE);
             assertThat(status.started()).isEqualTo(3);
             assertThat(status.bean()).isNull();
         });
@@ -303,7 +303,7 @@ class ColdStandbyTest {
         standby.onDemoted(1);
 
         assertThat(LOG).containsExactly("stop feed", "stop book", "shut desk", "destroy feed", "destroy book");
-        assertThat(standby.status().state()).isEqualTo(State.STANDBY);
+        assertThat(standby.status().state()).isEqualTo(StandbyState.STANDBY);
         assertThat(standby.status().started()).isZero();
         assertThat(catchThrowable(context.getBean(Shop.class)::trade)).isInstanceOf(StandbyException.class);
     }
@@ -319,7 +319,7 @@ class ColdStandbyTest {
                 .withMessageContaining("no line to the exchange");
 
         assertThat(LOG).endsWith("start feed", "stop book", "shut desk", "destroy feed", "destroy book");
-        assertThat(standby.status().state()).isEqualTo(State.FAILED);
+        assertThat(standby.status().state()).isEqualTo(StandbyState.FAILED);
         assertThat(standby.status().problem()).contains("'feed'", "no line to the exchange");
         assertThat(standby.status().started()).isZero();
         assertThat(catchThrowable(context.getBean(Shop.class)::trade)).isInstanceOf(StandbyException.class);
@@ -327,7 +327,7 @@ class ColdStandbyTest {
         Feed.failsToStart = false;
         standby.onPromoted(2);
 
-        assertThat(standby.status().state()).isEqualTo(State.ACTIVE);
+        assertThat(standby.status().state()).isEqualTo(StandbyState.ACTIVE);
         assertThat(standby.status().problem()).isNull();
         assertThat(context.getBean(Shop.class).trade()).isEqualTo("traded at 42");
     }
@@ -352,7 +352,7 @@ class ColdStandbyTest {
                 .withMessageContaining("com/example/Missing");
 
         assertThat(LOG).endsWith("shut desk", "destroy feed", "destroy book");
-        assertThat(standby.status().state()).isEqualTo(State.FAILED);
+        assertThat(standby.status().state()).isEqualTo(StandbyState.FAILED);
     }
 
     @Test
@@ -372,7 +372,7 @@ class ColdStandbyTest {
         ColdStandby standby = start(TRADING);
 
         standby.onDemoted(1);
-        assertThat(standby.status().state()).isEqualTo(State.STANDBY);
+        assertThat(standby.status().state()).isEqualTo(StandbyState.STANDBY);
         standby.onPromoted(1);
         standby.onPromoted(1);
         assertThat(LOG).containsOnlyOnce("new desk");
@@ -400,13 +400,13 @@ class ColdStandbyTest {
         CompletableFuture<Throwable> promotion =
                 CompletableFuture.supplyAsync(() -> catchThrowable(() -> standby.onPromoted(1)));
         await().until(() -> LOG.contains("new book"));
-        assertThat(standby.status().state()).isEqualTo(State.STARTING);
+        assertThat(standby.status().state()).isEqualTo(StandbyState.STARTING);
         assertThat(standby.status().bean()).isEqualTo("book");
 
         context.close();
 
         assertThat(promotion.join()).hasMessageContaining("the application stops");
-        assertThat(standby.status().state()).isEqualTo(State.FAILED);
+        assertThat(standby.status().state()).isEqualTo(StandbyState.FAILED);
         assertThat(LOG).doesNotContain("start book", "open desk over 42");
     }
 
@@ -785,7 +785,7 @@ class ColdStandbyTest {
         ColdStandby standby = start(EarlyPromotion.class, Desk.class, Feed.class, Book.class, Shop.class);
 
         assertThat(context.getBean(EarlyPromotion.class).result.join()).isEqualTo("refreshed");
-        assertThat(standby.status().state()).isEqualTo(State.ACTIVE);
+        assertThat(standby.status().state()).isEqualTo(StandbyState.ACTIVE);
     }
 
     @Component

@@ -42,7 +42,7 @@ final class GroupCommit {
 
     /** @param insert writes all or none, in bounded time, and returns them as they are kept */
     GroupCommit(UnaryOperator<List<TaskRecord>> insert) {
-        this(insert, DaemonThreads.whileNeeded(WRITERS, "ha-durable-submit-"));
+        this(insert, DaemonThreads.newElasticPool(WRITERS, "ha-durable-submit-"));
     }
 
     GroupCommit(UnaryOperator<List<TaskRecord>> insert, Executor writers) {

@@ -26,7 +26,7 @@ class GroupCommitTest {
     private final List<List<String>> statements = new CopyOnWriteArrayList<>();
     private final List<Thread> submitters = new CopyOnWriteArrayList<>();
 
-    private final Executor writers = DaemonThreads.whileNeeded(GroupCommit.WRITERS, "writer-");
+    private final Executor writers = DaemonThreads.newElasticPool(GroupCommit.WRITERS, "writer-");
     private volatile boolean outOfThreads;
 
     private final GroupCommit commit = new GroupCommit(this::insert, work -> {

@@ -161,7 +161,7 @@ class RowFuzz {
         try {
             Object value = json == null ? null : reader.apply(json.getBytes(UTF_8));
             // A task may return what it got.
-            if (!Tasks.CODEC.mayBeShared(value)) {
+            if (!Tasks.CODEC.isImmutable(value)) {
                 Tasks.CODEC.writeResult(TASK, value);
             }
         } catch (CodecException | TaskResultException refused) {

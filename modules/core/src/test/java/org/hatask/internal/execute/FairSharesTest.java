@@ -5,12 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-class SharesTest {
+class FairSharesTest {
 
-    private final Shares shares = new Shares(16);
+    private final FairShares shares = new FairShares(16);
 
     private int takeAll(String task) {
-        return (int) IntStream.range(0, 100).filter(i -> shares.take(task)).count();
+        return (int)
+                IntStream.range(0, 100).filter(i -> shares.tryAcquire(task)).count();
     }
 
     @Test
@@ -28,24 +29,24 @@ class SharesTest {
     void whereTwoWantAllTheyEndUpWithEqualShares() {
         takeAll("a");
         for (int i = 0; i < 16; i++) {
-            shares.giveBack("a");
+            shares.release("a");
             takeAll("b");
             takeAll("a");
         }
 
-        assertThat(shares.of("a")).isBetween(10, 11);
-        assertThat(shares.of("b")).isBetween(10, 11);
+        assertThat(shares.used("a")).isBetween(10, 11);
+        assertThat(shares.used("b")).isBetween(10, 11);
     }
 
     @Test
     void oneThreadIsEnoughForEachOfTwo() {
-        Shares single = new Shares(1);
+        FairShares single = new FairShares(1);
 
-        assertThat(single.take("a")).isTrue();
-        assertThat(single.take("a")).isFalse();
-        assertThat(single.take("b")).isTrue();
-        assertThat(single.take("c")).isFalse();
-        single.giveBack("a");
-        assertThat(single.take("c")).isTrue();
+        assertThat(single.tryAcquire("a")).isTrue();
+        assertThat(single.tryAcquire("a")).isFalse();
+        assertThat(single.tryAcquire("b")).isTrue();
+        assertThat(single.tryAcquire("c")).isFalse();
+        single.release("a");
+        assertThat(single.tryAcquire("c")).isTrue();
     }
 }

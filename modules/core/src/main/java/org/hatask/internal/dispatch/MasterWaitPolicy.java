@@ -10,10 +10,10 @@ import org.hatask.internal.cluster.OperatorCommands;
 
 /** Whether a call that finds no master that takes it may hope for one. */
 @FunctionalInterface
-interface MasterOutlook {
+interface MasterWaitPolicy {
 
     /** Where masters are elected there soon is one, unless the last that could be it stops. */
-    MasterOutlook ELECTED = view -> {
+    MasterWaitPolicy ELECTED = view -> {
         Node self = view.self();
         boolean last = self.state() == NodeState.DRAINING
                 && view.masterNode().isEmpty()
@@ -25,14 +25,14 @@ interface MasterOutlook {
      * Why no master is to be expected before an operator acts or the old one returns, in sentences that say what to do; empty
      * where waiting makes sense.
      */
-    Optional<String> hopeless(ClusterView view);
+    Optional<String> reasonNotToWait(ClusterView view);
 
     /**
      * Where the operator alone decides.
      *
      * @param gone whether a member is known not to come back, though its record still stands
      */
-    static MasterOutlook operated(Predicate<Node> gone) {
+    static MasterWaitPolicy manual(Predicate<Node> gone) {
         return view -> {
             OperatorCommands.Appointment appointment = view.commands().appointment();
             if (appointment == null) {
@@ -41,7 +41,7 @@ interface MasterOutlook {
             String appointed = appointment.nodeId();
             if (appointed == null) {
                 return Optional.of("Nobody is master: " + appointment.demoted() + " was demoted by " + appointment.by()
-                        + " at " + appointment.at() + "." + cure(view, ""));
+                        + " at " + appointment.at() + "." + remedy(view, ""));
             }
             Master master = view.master();
             if (master != null && !master.nodeId().equals(appointed)) {
@@ -50,7 +50,7 @@ interface MasterOutlook {
             Node node = view.member(appointed).orElse(null);
             if (node != null && master == null && appointment.hasFailedOn(node)) {
                 return Optional.of("The appointed master " + appointed + " could not take it up: "
-                        + appointment.problem() + "." + cure(view, ""));
+                        + appointment.problem() + "." + remedy(view, ""));
             }
             boolean resigned = node != null && master == null && node.state() == NodeState.DRAINING;
             if (node != null && !resigned && !gone.test(node)) {
@@ -61,11 +61,11 @@ interface MasterOutlook {
             String state = node != null || view.masterlessSince() == null
                     ? " cannot be reached."
                     : " is gone since " + view.masterlessSince() + ", as far as this node knows.";
-            return Optional.of("The appointed master " + appointed + epoch + state + cure(view, appointed));
+            return Optional.of("The appointed master " + appointed + epoch + state + remedy(view, appointed));
         };
     }
 
-    private static String cure(ClusterView view, String appointed) {
+    private static String remedy(ClusterView view, String appointed) {
         String candidate = view.members().stream()
                 .filter(node -> node.mayLead() && !node.id().equals(appointed))
                 .map(Node::id)

@@ -18,21 +18,21 @@ import org.slf4j.LoggerFactory;
  * Hands arguments and results over by value also where caller and method are on one node: what the one does to an object, the other does
  * not see, as it would not on another node. Only what nobody can change passes as it is. Thread-safe.
  */
-public final class ByValue {
+public final class ValueCopier {
 
-    private static final Logger log = LoggerFactory.getLogger(ByValue.class);
+    private static final Logger log = LoggerFactory.getLogger(ValueCopier.class);
 
     private final ArgumentCodec codec;
-    private final boolean warnOfChanges;
+    private final boolean warnOnChanges;
     private final Set<String> warned = ConcurrentHashMap.newKeySet();
 
     /**
      * @param warnOfChanges whether to tell, once for each, which arguments a method changes: its caller never sees that. Takes time in every
      *     call that is executed here
      */
-    public ByValue(ArgumentCodec codec, boolean warnOfChanges) {
+    public ValueCopier(ArgumentCodec codec, boolean warnOfChanges) {
         this.codec = codec;
-        this.warnOfChanges = warnOfChanges;
+        this.warnOnChanges = warnOfChanges;
     }
 
     /**
@@ -40,13 +40,13 @@ public final class ByValue {
      *
      * @throws TaskArgumentException when something of it cannot travel
      */
-    public Arguments arguments(TaskDefinition task, @Nullable Object[] given) {
-        return new Arguments(task, given, areShared(given) ? null : codec.writeArguments(task, given));
+    public ArgumentSnapshot snapshot(TaskDefinition task, @Nullable Object[] given) {
+        return new ArgumentSnapshot(task, given, areImmutable(given) ? null : codec.writeArguments(task, given));
     }
 
-    private boolean areShared(@Nullable Object[] arguments) {
+    private boolean areImmutable(@Nullable Object[] arguments) {
         for (Object argument : arguments) {
-            if (!codec.mayBeShared(argument)) {
+            if (!codec.isImmutable(argument)) {
                 return false;
             }
         }
@@ -54,28 +54,28 @@ public final class ByValue {
     }
 
     /** The arguments of one call. Each attempt gets them as they were when it was made. */
-    public final class Arguments implements ArgumentSource {
+    public final class ArgumentSnapshot implements ArgumentSource {
 
         private final TaskDefinition task;
-        private final @Nullable Object[] given;
-        private volatile byte @Nullable [] written;
-        private final boolean areShared;
+        private final @Nullable Object[] original;
+        private volatile byte @Nullable [] serialized;
+        private final boolean immutable;
 
-        private Arguments(TaskDefinition task, @Nullable Object[] given, byte @Nullable [] written) {
+        private ArgumentSnapshot(TaskDefinition task, @Nullable Object[] given, byte @Nullable [] written) {
             this.task = task;
-            this.given = given;
-            this.written = written;
-            this.areShared = written == null;
+            this.original = given;
+            this.serialized = written;
+            this.immutable = written == null;
         }
 
         /** Returns a hash of the arguments. Objects of the application count by identity, because their {@code hashCode} may fail. */
         @Override
         public int hash() {
-            if (!areShared) {
-                return Arrays.hashCode(written);
+            if (!immutable) {
+                return Arrays.hashCode(serialized);
             }
             int hash = 1;
-            for (Object argument : given) {
+            for (Object argument : original) {
                 boolean simple = argument instanceof String || argument instanceof Number;
                 hash = 31 * hash + (simple ? Objects.hashCode(argument) : System.identityHashCode(argument));
             }
@@ -83,11 +83,11 @@ public final class ByValue {
         }
 
         /** For an attempt on another node. */
-        public byte[] written() {
-            byte[] json = written;
+        public byte[] serialized() {
+            byte[] json = serialized;
             if (json == null) {
-                json = codec.writeArguments(task, given);
-                written = json;
+                json = codec.writeArguments(task, original);
+                serialized = json;
             }
             return json;
         }
@@ -99,16 +99,16 @@ public final class ByValue {
          */
         @Override
         public @Nullable Object[] get() {
-            return areShared ? given : codec.readArguments(task, written());
+            return immutable ? original : codec.readArguments(task, serialized());
         }
     }
 
     /** The outcome of an attempt on this node, as its caller would get it from another. */
-    public Outcome returned(TaskDefinition task, Outcome outcome) {
+    public Outcome copyOutcome(TaskDefinition task, Outcome outcome) {
         if (outcome instanceof Outcome.Failed failed && !task.async()) {
-            showCaller(failed.error());
+            appendCallerFrames(failed.error());
         }
-        if (!(outcome instanceof Outcome.Succeeded succeeded) || codec.mayBeShared(succeeded.value())) {
+        if (!(outcome instanceof Outcome.Succeeded succeeded) || codec.isImmutable(succeeded.value())) {
             return outcome;
         }
         try {
@@ -119,7 +119,7 @@ public final class ByValue {
     }
 
     /** Replaces the executor's frames in the stack trace with those of the current thread, as for an exception from another node. */
-    private static void showCaller(Throwable error) {
+    private static void appendCallerFrames(Throwable error) {
         List<StackTraceElement> thrown = Arrays.asList(error.getStackTrace());
         List<StackTraceElement> ofTask = thrown.stream()
                 .takeWhile(frame -> !frame.getClassName().equals(TaskInvoker.class.getName()))
@@ -132,27 +132,27 @@ public final class ByValue {
     }
 
     /** The call of a method with these arguments; changes of them are told afterwards, if that is wanted. */
-    public Callable<@Nullable Object> watched(
+    public Callable<@Nullable Object> detectChanges(
             TaskDefinition task, @Nullable Object[] arguments, Callable<@Nullable Object> call) {
-        if (!warnOfChanges || areShared(arguments)) {
+        if (!warnOnChanges || areImmutable(arguments)) {
             return call;
         }
         return () -> {
-            List<byte[]> before = each(task, arguments);
+            List<byte[]> before = serializeEach(task, arguments);
             try {
                 return call.call();
             } finally {
-                List<byte[]> after = each(task, arguments);
+                List<byte[]> after = serializeEach(task, arguments);
                 for (int i = 0; i < arguments.length; i++) {
                     if (!Arrays.equals(before.get(i), after.get(i))) {
-                        tellOfChange(task, task.method().getParameters()[i].getName());
+                        logChange(task, task.method().getParameters()[i].getName());
                     }
                 }
             }
         };
     }
 
-    private List<byte[]> each(TaskDefinition task, @Nullable Object[] arguments) {
+    private List<byte[]> serializeEach(TaskDefinition task, @Nullable Object[] arguments) {
         List<byte[]> each = new ArrayList<>();
         for (int i = 0; i < arguments.length; i++) {
             @Nullable Object[] alone = new @Nullable Object[arguments.length];
@@ -166,7 +166,7 @@ public final class ByValue {
         return each;
     }
 
-    private void tellOfChange(TaskDefinition task, String argument) {
+    private void logChange(TaskDefinition task, String argument) {
         if (warned.add(task.name() + " " + argument)) {
             log.warn(
                     "Task {} changes its argument '{}', which is a copy: its caller does not see that, on any node. Let it return what"

@@ -25,7 +25,7 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /** What cannot live only on the primary, with the reason and the cure. Names of libraries that may be missing are strings. */
-final class Refusals {
+final class PrimaryOnlyValidator {
 
     private static final String UNMARK = "Remove @PrimaryOnly from it and mark the beans that do the business.";
 
@@ -63,7 +63,7 @@ final class Refusals {
 
     private final ConfigurableListableBeanFactory beans;
 
-    Refusals(ConfigurableListableBeanFactory beans) {
+    PrimaryOnlyValidator(ConfigurableListableBeanFactory beans) {
         this.beans = beans;
     }
 
@@ -73,12 +73,12 @@ final class Refusals {
      */
     void check(String name, @Nullable Class<?> type, BeanDefinition definition) {
         if (type == null) {
-            throw refusal(name, type, "is of a type that is not known before it is made", "Declare its type.");
+            throw invalid(name, type, "is of a type that is not known before it is made", "Declare its type.");
         }
         checkScope(name, type, definition);
         Class<?> raw = beans.getType(BeanFactory.FACTORY_BEAN_PREFIX + name, false);
         if (FactoryBean.class.isAssignableFrom(type) || raw != null && FactoryBean.class.isAssignableFrom(raw)) {
-            throw refusal(
+            throw invalid(
                     name,
                     type,
                     "comes from a FactoryBean, which makes it when it likes",
@@ -86,19 +86,19 @@ final class Refusals {
         }
         TYPES.forEach((refused, why) -> {
             if (isOfType(type, refused)) {
-                throw refusal(name, type, why, UNMARK);
+                throw invalid(name, type, why, UNMARK);
             }
         });
         MergedAnnotations annotations = MergedAnnotations.from(type, SearchStrategy.TYPE_HIERARCHY);
         ANNOTATIONS.forEach((refused, why) -> {
             if (annotations.isPresent(refused)) {
-                throw refusal(name, type, why, UNMARK);
+                throw invalid(name, type, why, UNMARK);
             }
         });
         checkDeclaresNoBeans(name, type);
         checkNoListeners(name, type);
         if (!PrimaryProxyFactoryBean.canExtend(type) && ClassUtils.getAllInterfacesForClass(type).length == 0) {
-            throw refusal(
+            throw invalid(
                     name,
                     type,
                     "is of a " + (Modifier.isFinal(type.getModifiers()) ? "final" : "private")
@@ -110,7 +110,7 @@ final class Refusals {
     private static void checkScope(String name, Class<?> type, BeanDefinition definition) {
         String scope = definition.getScope();
         if (scope != null && !scope.isEmpty() && !scope.equals(BeanDefinition.SCOPE_SINGLETON)) {
-            throw refusal(
+            throw invalid(
                     name,
                     type,
                     "has the scope '" + scope + "' and so a life of its own",
@@ -121,7 +121,7 @@ final class Refusals {
     private void checkDeclaresNoBeans(String name, Class<?> type) {
         for (String other : beans.getBeanDefinitionNames()) {
             if (name.equals(beans.getBeanDefinition(other).getFactoryBeanName())) {
-                throw refusal(name, type, "declares other beans, such as '" + other + "', which need it", UNMARK);
+                throw invalid(name, type, "declares other beans, such as '" + other + "', which need it", UNMARK);
             }
         }
     }
@@ -134,7 +134,7 @@ final class Refusals {
             }
         });
         if (!found.isEmpty()) {
-            throw refusal(
+            throw invalid(
                     name,
                     type,
                     "receives messages by " + found
@@ -159,7 +159,7 @@ final class Refusals {
         return ClassUtils.resolveClassName(name, loader).isAssignableFrom(type);
     }
 
-    private static InvalidPrimaryOnlyException refusal(String name, @Nullable Class<?> type, String why, String cure) {
+    private static InvalidPrimaryOnlyException invalid(String name, @Nullable Class<?> type, String why, String cure) {
         return new InvalidPrimaryOnlyException(
                 "Bean '" + name + "'" + (type == null ? "" : " of " + type.getName())
                         + " is marked with @PrimaryOnly but " + why + ".",

@@ -16,7 +16,7 @@ import org.hatask.internal.cluster.OperatorCommands;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-class MasterOutlookTest {
+class MasterWaitPolicyTest {
 
     private static final Instant NOON = Instant.parse("2026-03-01T12:00:00Z");
     private static final Node N1 = node("n1");
@@ -24,7 +24,7 @@ class MasterOutlookTest {
     private static final Master BY_N1 = new Master("n1", "n1", 4, NOON, "first master");
 
     private final Set<String> gone = new HashSet<>();
-    private final MasterOutlook outlook = MasterOutlook.operated(node -> gone.contains(node.id()));
+    private final MasterWaitPolicy outlook = MasterWaitPolicy.manual(node -> gone.contains(node.id()));
 
     private static Node node(String id) {
         return aNode(id, id).at("http://" + id + ":80").startedAt(NOON).build();
@@ -49,7 +49,7 @@ class MasterOutlookTest {
 
     @Test
     void theDeadOneIsNamedWithItsEpochSinceWhenAndWhatToDo() {
-        assertThat(outlook.hopeless(view(List.of(N2), null, appointed("n1"))))
+        assertThat(outlook.reasonNotToWait(view(List.of(N2), null, appointed("n1"))))
                 .hasValue(
                         "The appointed master n1 of epoch 4 is gone since 2026-03-01T12:00:00Z, as far as this node knows."
                                 + " It is master again when it comes back under this id. To promote another node: POST"
@@ -60,32 +60,34 @@ class MasterOutlookTest {
     @Test
     void aMasterWhoseProcessIsGoneIsGivenUpBeforeItsSessionEnds() {
         ClusterView view = view(List.of(N1, N2), BY_N1, appointed("n1"));
-        assertThat(outlook.hopeless(view)).isEmpty();
+        assertThat(outlook.reasonNotToWait(view)).isEmpty();
 
         gone.add("n1");
 
-        assertThat(outlook.hopeless(view)).hasValueSatisfying(text -> assertThat(text)
+        assertThat(outlook.reasonNotToWait(view)).hasValueSatisfying(text -> assertThat(text)
                 .startsWith("The appointed master n1 of epoch 4 cannot be reached."));
     }
 
     @Test
     void duringAHandOverAndAtTheStartACallWaits() {
-        assertThat(outlook.hopeless(view(List.of(N1, N2), BY_N1, appointed("n2"))))
+        assertThat(outlook.reasonNotToWait(view(List.of(N1, N2), BY_N1, appointed("n2"))))
                 .isEmpty();
-        assertThat(outlook.hopeless(view(List.of(N1, N2), null, appointed("n2"))))
+        assertThat(outlook.reasonNotToWait(view(List.of(N1, N2), null, appointed("n2"))))
                 .isEmpty();
-        assertThat(outlook.hopeless(view(List.of(N2), null, null))).isEmpty();
+        assertThat(outlook.reasonNotToWait(view(List.of(N2), null, null))).isEmpty();
     }
 
     @Test
     void whoCouldNotTakeItUpIsNamedWithTheReasonUntilItsProcessIsAnotherOne() {
         OperatorCommands.Appointment failed = appointed("n1").withFailure(N1, "disk is full");
 
-        assertThat(outlook.hopeless(view(List.of(N1, N2), null, failed))).hasValueSatisfying(text -> assertThat(text)
-                .startsWith("The appointed master n1 could not take it up: disk is full.")
-                .contains("promote"));
+        assertThat(outlook.reasonNotToWait(view(List.of(N1, N2), null, failed)))
+                .hasValueSatisfying(text -> assertThat(text)
+                        .startsWith("The appointed master n1 could not take it up: disk is full.")
+                        .contains("promote"));
         Node restarted = aNode("n1", "another").at(N1.uri()).startedAt(NOON).build();
-        assertThat(outlook.hopeless(view(List.of(restarted, N2), null, failed))).isEmpty();
+        assertThat(outlook.reasonNotToWait(view(List.of(restarted, N2), null, failed)))
+                .isEmpty();
     }
 
     @Test
@@ -93,14 +95,14 @@ class MasterOutlookTest {
         OperatorCommands.Appointment demotion =
                 new OperatorCommands.Appointment(null, null, "n1", null, null, "n1", NOON, "alice");
 
-        assertThat(outlook.hopeless(view(List.of(N1, N2), null, demotion)))
+        assertThat(outlook.reasonNotToWait(view(List.of(N1, N2), null, demotion)))
                 .hasValueSatisfying(text ->
                         assertThat(text).contains("n1 was demoted by alice").contains("promote"));
     }
 
     @Test
     void electedMastersAreAlwaysWorthWaitingFor() {
-        assertThat(MasterOutlook.ELECTED.hopeless(view(List.of(N2), null, appointed("n1"))))
+        assertThat(MasterWaitPolicy.ELECTED.reasonNotToWait(view(List.of(N2), null, appointed("n1"))))
                 .isEmpty();
     }
 
@@ -108,9 +110,9 @@ class MasterOutlookTest {
     void whenTheLastNodeThatCouldLeadStopsNobodyWaitsForAnElection() {
         Node stopping = N2.withState(NodeState.DRAINING);
 
-        assertThat(MasterOutlook.ELECTED.hopeless(stopping(stopping, List.of(stopping))))
+        assertThat(MasterWaitPolicy.ELECTED.reasonNotToWait(stopping(stopping, List.of(stopping))))
                 .hasValue("This node is about to stop, and no other node could be master.");
-        assertThat(MasterOutlook.ELECTED.hopeless(stopping(stopping, List.of(N1, stopping))))
+        assertThat(MasterWaitPolicy.ELECTED.reasonNotToWait(stopping(stopping, List.of(N1, stopping))))
                 .isEmpty();
     }
 

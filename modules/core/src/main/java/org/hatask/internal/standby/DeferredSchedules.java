@@ -16,17 +16,17 @@ import org.springframework.scheduling.annotation.ScheduledAnnotationBeanPostProc
  * <p>Before Spring's processor stands one that hands it something it ignores by its own rule, and behind it one that gives
  * the bean back; so nobody else sees anything of it.
  */
-final class ScheduleHold {
+final class DeferredSchedules {
 
     private final PrimaryScope scope;
     private final List<ScheduledAnnotationBeanPostProcessor> schedulers = new CopyOnWriteArrayList<>();
 
-    ScheduleHold(PrimaryScope scope) {
+    DeferredSchedules(PrimaryScope scope) {
         this.scope = scope;
     }
 
     /** What Spring's processor ignores. */
-    private record Held(Object bean) implements AopInfrastructureBean {}
+    private record HiddenBean(Object bean) implements AopInfrastructureBean {}
 
     /** Once, when all post-processors stand in their order. */
     void install(AbstractBeanFactory beans) {
@@ -37,14 +37,14 @@ final class ScheduleHold {
         for (int i = 0; i < processors.size(); i++) {
             if (processors.get(i) instanceof ScheduledAnnotationBeanPostProcessor scheduler) {
                 schedulers.add(scheduler);
-                processors.add(i + 1, new Release());
-                processors.add(i, new Hold());
+                processors.add(i + 1, new RevealingProcessor());
+                processors.add(i, new HidingProcessor());
                 i += 2;
             }
         }
     }
 
-    void begin(MarkedBean bean, Object instance) {
+    void start(MarkedBean bean, Object instance) {
         schedulers.forEach(scheduler -> scheduler.postProcessAfterInitialization(instance, bean.targetName()));
     }
 
@@ -57,19 +57,19 @@ final class ScheduleHold {
         }
     }
 
-    private final class Hold implements BeanPostProcessor {
+    private final class HidingProcessor implements BeanPostProcessor {
 
         @Override
         public Object postProcessAfterInitialization(Object bean, String beanName) {
-            return scope.ofTarget(beanName) == null ? bean : new Held(bean);
+            return scope.findByTargetName(beanName) == null ? bean : new HiddenBean(bean);
         }
     }
 
-    private static final class Release implements BeanPostProcessor {
+    private static final class RevealingProcessor implements BeanPostProcessor {
 
         @Override
         public Object postProcessAfterInitialization(Object bean, String beanName) {
-            return bean instanceof Held held ? held.bean() : bean;
+            return bean instanceof HiddenBean held ? held.bean() : bean;
         }
     }
 }

@@ -11,7 +11,7 @@ import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 
 @ExtendWith(OutputCaptureExtension.class)
-class ByValueTest {
+class ValueCopierTest {
 
     static class Basket {
         final List<String> things = new ArrayList<>();
@@ -26,12 +26,12 @@ class ByValueTest {
     }
 
     private final TaskDefinition put = Tasks.of(Desk.class, "put");
-    private final ByValue byValue = new ByValue(Tasks.CODEC, true);
+    private final ValueCopier byValue = new ValueCopier(Tasks.CODEC, true);
 
     @Test
     void everyAttemptGetsTheArgumentsAsTheyWereAtTheCall() {
         Basket basket = new Basket();
-        ByValue.Arguments arguments = byValue.arguments(put, new Object[] {basket, "apple"});
+        ValueCopier.ArgumentSnapshot arguments = byValue.snapshot(put, new Object[] {basket, "apple"});
         basket.things.add("later");
 
         Basket first = (Basket) arguments.get()[0];
@@ -46,8 +46,8 @@ class ByValueTest {
     void whatNobodyCanChangePassesAsItIs() {
         Object[] given = {null, new String("apple")};
 
-        assertThat(byValue.arguments(put, given).get()).isSameAs(given);
-        assertThat(byValue.returned(put, new Outcome.Succeeded("apple"))).isEqualTo(new Outcome.Succeeded("apple"));
+        assertThat(byValue.snapshot(put, given).get()).isSameAs(given);
+        assertThat(byValue.copyOutcome(put, new Outcome.Succeeded("apple"))).isEqualTo(new Outcome.Succeeded("apple"));
     }
 
     @Test
@@ -55,8 +55,8 @@ class ByValueTest {
         Desk desk = new Desk();
         for (int i = 0; i < 2; i++) {
             Object[] arguments =
-                    byValue.arguments(put, new Object[] {new Basket(), "apple"}).get();
-            byValue.watched(put, arguments, () -> desk.put((Basket) arguments[0], "apple"))
+                    byValue.snapshot(put, new Object[] {new Basket(), "apple"}).get();
+            byValue.detectChanges(put, arguments, () -> desk.put((Basket) arguments[0], "apple"))
                     .call();
         }
 
@@ -67,9 +67,9 @@ class ByValueTest {
     @Test
     void anArgumentThatStaysAsItWasIsNotTold(CapturedOutput output) throws Exception {
         Object[] arguments =
-                byValue.arguments(put, new Object[] {new Basket(), "apple"}).get();
+                byValue.snapshot(put, new Object[] {new Basket(), "apple"}).get();
 
-        byValue.watched(put, arguments, () -> "nothing").call();
+        byValue.detectChanges(put, arguments, () -> "nothing").call();
 
         assertThat(output).doesNotContain("changes its argument");
     }

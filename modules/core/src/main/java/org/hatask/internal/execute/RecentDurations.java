@@ -7,13 +7,13 @@ import java.util.concurrent.atomic.AtomicLongArray;
 import org.jspecify.annotations.Nullable;
 
 /** The durations of the last so many events of a kind. Thread-safe, without locks. */
-public final class LastDurations {
+public final class RecentDurations {
 
     private final AtomicLongArray lastNanos;
     private final AtomicLong next = new AtomicLong();
 
     /** @param kept how many are remembered, a power of two */
-    public LastDurations(int kept) {
+    public RecentDurations(int kept) {
         this.lastNanos = new AtomicLongArray(kept);
     }
 
@@ -33,7 +33,7 @@ public final class LastDurations {
     }
 
     /** Those that are remembered, the shortest first. */
-    public Sorted sorted() {
+    public SortedDurations sorted() {
         long[] sorted = new long[lastNanos.length()];
         int count = 0;
         for (int i = 0; i < sorted.length; i++) {
@@ -43,16 +43,16 @@ public final class LastDurations {
             }
         }
         Arrays.sort(sorted, 0, count);
-        return new Sorted(sorted, count);
+        return new SortedDurations(sorted, count);
     }
 
     /** Durations in their order. */
-    public static final class Sorted {
+    public static final class SortedDurations {
 
         private final long[] nanos;
         private final int count;
 
-        private Sorted(long[] nanos, int count) {
+        private SortedDurations(long[] nanos, int count) {
             this.nanos = nanos;
             this.count = count;
         }

@@ -5,22 +5,22 @@ import java.time.Duration;
 /**
  * How long a refused caller should stay away: until about half of what waits now is done, at the pace of the last seconds.
  * The pace is measured only while all threads are busy, since an idle node says nothing about how fast it is. Owned by
- * the thread that calls {@link #observe}; {@link #comeBackAfter} may be called by any.
+ * the thread that calls {@link #sample}; {@link #estimate} may be called by any.
  */
-final class BusyEstimate {
+final class RetryAfterEstimator {
 
     static final Duration SHORTEST = Duration.ofMillis(10);
     static final Duration LONGEST = Duration.ofSeconds(5);
     private static final long WINDOW_NANOS = Duration.ofSeconds(2).toNanos();
 
     /** Where the measurement began. */
-    private record Mark(long nanos, long completed) {}
+    private record ThroughputSample(long nanos, long completed) {}
 
-    private volatile Mark start;
-    private Mark next;
+    private volatile ThroughputSample start;
+    private ThroughputSample next;
 
-    BusyEstimate(long now) {
-        this.start = new Mark(now, 0);
+    RetryAfterEstimator(long now) {
+        this.start = new ThroughputSample(now, 0);
         this.next = start;
     }
 
@@ -29,13 +29,13 @@ final class BusyEstimate {
      *
      * @param allBusy whether every thread is busy
      */
-    void observe(long now, long completed, boolean allBusy) {
+    void sample(long now, long completed, boolean allBusy) {
         if (!allBusy) {
-            next = new Mark(now, completed);
+            next = new ThroughputSample(now, completed);
             start = next;
         } else if (now - next.nanos() > WINDOW_NANOS) {
             start = next;
-            next = new Mark(now, completed);
+            next = new ThroughputSample(now, completed);
         }
     }
 
@@ -43,8 +43,8 @@ final class BusyEstimate {
      * @param completed attempts that ended since the node started
      * @param queued attempts that wait
      */
-    Duration comeBackAfter(long now, long completed, int queued) {
-        Mark begin = start;
+    Duration estimate(long now, long completed, int queued) {
+        ThroughputSample begin = start;
         long elapsed = Math.max(0, now - begin.nanos());
         long done = completed - begin.completed();
         // As long as nothing has ended, one takes at least that long.
