@@ -26,6 +26,6 @@ public final class ApplicationBreakers {
     }
 
     private static boolean isWanted(CircuitBreaker breaker, Set<String> named) {
-        return !NodeBreakers.isOfNode(breaker) || named.contains(breaker.getName());
+        return !NodeBreakers.isNodeBreaker(breaker) || named.contains(breaker.getName());
     }
 }

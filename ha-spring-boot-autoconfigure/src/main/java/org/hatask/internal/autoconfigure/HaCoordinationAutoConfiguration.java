@@ -234,7 +234,7 @@ public class HaCoordinationAutoConfiguration {
             HaProperties properties,
             Environment environment) {
         return new MasterRole(
-                SingletonSupplier.of(() -> new MasterRole.Parts(
+                SingletonSupplier.of(() -> new MasterRole.RoleCollaborators(
                         beans.getBean(TaskExecutor.class),
                         beans.getBean(MasterElection.class),
                         beans.getBean(CommandHandler.class),

@@ -135,7 +135,7 @@ public class HaEndpointAutoConfiguration {
                 durable::status,
                 supervisor,
                 Clock.systemUTC());
-        transport.answerPollsWith(reporter::statistics);
+        transport.setStatisticsSupplier(reporter::statistics);
         return reporter;
     }
 

@@ -13,13 +13,13 @@ import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.MasterElection;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.execute.TaskExecutor;
-import org.hatask.internal.failure.Condition;
 import org.hatask.internal.failure.FailureSettings;
 import org.hatask.internal.failure.HealthListener;
+import org.hatask.internal.failure.HealthReport;
 import org.hatask.internal.failure.HealthTimer;
 import org.hatask.internal.failure.NodeBreakers;
+import org.hatask.internal.failure.NodeCondition;
 import org.hatask.internal.failure.NodeHealth;
-import org.hatask.internal.failure.SelfReport;
 import org.hatask.internal.failure.SickTask;
 import org.hatask.internal.failure.StuckTaskWatchdog;
 import org.hatask.internal.lifecycle.ClusterEvents;
@@ -80,7 +80,7 @@ class HaFailureConfiguration {
         return new StuckTaskWatchdog(
                 executor,
                 () -> cluster.view().self().id(),
-                health::isBlamed,
+                health::isNodeResponsible,
                 () -> health.hasHealthyOthers()
                         && !(staysMaster && election.mastership().isHeld()),
                 election::preferOtherNodes);
@@ -92,19 +92,19 @@ class HaFailureConfiguration {
     }
 
     /** The last word of every node, and that of this one. */
-    private static List<SelfReport> words(Node self, StuckTaskWatchdog.State own, List<LinkInfo> links) {
+    private static List<HealthReport> words(Node self, StuckTaskWatchdog.WatchdogStatus own, List<LinkInfo> links) {
         Map<String, LinkInfo> latest = new HashMap<>();
         for (LinkInfo link : links) {
             if (link.report() != null) {
                 latest.merge(link.incarnation(), link, (a, b) -> a.lastSeen().isAfter(b.lastSeen()) ? a : b);
             }
         }
-        List<SelfReport> words = new ArrayList<>();
-        words.add(new SelfReport(self.id(), self.incarnation(), own.suspect(), own.overdue()));
+        List<HealthReport> words = new ArrayList<>();
+        words.add(new HealthReport(self.id(), self.incarnation(), own.suspect(), own.overdue()));
         latest.forEach((incarnation, link) -> {
             NodeReport report = link.report();
             if (report != null) {
-                words.add(new SelfReport(link.nodeId(), incarnation, report.suspect(), report.overdue()));
+                words.add(new HealthReport(link.nodeId(), incarnation, report.suspect(), report.overdue()));
             }
         });
         return words;
@@ -114,7 +114,7 @@ class HaFailureConfiguration {
     private record Changes(Executor later, ClusterState cluster, ClusterEvents events) implements HealthListener {
 
         @Override
-        public void healthChanged(Node node, Condition before, Condition after) {
+        public void healthChanged(Node node, NodeCondition before, NodeCondition after) {
             tell(() -> events.healthChanged(cluster.view(), node, before, after));
         }
 
@@ -124,8 +124,8 @@ class HaFailureConfiguration {
         }
 
         @Override
-        public void sickTask(SickTask task) {
-            tell(() -> events.sickTask(task));
+        public void sickTaskDetected(SickTask task) {
+            tell(() -> events.sickTaskDetected(task));
         }
 
         private void tell(Runnable news) {

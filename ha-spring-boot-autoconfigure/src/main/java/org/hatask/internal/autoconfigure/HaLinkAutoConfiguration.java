@@ -77,12 +77,12 @@ public class HaLinkAutoConfiguration {
                 : new LinkTransport(cluster.value(), self, keys, codec, receiver, report, settings, tls.getObject());
     }
 
-    private static NodeReport report(TaskExecutor executor, StuckTaskWatchdog.State stuck) {
+    private static NodeReport report(TaskExecutor executor, StuckTaskWatchdog.WatchdogStatus stuck) {
         List<NodeReport.RunningTask> running = executor.running().stream()
                 .map(task -> new NodeReport.RunningTask(
                         task.task(), task.taskId(), task.age().toMillis()))
                 .toList();
-        return NodeReport.ofThisProcess(executor.inFlight(), running, stuck.suspect(), stuck.overdue());
+        return NodeReport.capture(executor.inFlight(), running, stuck.suspect(), stuck.overdue());
     }
 
     private static LinkSettings settings(HaProperties.Link link) {
@@ -95,7 +95,7 @@ public class HaLinkAutoConfiguration {
                 maxMessage,
                 Math.max(defaults.sendQueueSize(), maxMessage),
                 link.maxWaiting() == null
-                        ? LinkSettings.shareOfHeap(maxMessage)
+                        ? LinkSettings.defaultMaxWaiting(maxMessage)
                         : link.maxWaiting().toBytes(),
                 defaults.departedIdle(),
                 defaults.maxHandshakes(),

@@ -18,7 +18,7 @@ final class LinkTls implements Supplier<ClientTls> {
 
     private static final Logger log = LoggerFactory.getLogger(LinkTls.class);
 
-    private volatile ClientTls current = ClientTls.ofPlatform();
+    private volatile ClientTls current = ClientTls.platformDefault();
 
     static LinkTls of(@Nullable String bundle, @Nullable SslBundles bundles, Environment environment) {
         LinkTls tls = new LinkTls();

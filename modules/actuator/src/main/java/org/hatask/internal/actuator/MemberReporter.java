@@ -11,7 +11,7 @@ import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.OperatorCommands;
 import org.hatask.internal.execute.TaskRegistry;
-import org.hatask.internal.failure.Condition;
+import org.hatask.internal.failure.NodeCondition;
 import org.hatask.internal.failure.NodeHealth;
 import org.hatask.internal.link.LinkInfo;
 import org.hatask.internal.link.LinkTransport;
@@ -117,7 +117,7 @@ final class MemberReporter {
     }
 
     private HaReport.Health health(Node node) {
-        Condition condition = health.condition(node);
+        NodeCondition condition = health.condition(node);
         return new HaReport.Health(condition.status().name(), condition.reason(), condition.since());
     }
 

@@ -18,7 +18,7 @@ import org.hatask.NodeHealthChangedEvent.Status;
 import org.hatask.internal.cluster.ClusterListener;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Node;
-import org.hatask.internal.failure.Fitness;
+import org.hatask.internal.failure.NodeHealthGate;
 import org.hatask.internal.link.LinkInfo;
 import org.hatask.internal.link.NodeReport;
 import org.hatask.internal.link.ReportListener;
@@ -30,7 +30,7 @@ import org.hatask.internal.link.ReportListener;
 public final class PeerMeters implements MeterBinder, ClusterListener, ReportListener {
 
     private final Supplier<ClusterView> view;
-    private final Fitness fitness;
+    private final NodeHealthGate fitness;
     private final Supplier<List<LinkInfo>> links;
     private final List<MeterRegistry> registries = new ArrayList<>();
     private final Map<String, Peer> peers = new HashMap<>();
@@ -43,7 +43,7 @@ public final class PeerMeters implements MeterBinder, ClusterListener, ReportLis
      * @param fitness what is thought of nodes
      * @param links the links of the moment
      */
-    public PeerMeters(Supplier<ClusterView> view, Fitness fitness, Supplier<List<LinkInfo>> links) {
+    public PeerMeters(Supplier<ClusterView> view, NodeHealthGate fitness, Supplier<List<LinkInfo>> links) {
         this.view = view;
         this.fitness = fitness;
         this.links = links;
@@ -121,10 +121,10 @@ public final class PeerMeters implements MeterBinder, ClusterListener, ReportLis
     }
 
     @Override
-    public void reported(String nodeId, String incarnation, NodeReport report) {}
+    public void onReport(String nodeId, String incarnation, NodeReport report) {}
 
     @Override
-    public synchronized void measured(String nodeId, String incarnation, Duration roundTrip) {
+    public synchronized void onRoundTrip(String nodeId, String incarnation, Duration roundTrip) {
         Peer peer = peers.get(nodeId);
         if (peer != null) {
             peer.roundTrips().forEach(timer -> timer.record(roundTrip));

@@ -30,7 +30,7 @@ import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.execute.TaskObserver;
 import org.hatask.internal.execute.ValueCopier;
-import org.hatask.internal.failure.Fitness;
+import org.hatask.internal.failure.NodeHealthGate;
 import org.hatask.internal.link.TaskTransport;
 import org.jspecify.annotations.Nullable;
 
@@ -75,7 +75,7 @@ public final class Dispatcher implements AutoCloseable {
             TaskExecutor executor,
             TaskTransport transport,
             NodeChooser chooser,
-            Fitness fitness,
+            NodeHealthGate fitness,
             boolean operated,
             NodeLoads loads,
             RetryBudget budget,
@@ -171,7 +171,7 @@ public final class Dispatcher implements AutoCloseable {
                 execution.onOutcome(
                         tried.node(), normalize(tried.node(), tried.attempt(), await(tried.attempt(), pending)));
             } else if (step instanceof Step.QueryOutcome ask) {
-                CompletableFuture<Outcome> pending = transport.ask(ask.node(), ask.attempt(), ask.callId());
+                CompletableFuture<Outcome> pending = transport.queryOutcome(ask.node(), ask.attempt(), ask.callId());
                 execution.onOutcome(ask.node(), normalize(ask.node(), ask.attempt(), await(ask.attempt(), pending)));
             } else if (step instanceof Step.Wait wait) {
                 await(task, wait);
@@ -328,7 +328,8 @@ public final class Dispatcher implements AutoCloseable {
             if (step instanceof Step.SendAttempt tried) {
                 return awaitOutcome(tried.node(), tried.attempt(), start(tried, arguments));
             } else if (step instanceof Step.QueryOutcome ask) {
-                return awaitOutcome(ask.node(), ask.attempt(), transport.ask(ask.node(), ask.attempt(), ask.callId()));
+                return awaitOutcome(
+                        ask.node(), ask.attempt(), transport.queryOutcome(ask.node(), ask.attempt(), ask.callId()));
             } else if (step instanceof Step.Wait wait) {
                 wakeUp(memory, wait).whenCompleteAsync((done, error) -> advance(), this::resume);
             } else if (step instanceof Step.Return finished) {

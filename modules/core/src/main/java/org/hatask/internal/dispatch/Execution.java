@@ -35,7 +35,7 @@ import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskObserver;
 import org.hatask.internal.execute.TaskObserver.CallResult;
 import org.hatask.internal.execute.Trace;
-import org.hatask.internal.failure.Fitness;
+import org.hatask.internal.failure.NodeHealthGate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -128,7 +128,7 @@ final class Execution {
     /** The attempt that is made, and who is told of its end. */
     private record CurrentAttempt(
             Attempt attempt,
-            Fitness.Trial trial,
+            NodeHealthGate.AttemptPermit trial,
             DecisionLog.LoggedDecision decision,
             TaskObserver.AttemptObserver observed,
             long sinceNanos) {}
@@ -158,7 +158,7 @@ final class Execution {
     record Environment(
             Supplier<ClusterView> view,
             NodeChooser chooser,
-            Fitness fitness,
+            NodeHealthGate fitness,
             MasterWaitPolicy outlook,
             BooleanSupplier stopped,
             Duration electionWait,
@@ -317,11 +317,11 @@ final class Execution {
         }
         List<Node> fresh = without(open, attempted);
         List<Node> choice = fresh.isEmpty() ? open : fresh;
-        List<Node> fit = environment.fitness().fit(choice);
+        List<Node> fit = environment.fitness().admitNodes(choice);
         if (fit.isEmpty() && choice.size() < open.size()) {
-            fit = environment.fitness().fit(open);
+            fit = environment.fitness().admitNodes(open);
         }
-        return fit.isEmpty() ? environment.fitness().lastResort(choice) : fit;
+        return fit.isEmpty() ? environment.fitness().fallbackNodes(choice) : fit;
     }
 
     /** Finds the node that is chosen and takes it; null when the strategy wants none. The last one takes it in any case. */
@@ -331,7 +331,8 @@ final class Execution {
             if (node == null) {
                 return null;
             }
-            Fitness.Trial begun = environment.fitness().begin(node, attempt, left.size() == 1, now);
+            NodeHealthGate.AttemptPermit begun =
+                    environment.fitness().startAttempt(node, attempt, left.size() == 1, now);
             if (begun != null) {
                 TaskObserver.AttemptObserver observedTry =
                         observed.attemptStarted(node, attempt, node.isSameProcessAs(self));
@@ -349,7 +350,7 @@ final class Execution {
     }
 
     private List<Node> withoutForcedOpen(List<Node> nodes) {
-        List<Node> allowed = environment.fitness().notBarred(nodes);
+        List<Node> allowed = environment.fitness().withoutForcedOpen(nodes);
         if (allowed.isEmpty() && !nodes.isEmpty()) {
             lastObstacle = "the circuit breaker of each node that could execute it was forced open by hand";
             onlyBusy = false;
@@ -512,7 +513,7 @@ final class Execution {
         if (placed != null) {
             current = null;
             readClock();
-            placed.trial().abandoned();
+            placed.trial().abandon();
             placed.observed().finished(new Outcome.Cancelled(), now - placed.sinceNanos());
         }
         if (end == null && !abandoned) {
@@ -589,7 +590,7 @@ final class Execution {
         CurrentAttempt placed = current;
         if (placed != null) {
             current = null;
-            placed.trial().ended(outcome, now);
+            placed.trial().complete(outcome, now);
             placed.decision().recordOutcome(outcome);
             placed.observed().finished(outcome, now - placed.sinceNanos());
         }

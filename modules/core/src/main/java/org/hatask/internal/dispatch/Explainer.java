@@ -11,20 +11,20 @@ import org.hatask.OffRole;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.execute.TaskDefinition;
-import org.hatask.internal.failure.Condition;
-import org.hatask.internal.failure.Fitness;
+import org.hatask.internal.failure.NodeCondition;
+import org.hatask.internal.failure.NodeHealthGate;
 import org.jspecify.annotations.Nullable;
 
 /** Says why a task goes where it goes, by the same rules as {@link Execution}. Chooses nobody. */
 final class Explainer {
 
     private final NodeChooser chooser;
-    private final Fitness fitness;
+    private final NodeHealthGate fitness;
     private final RetryBudget budget;
     private final LongSupplier nanoTime;
     private final Clock clock;
 
-    Explainer(NodeChooser chooser, Fitness fitness, RetryBudget budget, LongSupplier nanoTime, Clock clock) {
+    Explainer(NodeChooser chooser, NodeHealthGate fitness, RetryBudget budget, LongSupplier nanoTime, Clock clock) {
         this.chooser = chooser;
         this.fitness = fitness;
         this.budget = budget;
@@ -65,9 +65,9 @@ final class Explainer {
                 excluded.put(node.incarnation(), reason);
             }
         }
-        List<Node> allowed = fitness.notBarred(open);
-        List<Node> fit = fitness.couldBeFit(allowed);
-        List<Node> chosenFrom = fit.isEmpty() && !allowed.isEmpty() ? fitness.lastResort(allowed) : fit;
+        List<Node> allowed = fitness.withoutForcedOpen(open);
+        List<Node> fit = fitness.availableNodes(allowed);
+        List<Node> chosenFrom = fit.isEmpty() && !allowed.isEmpty() ? fitness.fallbackNodes(allowed) : fit;
         open.stream()
                 .filter(node -> !chosenFrom.contains(node))
                 .forEach(node -> excluded.put(node.incarnation(), describeUnhealthy(node)));
@@ -75,7 +75,7 @@ final class Explainer {
     }
 
     private String describeUnhealthy(Node node) {
-        Condition condition = fitness.condition(node);
+        NodeCondition condition = fitness.condition(node);
         return "it is " + condition.status() + (condition.reason() == null ? "" : ": " + condition.reason());
     }
 

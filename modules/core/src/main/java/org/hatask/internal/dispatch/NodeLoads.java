@@ -64,7 +64,7 @@ public final class NodeLoads implements ReportListener {
     }
 
     @Override
-    public void reported(String nodeId, String incarnation, NodeReport report) {
+    public void onReport(String nodeId, String incarnation, NodeReport report) {
         foreignLoads.put(incarnation, new ForeignLoad(foreignLoad(report), nanoTime.getAsLong()));
     }
 

@@ -6,7 +6,7 @@ import org.hatask.internal.cluster.Node;
 public interface HealthListener {
 
     /** This node thinks otherwise of a node than before. */
-    void healthChanged(Node node, Condition before, Condition after);
+    void healthChanged(Node node, NodeCondition before, NodeCondition after);
 
     /**
      * So many nodes look sick that the judgement is distrusted and all are used, or that is over.
@@ -17,5 +17,5 @@ public interface HealthListener {
     void panicChanged(boolean panic, int sick, int living);
 
     /** A task is overdue on several nodes: the task is sick, not they. */
-    void sickTask(SickTask task);
+    void sickTaskDetected(SickTask task);
 }

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * Tracks the health of one node incarnation with a Resilience4j circuit breaker. The monitor of this object guards all state.
  *
  * <ul>
- *   <li>{@link #update} makes every change to the circuit breaker, and {@link #setPhase} every change to the status.
+ *   <li>{@link #update} makes every change to the circuit breaker, and {@link #setStatus} every change to the status.
  *   <li>An operator can change the circuit breaker at any time, without the monitor. Every decision therefore starts with {@link
  *       #refresh}, and {@link #update} restores a forced state that a concurrent transition has overwritten.
  *   <li>Slow calls and unanswered calls are both recorded as errors, so one failure rate covers both.
@@ -37,14 +37,14 @@ final class NodeBreaker {
     /** A node that shuts down normally is unreachable for a moment, which is not reported. */
     private static final long UNREACHABLE_AFTER_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    private static final long SLOW_NANOS = NodeBreakers.SLOW.toNanos();
+    private static final long SLOW_NANOS = NodeBreakers.SLOW_CALL_THRESHOLD.toNanos();
 
-    private static final Phase UP = new Phase(Status.UP, null);
-    private static final Phase UNREACHABLE = new Phase(
+    private static final StatusWithReason UP = new StatusWithReason(Status.UP, null);
+    private static final StatusWithReason UNREACHABLE = new StatusWithReason(
             Status.UNREACHABLE, "this node could not reach it the last time it tried, or heard nothing of it");
 
     /** A status with its reason, which is null for {@link Status#UP}. */
-    record Phase(Status status, @Nullable String reason) {}
+    record StatusWithReason(Status status, @Nullable String reason) {}
 
     private final Node node;
     private final CircuitBreaker breaker;
@@ -52,8 +52,8 @@ final class NodeBreaker {
     private final long rampNanos;
     private final LongSupplier nanoTime;
 
-    /** Phases that ended since the last {@link #takePhases}, so that listeners do not miss a short one. */
-    private final List<Phase> endedPhases = new ArrayList<>();
+    /** Phases that ended since the last {@link #drainStatuses}, so that listeners do not miss a short one. */
+    private final List<StatusWithReason> pastStatuses = new ArrayList<>();
 
     /** The state of the circuit breaker at the last {@link #update}. */
     private State state = State.CLOSED;
@@ -62,7 +62,7 @@ final class NodeBreaker {
     private @Nullable State overwritten;
 
     /** The health by calls and stuck tasks, regardless of {@link #unreachable}. Also read without the monitor. */
-    private volatile Phase phase = UP;
+    private volatile StatusWithReason health = UP;
 
     private boolean unreachable;
     private int generation = 1;
@@ -113,12 +113,12 @@ final class NodeBreaker {
     }
 
     /** Records the outcome of a call, and returns whether the state of the circuit breaker changed. */
-    synchronized boolean record(int callGeneration, Evidence evidence, long tookNanos, long slowAfterNanos) {
+    synchronized boolean record(int callGeneration, HealthSignal evidence, long tookNanos, long slowAfterNanos) {
         boolean changed = refresh();
         if (callGeneration != generation) {
             return changed;
         }
-        if (evidence == Evidence.NONE) {
+        if (evidence == HealthSignal.NONE) {
             if (state == State.HALF_OPEN) {
                 breaker.releasePermission();
                 probesLeft++;
@@ -128,8 +128,8 @@ final class NodeBreaker {
         // Scale the duration so that the task's own threshold equals the threshold of the circuit breaker.
         long scaled = (long) ((double) tookNanos / slowAfterNanos * SLOW_NANOS);
         long nanos = tookNanos > slowAfterNanos ? Math.max(scaled, SLOW_NANOS + 1) : Math.min(scaled, SLOW_NANOS);
-        return evidence == Evidence.BAD
-                ? update(() -> breaker.onError(nanos, TimeUnit.NANOSECONDS, BadAnswer.INSTANCE), null)
+        return evidence == HealthSignal.BAD
+                ? update(() -> breaker.onError(nanos, TimeUnit.NANOSECONDS, BadCallException.INSTANCE), null)
                 : update(() -> breaker.onSuccess(nanos, TimeUnit.NANOSECONDS), null);
     }
 
@@ -139,7 +139,7 @@ final class NodeBreaker {
             return true;
         }
         synchronized (this) {
-            return isAvailable() && (phase.status() != Status.RAMPING || consumeShare());
+            return isAvailable() && (health.status() != Status.RAMPING || consumeShare());
         }
     }
 
@@ -161,7 +161,7 @@ final class NodeBreaker {
 
     /** Checks for the common case without taking the monitor. */
     private boolean isHealthy() {
-        return phase.status() == Status.UP && breaker.getState() == State.CLOSED;
+        return health.status() == Status.UP && breaker.getState() == State.CLOSED;
     }
 
     private boolean consumeShare() {
@@ -175,7 +175,7 @@ final class NodeBreaker {
 
     private int sharePercent() {
         long elapsedPercent = (nanoTime.getAsLong() - rampStart) * 100 / rampNanos;
-        return (int) Math.min(100, Math.max(FailureSettings.RAMP_START, elapsedPercent));
+        return (int) Math.min(100, Math.max(FailureSettings.RAMP_START_PERCENT, elapsedPercent));
     }
 
     // --- changes
@@ -186,9 +186,9 @@ final class NodeBreaker {
         if (state == State.CLOSED && breaker.getMetrics().getFailureRate() >= config.getFailureRateThreshold()) {
             // Resilience4j checks the rate only when it records a call, not when good calls leave the window.
             update(breaker::transitionToOpenState, null);
-        } else if (phase.status() == Status.SICK && state == State.OPEN) {
+        } else if (health.status() == Status.SICK && state == State.OPEN) {
             update(this::halfOpenIfQuarantineIsOver, null);
-        } else if (phase.status() == Status.RAMPING && sharePercent() >= 100) {
+        } else if (health.status() == Status.RAMPING && sharePercent() >= 100) {
             update(() -> {}, UP);
         }
     }
@@ -202,21 +202,23 @@ final class NodeBreaker {
     /** Stops calls to the node until {@link #clearSuspect}, because a task is stuck there. */
     synchronized void markSuspect(String reason) {
         if (!isForced()) {
-            update(state == State.OPEN ? () -> {} : breaker::transitionToOpenState, new Phase(Status.SUSPECT, reason));
+            update(
+                    state == State.OPEN ? () -> {} : breaker::transitionToOpenState,
+                    new StatusWithReason(Status.SUSPECT, reason));
         }
     }
 
     /** Lets a suspect node return through probes. */
     synchronized void clearSuspect(String reason) {
-        if (!isForced() && phase.status() == Status.SUSPECT) {
-            update(breaker::transitionToHalfOpenState, new Phase(Status.PROBING, reason));
+        if (!isForced() && health.status() == Status.SUSPECT) {
+            update(breaker::transitionToHalfOpenState, new StatusWithReason(Status.PROBING, reason));
         }
     }
 
     /** Starts a quarantine, unless one is running. */
     synchronized void quarantine(String reason) {
-        if (!isForced() && phase.status() != Status.SICK) {
-            update(breaker::transitionToOpenState, new Phase(Status.SICK, reason));
+        if (!isForced() && health.status() != Status.SICK) {
+            update(breaker::transitionToOpenState, new StatusWithReason(Status.SICK, reason));
         }
     }
 
@@ -228,19 +230,19 @@ final class NodeBreaker {
                 breaker.transitionToOpenState();
                 breaker.transitionToHalfOpenState();
             };
-            update(halfOpen, new Phase(Status.PROBING, reason));
+            update(halfOpen, new StatusWithReason(Status.PROBING, reason));
             ejected = true;
         }
     }
 
     synchronized void markReachable() {
         lastReached = nanoTime.getAsLong();
-        setPhase(phase, false);
+        setStatus(health, false);
     }
 
     synchronized void markUnreachable() {
         if (nanoTime.getAsLong() - lastReached >= UNREACHABLE_AFTER_NANOS) {
-            setPhase(phase, true);
+            setStatus(health, true);
         }
     }
 
@@ -256,7 +258,7 @@ final class NodeBreaker {
      *     operator has chosen a different state in the meantime.
      * @return whether the state of the circuit breaker changed
      */
-    private boolean update(Runnable action, @Nullable Phase intended) {
+    private boolean update(Runnable action, @Nullable StatusWithReason intended) {
         try {
             action.run();
         } catch (IllegalStateTransitionException e) {
@@ -276,9 +278,9 @@ final class NodeBreaker {
             sickSince = before == State.CLOSED ? nanoTime.getAsLong() : sickSince;
         }
         if (intended != null && state == stateFor(intended.status())) {
-            setPhase(intended, unreachable);
+            setStatus(intended, unreachable);
         } else if (state != before) {
-            setPhase(phaseAfter(before), unreachable);
+            setStatus(statusAfter(before), unreachable);
         }
         return state != before;
     }
@@ -294,17 +296,17 @@ final class NodeBreaker {
         }
     }
 
-    private void setPhase(Phase next, boolean nowUnreachable) {
-        Phase before = visiblePhase();
-        phase = next;
+    private void setStatus(StatusWithReason next, boolean nowUnreachable) {
+        StatusWithReason before = visibleStatus();
+        health = next;
         unreachable = nowUnreachable;
-        if (visiblePhase().status() != before.status()) {
-            endedPhases.add(before);
+        if (visibleStatus().status() != before.status()) {
+            pastStatuses.add(before);
         }
     }
 
-    private Phase visiblePhase() {
-        return unreachable ? UNREACHABLE : phase;
+    private StatusWithReason visibleStatus() {
+        return unreachable ? UNREACHABLE : health;
     }
 
     private static State stateFor(Status status) {
@@ -315,15 +317,17 @@ final class NodeBreaker {
         };
     }
 
-    private Phase phaseAfter(State before) {
+    private StatusWithReason statusAfter(State before) {
         return switch (state) {
-            case FORCED_OPEN -> new Phase(Status.SICK, "its circuit breaker was forced open by hand");
-            case OPEN -> new Phase(Status.SICK, describeBadCalls(before));
+            case FORCED_OPEN -> new StatusWithReason(Status.SICK, "its circuit breaker was forced open by hand");
+            case OPEN -> new StatusWithReason(Status.SICK, describeBadCalls(before));
             case HALF_OPEN ->
-                new Phase(Status.PROBING, before == State.OPEN ? "its quarantine is over after " + phase.reason() : "");
+                new StatusWithReason(
+                        Status.PROBING, before == State.OPEN ? "its quarantine is over after " + health.reason() : "");
             case CLOSED ->
                 before == State.HALF_OPEN
-                        ? new Phase(Status.RAMPING, "it has answered its probes, its share of the work grows")
+                        ? new StatusWithReason(
+                                Status.RAMPING, "it has answered its probes, its share of the work grows")
                         : UP;
             case DISABLED, METRICS_ONLY -> UP;
         };
@@ -371,27 +375,27 @@ final class NodeBreaker {
     }
 
     /** Returns the phases since the last call, in order. The last element is the current phase. */
-    synchronized List<Phase> takePhases() {
-        Phase current = currentPhase();
-        List<Phase> phases = new ArrayList<>(endedPhases);
+    synchronized List<StatusWithReason> drainStatuses() {
+        StatusWithReason current = currentStatus();
+        List<StatusWithReason> phases = new ArrayList<>(pastStatuses);
         phases.add(current);
-        endedPhases.clear();
+        pastStatuses.clear();
         return phases;
     }
 
-    synchronized Phase currentPhase() {
+    synchronized StatusWithReason currentStatus() {
         return isSick() && !isEjected() && !unreachable
-                ? new Phase(
-                        phase.status(), phase.reason() + "; it gets work all the same, as too many would be left out")
-                : visiblePhase();
+                ? new StatusWithReason(
+                        health.status(), health.reason() + "; it gets work all the same, as too many would be left out")
+                : visibleStatus();
     }
 
     /** The error that is recorded for a bad call. Shared, so without a stack trace. */
-    private static final class BadAnswer extends Exception {
+    private static final class BadCallException extends Exception {
 
-        static final BadAnswer INSTANCE = new BadAnswer();
+        static final BadCallException INSTANCE = new BadCallException();
 
-        private BadAnswer() {
+        private BadCallException() {
             super("bad answer", null, false, false);
         }
     }

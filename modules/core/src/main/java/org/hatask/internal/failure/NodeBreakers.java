@@ -27,7 +27,7 @@ public final class NodeBreakers {
     public static final String SHARED = "ha-task";
 
     /** The slow-call threshold of the circuit breakers. Durations are scaled so that it equals each task's own threshold. */
-    static final Duration SLOW = Duration.ofSeconds(1);
+    static final Duration SLOW_CALL_THRESHOLD = Duration.ofSeconds(1);
 
     private final CircuitBreakerRegistry registry;
     private final CircuitBreakerConfig config;
@@ -39,12 +39,12 @@ public final class NodeBreakers {
      */
     public NodeBreakers(CircuitBreakerRegistry registry, FailureSettings settings, LongSupplier nanoTime, Clock clock) {
         this.registry = registry;
-        CircuitBreakerConfig wanted = registry.getConfiguration(SHARED).orElseGet(() -> wanted(settings));
+        CircuitBreakerConfig wanted = registry.getConfiguration(SHARED).orElseGet(() -> configFrom(settings));
         this.config = complete(wanted, clock(nanoTime, clock));
         registry.addConfiguration(SHARED, config);
     }
 
-    private static CircuitBreakerConfig wanted(FailureSettings settings) {
+    private static CircuitBreakerConfig configFrom(FailureSettings settings) {
         // One by one: the method that takes all three is missing in Resilience4j 2.3.
         return CircuitBreakerConfig.custom()
                 .slidingWindowType(SlidingWindowType.TIME_BASED)
@@ -53,7 +53,7 @@ public final class NodeBreakers {
                 .failureRateThreshold(settings.badRate())
                 .permittedNumberOfCallsInHalfOpenState(FailureSettings.PROBES)
                 .waitIntervalFunctionInOpenState(
-                        IntervalFunction.ofExponentialBackoff(settings.quarantine(), 2, settings.longestQuarantine()))
+                        IntervalFunction.ofExponentialBackoff(settings.quarantine(), 2, settings.maxQuarantine()))
                 .build();
     }
 
@@ -66,7 +66,7 @@ public final class NodeBreakers {
                 .failureRateThreshold(wanted.getFailureRateThreshold())
                 .permittedNumberOfCallsInHalfOpenState(wanted.getPermittedNumberOfCallsInHalfOpenState())
                 .waitIntervalFunctionInOpenState(wanted.getWaitIntervalFunctionInOpenState())
-                .slowCallDurationThreshold(SLOW)
+                .slowCallDurationThreshold(SLOW_CALL_THRESHOLD)
                 .slowCallRateThreshold(100);
         try {
             return SinceVersion23.complete(config, clock).build();
@@ -94,7 +94,7 @@ public final class NodeBreakers {
     }
 
     /** Returns whether the circuit breaker belongs to a node, not to the application. */
-    public static boolean isOfNode(CircuitBreaker breaker) {
+    public static boolean isNodeBreaker(CircuitBreaker breaker) {
         return breaker.getName().startsWith(SHARED + "-");
     }
 
@@ -127,12 +127,12 @@ public final class NodeBreakers {
     }
 
     /** Creates a circuit breaker that is not in the registry. */
-    CircuitBreaker unlisted(Node node) {
+    CircuitBreaker createUnregistered(Node node) {
         return CircuitBreaker.of(nameOf(node), config);
     }
 
     /** Registers the circuit breaker again if the application has cleared the registry, as a configuration refresh does. */
-    synchronized void keep(CircuitBreaker breaker) {
+    synchronized void ensureRegistered(CircuitBreaker breaker) {
         CircuitBreaker listed = registry.circuitBreaker(breaker.getName(), config);
         if (listed != breaker) {
             registry.replace(breaker.getName(), breaker);

@@ -22,7 +22,7 @@ import org.hatask.internal.cluster.NodeState;
 import org.hatask.internal.execute.Attempt;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.TaskDefinition;
-import org.hatask.internal.failure.NodeBreaker.Phase;
+import org.hatask.internal.failure.NodeBreaker.StatusWithReason;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * the ejections and the overdue tasks. A calling thread takes the monitor only for an unknown node, or when its call changes the
  * state of a node. Lock order: this object, a {@link TrackedCall}, a {@link NodeBreaker}.
  */
-public final class NodeHealth implements Fitness {
+public final class NodeHealth implements NodeHealthGate {
 
     /** An attempt that times out at most this much too early still counts as having used its full timeout. */
     private static final Duration TIMEOUT_TOLERANCE = Duration.ofSeconds(1);
@@ -48,18 +48,18 @@ public final class NodeHealth implements Fitness {
      * @param breaker read only when the successor joins, because an operator's command may still be under way
      * @param sickReason null unless the successor must start with probes
      */
-    private record Departure(
+    private record DepartedNode(
             CircuitBreaker breaker, @Nullable String sickReason) {}
 
     private final FailureSettings settings;
     private final NodeBreakers registry;
     private final Supplier<ClusterView> view;
     private final Predicate<Node> reachable;
-    private final Supplier<? extends Collection<SelfReport>> reports;
+    private final Supplier<? extends Collection<HealthReport>> reports;
     private final HealthListener listener;
     private final LongSupplier nanoTime;
     private final Clock clock;
-    private final Blame blame;
+    private final OverdueTaskAttribution attribution;
 
     private final Set<TrackedCall> inFlight = ConcurrentHashMap.newKeySet();
 
@@ -67,10 +67,10 @@ public final class NodeHealth implements Fitness {
     private final Map<String, NodeBreaker> breakers = new ConcurrentHashMap<>();
 
     /** The conditions that the listener has been notified of, by incarnation. */
-    private final Map<String, Condition> published = new ConcurrentHashMap<>();
+    private final Map<String, NodeCondition> published = new ConcurrentHashMap<>();
 
     /** By node id, oldest first. */
-    private final Map<String, Departure> departures = new LinkedHashMap<>();
+    private final Map<String, DepartedNode> departures = new LinkedHashMap<>();
 
     private volatile boolean panic;
     private volatile List<SickTask> sickTasks = List.of();
@@ -90,7 +90,7 @@ public final class NodeHealth implements Fitness {
             Duration longestTask,
             Supplier<ClusterView> view,
             Predicate<Node> reachable,
-            Supplier<? extends Collection<SelfReport>> reports,
+            Supplier<? extends Collection<HealthReport>> reports,
             HealthListener listener,
             LongSupplier nanoTime,
             Clock clock) {
@@ -102,28 +102,28 @@ public final class NodeHealth implements Fitness {
         this.listener = listener;
         this.nanoTime = nanoTime;
         this.clock = clock;
-        this.blame = new Blame(longestTask.multipliedBy(2), clock);
+        this.attribution = new OverdueTaskAttribution(longestTask.multipliedBy(2), clock);
     }
 
     // --- dispatch
 
     @Override
-    public List<Node> notBarred(List<Node> nodes) {
+    public List<Node> withoutForcedOpen(List<Node> nodes) {
         return filter(nodes, node -> !breaker(node).isForcedOpen());
     }
 
     @Override
-    public List<Node> fit(List<Node> nodes) {
+    public List<Node> admitNodes(List<Node> nodes) {
         return filter(onlyReachable(nodes), node -> breaker(node).admitsCall());
     }
 
     @Override
-    public List<Node> couldBeFit(List<Node> nodes) {
+    public List<Node> availableNodes(List<Node> nodes) {
         return filter(onlyReachable(nodes), node -> breaker(node).isAvailable());
     }
 
     @Override
-    public List<Node> lastResort(List<Node> nodes) {
+    public List<Node> fallbackNodes(List<Node> nodes) {
         List<Node> usable = onlyReachable(nodes);
         return usable.isEmpty() ? nodes : usable;
     }
@@ -152,7 +152,7 @@ public final class NodeHealth implements Fitness {
     }
 
     @Override
-    public @Nullable Trial begin(Node node, Attempt attempt, boolean anyway, long now) {
+    public @Nullable AttemptPermit startAttempt(Node node, Attempt attempt, boolean anyway, long now) {
         NodeBreaker breaker = breaker(node);
         int generation = breaker.acquire(anyway);
         if (generation == NodeBreaker.DENIED) {
@@ -165,18 +165,18 @@ public final class NodeHealth implements Fitness {
 
     private NodeBreaker breaker(Node node) {
         NodeBreaker known = breakers.get(node.incarnation());
-        return known != null ? known : breakerOfUnknown(node);
+        return known != null ? known : breakerForUnknownNode(node);
     }
 
     /** Handles a node that joined after the last tick, or left after the caller chose it. The latter gets a throwaway breaker. */
-    private synchronized NodeBreaker breakerOfUnknown(Node node) {
+    private synchronized NodeBreaker breakerForUnknownNode(Node node) {
         syncMembers();
         NodeBreaker member = breakers.get(node.incarnation());
-        return member != null ? member : new NodeBreaker(node, registry.unlisted(node), settings, nanoTime);
+        return member != null ? member : new NodeBreaker(node, registry.createUnregistered(node), settings, nanoTime);
     }
 
     /** A call in flight. Its monitor guards {@code recorded}. */
-    private final class TrackedCall implements Trial {
+    private final class TrackedCall implements AttemptPermit {
 
         private final NodeBreaker breaker;
         private final Attempt attempt;
@@ -205,14 +205,14 @@ public final class NodeHealth implements Fitness {
         }
 
         @Override
-        public void ended(Outcome outcome, long now) {
+        public void complete(Outcome outcome, long now) {
             if (!inFlight.remove(this)) {
                 return;
             }
             long took = now - startNanos;
             long timeout = attempt.task().timeout().toNanos();
             long allotted = attempt.deadlineNanos() - startNanos;
-            boolean changed = record(Evidence.of(outcome, took, slowAfterNanos, allotted, timeout), took);
+            boolean changed = record(HealthSignal.of(outcome, took, slowAfterNanos, allotted, timeout), took);
             if (outcome instanceof Outcome.Unknown unknown
                     && unknown.timedOut()
                     && took + TIMEOUT_TOLERANCE.toNanos() >= timeout
@@ -224,20 +224,20 @@ public final class NodeHealth implements Fitness {
         }
 
         @Override
-        public void abandoned() {
+        public void abandon() {
             if (inFlight.remove(this)) {
-                record(Evidence.NONE, 0);
+                record(HealthSignal.NONE, 0);
             }
         }
 
         void recordIfSlow(long now) {
             if (now - startNanos > slowAfterNanos) {
-                record(Evidence.BAD, now - startNanos);
+                record(HealthSignal.BAD, now - startNanos);
             }
         }
 
         /** Records the call at most once, and returns whether the state of the node changed. */
-        private synchronized boolean record(Evidence evidence, long took) {
+        private synchronized boolean record(HealthSignal evidence, long took) {
             if (recorded) {
                 return false;
             }
@@ -262,7 +262,7 @@ public final class NodeHealth implements Fitness {
         List<Node> members = view.get().members();
         for (NodeBreaker breaker : breakers.values()) {
             if (members.stream().anyMatch(breaker.node()::isSameProcessAs)) {
-                registry.keep(breaker.circuitBreaker());
+                registry.ensureRegistered(breaker.circuitBreaker());
             } else {
                 onDeparture(breaker);
             }
@@ -274,8 +274,8 @@ public final class NodeHealth implements Fitness {
     private void onDeparture(NodeBreaker breaker) {
         Node node = breaker.node();
         registry.remove(breaker.circuitBreaker());
-        String sickReason = breaker.isSick() ? breaker.currentPhase().reason() : null;
-        departures.put(node.id(), new Departure(breaker.circuitBreaker(), sickReason));
+        String sickReason = breaker.isSick() ? breaker.currentStatus().reason() : null;
+        departures.put(node.id(), new DepartedNode(breaker.circuitBreaker(), sickReason));
         if (departures.size() > MAX_DEPARTURES) {
             departures.values().stream()
                     .filter(departure ->
@@ -289,7 +289,7 @@ public final class NodeHealth implements Fitness {
     }
 
     private NodeBreaker newBreaker(Node node) {
-        Departure former = departures.remove(node.id());
+        DepartedNode former = departures.remove(node.id());
         CircuitBreaker circuitBreaker = registry.add(node, former == null ? null : former.breaker());
         NodeBreaker created = new NodeBreaker(node, circuitBreaker, settings, nanoTime);
         if (former != null && former.sickReason() != null) {
@@ -300,12 +300,12 @@ public final class NodeHealth implements Fitness {
 
     /** Marks the nodes with a stuck task as suspect, clears the suspicion of the others, and updates the reachability. */
     private void applyReports(long now) {
-        Collection<SelfReport> latest = reports.get();
-        updateBlame(List.of(), latest, now);
-        Map<String, SelfReport> byIncarnation = new HashMap<>();
+        Collection<HealthReport> latest = reports.get();
+        updateAttribution(List.of(), latest, now);
+        Map<String, HealthReport> byIncarnation = new HashMap<>();
         latest.forEach(report -> byIncarnation.put(report.incarnation(), report));
         for (NodeBreaker breaker : breakers.values()) {
-            SelfReport report = byIncarnation.get(breaker.node().incarnation());
+            HealthReport report = byIncarnation.get(breaker.node().incarnation());
             String reason = report == null ? null : suspectReason(report);
             if (reason != null) {
                 breaker.markSuspect(reason);
@@ -316,34 +316,35 @@ public final class NodeHealth implements Fitness {
         }
     }
 
-    private @Nullable String suspectReason(SelfReport report) {
+    private @Nullable String suspectReason(HealthReport report) {
         if (report.suspect() != null) {
             return report.suspect();
         }
         return report.overdue().stream()
-                .filter(entry -> entry.nodeId().equals(report.nodeId()) && blame.isBlamed(entry.task(), entry.nodeId()))
+                .filter(entry -> entry.nodeId().equals(report.nodeId())
+                        && attribution.isNodeResponsible(entry.task(), entry.nodeId()))
                 .findFirst()
                 .map(NodeHealth::describe)
                 .orElse(null);
     }
 
-    private static String describe(Overdue entry) {
+    private static String describe(OverdueTask entry) {
         return "task " + entry.task() + " (" + entry.taskId() + ") has not ended within its timeout";
     }
 
-    private void updateBlame(List<Overdue> observed, Collection<SelfReport> latest, long now) {
-        List<Overdue> all = new ArrayList<>(observed);
+    private void updateAttribution(List<OverdueTask> observed, Collection<HealthReport> latest, long now) {
+        List<OverdueTask> all = new ArrayList<>(observed);
         latest.forEach(report -> all.addAll(report.overdue()));
-        blame.update(all, now).forEach(listener::sickTask);
-        sickTasks = blame.sickTasks();
+        attribution.update(all, now).forEach(listener::sickTaskDetected);
+        sickTasks = attribution.sickTasks();
     }
 
     /** Quarantines the node, unless the task is to blame. Long calls are too rare to fill the window of a circuit breaker. */
     private synchronized void onLongCallTimeout(NodeBreaker breaker, Attempt attempt, long tookNanos) {
-        Overdue overdue = new Overdue(
+        OverdueTask overdue = new OverdueTask(
                 attempt.task().name(), attempt.taskId(), breaker.node().id(), tookNanos / 1_000_000);
-        updateBlame(List.of(overdue), reports.get(), nanoTime.getAsLong());
-        if (blame.isBlamed(overdue.task(), overdue.nodeId())) {
+        updateAttribution(List.of(overdue), reports.get(), nanoTime.getAsLong());
+        if (attribution.isNodeResponsible(overdue.task(), overdue.nodeId())) {
             breaker.quarantine(describe(overdue));
         }
         ejectAndPublish();
@@ -363,20 +364,22 @@ public final class NodeHealth implements Fitness {
 
     /** Decides which sick nodes get no calls, and notifies the listener of all changes. */
     private synchronized void ejectAndPublish() {
-        List<EjectionGuard.Standing> living = new ArrayList<>();
+        List<EjectionGuard.EjectionCandidate> living = new ArrayList<>();
         for (Node node : view.get().members()) {
             NodeBreaker breaker = breakers.get(node.incarnation());
             if (breaker != null && node.canReceiveTasks() && !breaker.isUnreachable() && !breaker.isForcedOpen()) {
-                living.add(new EjectionGuard.Standing(node.incarnation(), breaker.isSick(), breaker.sickSince()));
+                living.add(
+                        new EjectionGuard.EjectionCandidate(node.incarnation(), breaker.isSick(), breaker.sickSince()));
             }
         }
-        EjectionGuard.Verdict verdict = EjectionGuard.judge(living, settings.maxEjected());
+        EjectionGuard.EjectionDecision verdict = EjectionGuard.decide(living, settings.maxEjected());
         breakers.forEach(
                 (incarnation, breaker) -> breaker.setEjected(verdict.ejected().contains(incarnation)));
         if (verdict.panic() != panic) {
             panic = verdict.panic();
-            int sick =
-                    (int) living.stream().filter(EjectionGuard.Standing::sick).count();
+            int sick = (int) living.stream()
+                    .filter(EjectionGuard.EjectionCandidate::sick)
+                    .count();
             listener.panicChanged(panic, sick, living.size());
         }
         breakers.values().forEach(this::publish);
@@ -384,11 +387,12 @@ public final class NodeHealth implements Fitness {
 
     private void publish(NodeBreaker breaker) {
         String incarnation = breaker.node().incarnation();
-        for (Phase phase : breaker.takePhases()) {
-            Condition before =
-                    published.computeIfAbsent(incarnation, key -> new Condition(Status.UP, null, clock.instant()));
+        for (StatusWithReason phase : breaker.drainStatuses()) {
+            NodeCondition before =
+                    published.computeIfAbsent(incarnation, key -> new NodeCondition(Status.UP, null, clock.instant()));
             boolean changed = before.status() != phase.status();
-            Condition after = new Condition(phase.status(), phase.reason(), changed ? clock.instant() : before.since());
+            NodeCondition after =
+                    new NodeCondition(phase.status(), phase.reason(), changed ? clock.instant() : before.since());
             published.put(incarnation, after);
             if (changed) {
                 listener.healthChanged(breaker.node(), before, after);
@@ -399,9 +403,9 @@ public final class NodeHealth implements Fitness {
     // --- queries
 
     @Override
-    public Condition condition(Node node) {
-        Condition known = published.get(node.incarnation());
-        return known != null ? known : new Condition(Status.UP, null, Instant.EPOCH);
+    public NodeCondition condition(Node node) {
+        NodeCondition known = published.get(node.incarnation());
+        return known != null ? known : new NodeCondition(Status.UP, null, Instant.EPOCH);
     }
 
     /** Returns whether so many nodes look sick that none is ejected. */
@@ -415,8 +419,8 @@ public final class NodeHealth implements Fitness {
     }
 
     /** Returns whether an overdue task is attributed to the given node, and not to the task itself or another node. */
-    public synchronized boolean isBlamed(String task, String nodeId) {
-        return blame.isBlamed(task, nodeId);
+    public synchronized boolean isNodeResponsible(String task, String nodeId) {
+        return attribution.isNodeResponsible(task, nodeId);
     }
 
     /** Returns whether another node can take over the work of this node. */

@@ -30,23 +30,23 @@ public final class StuckTaskWatchdog {
 
     private final TaskExecutor executor;
     private final Supplier<String> nodeId;
-    private final BiPredicate<String, String> blamed;
+    private final BiPredicate<String, String> nodeResponsible;
     private final BooleanSupplier replaceable;
-    private final Consumer<@Nullable String> standAside;
+    private final Consumer<@Nullable String> yieldMastership;
 
-    private boolean aside;
-    private volatile State state = State.WELL;
+    private boolean yielding;
+    private volatile WatchdogStatus state = WatchdogStatus.HEALTHY;
 
     /**
      * @param suspect why this node is suspect, or null
      * @param overdue what is overdue on it
      * @param stuck how many of these still run after their time of grace, although they were interrupted
      */
-    public record State(@Nullable String suspect, List<Overdue> overdue, int stuck) {
+    public record WatchdogStatus(@Nullable String suspect, List<OverdueTask> overdue, int stuck) {
 
-        static final State WELL = new State(null, List.of(), 0);
+        static final WatchdogStatus HEALTHY = new WatchdogStatus(null, List.of(), 0);
 
-        public State {
+        public WatchdogStatus {
             overdue = List.copyOf(overdue);
         }
     }
@@ -65,30 +65,30 @@ public final class StuckTaskWatchdog {
             Consumer<@Nullable String> standAside) {
         this.executor = executor;
         this.nodeId = nodeId;
-        this.blamed = blamed;
+        this.nodeResponsible = blamed;
         this.replaceable = replaceable;
-        this.standAside = standAside;
+        this.yieldMastership = standAside;
     }
 
     /** How this node is. */
-    public State state() {
+    public WatchdogStatus state() {
         return state;
     }
 
     /** Looks at what runs. Called by one timer, a few times a second. */
     public void tick() {
         List<Overrun> overruns = executor.overruns(OVERDUE_AFTER);
-        State before = state;
-        if (overruns.isEmpty() && before == State.WELL) {
+        WatchdogStatus before = state;
+        if (overruns.isEmpty() && before == WatchdogStatus.HEALTHY) {
             return;
         }
         String self = nodeId.get();
-        List<Overdue> overdue = new ArrayList<>();
+        List<OverdueTask> overdue = new ArrayList<>();
         String suspect = null;
         int stuck = 0;
         for (Overrun overrun : overruns) {
             Attempt attempt = overrun.attempt();
-            overdue.add(new Overdue(
+            overdue.add(new OverdueTask(
                     attempt.task().name(),
                     attempt.taskId(),
                     self,
@@ -97,7 +97,7 @@ public final class StuckTaskWatchdog {
                 continue;
             }
             stuck++;
-            if (suspect == null && blamed.test(attempt.task().name(), self)) {
+            if (suspect == null && nodeResponsible.test(attempt.task().name(), self)) {
                 suspect = "task " + attempt.task().name() + " (" + attempt.taskId()
                         + ") has not ended after its timeout of "
                         + attempt.task().timeoutText() + ", although it was interrupted";
@@ -107,14 +107,14 @@ public final class StuckTaskWatchdog {
             // The first reason stays, whatever else gets stuck.
             suspect = before.suspect();
         }
-        state = overdue.isEmpty() ? State.WELL : new State(suspect, overdue, stuck);
-        refuse(before.suspect(), suspect);
+        state = overdue.isEmpty() ? WatchdogStatus.HEALTHY : new WatchdogStatus(suspect, overdue, stuck);
+        applySuspicion(before.suspect(), suspect);
     }
 
-    private void refuse(@Nullable String before, @Nullable String suspect) {
+    private void applySuspicion(@Nullable String before, @Nullable String suspect) {
         if (suspect == null) {
             executor.setSuspect(null);
-            returnFromAside();
+            stopYielding();
             if (before != null) {
                 log.info("Node {} takes tasks again: what was stuck on it has ended", nodeId.get());
             }
@@ -131,17 +131,17 @@ public final class StuckTaskWatchdog {
         }
         if (!resting) {
             // Were all others suspect as well, all would leave the mastership to each other.
-            returnFromAside();
-        } else if (!aside) {
-            aside = true;
-            standAside.accept("node " + nodeId.get() + " is suspect: " + suspect);
+            stopYielding();
+        } else if (!yielding) {
+            yielding = true;
+            yieldMastership.accept("node " + nodeId.get() + " is suspect: " + suspect);
         }
     }
 
-    private void returnFromAside() {
-        if (aside) {
-            aside = false;
-            standAside.accept(null);
+    private void stopYielding() {
+        if (yielding) {
+            yielding = false;
+            yieldMastership.accept(null);
         }
     }
 }

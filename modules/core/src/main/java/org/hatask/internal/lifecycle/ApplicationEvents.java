@@ -19,7 +19,7 @@ final class ApplicationEvents implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(ApplicationEvents.class);
     private static final String PROBLEM = "events";
-    private static final Duration PATIENCE = Duration.ofSeconds(10);
+    private static final Duration SLOW_LISTENER_THRESHOLD = Duration.ofSeconds(10);
 
     private final ApplicationEventPublisher publisher;
     private final Loop loop;
@@ -51,13 +51,13 @@ final class ApplicationEvents implements AutoCloseable {
         thread.execute(() -> {
             if (stillTrue.getAsBoolean()) {
                 current = event;
-                loop.schedule(PATIENCE, () -> complainAbout(event));
-                tell(event);
+                loop.schedule(SLOW_LISTENER_THRESHOLD, () -> warnIfStillRunning(event));
+                deliver(event);
             }
         });
     }
 
-    private void tell(Object event) {
+    private void deliver(Object event) {
         try {
             publisher.publishEvent(event);
             current = null;
@@ -69,10 +69,10 @@ final class ApplicationEvents implements AutoCloseable {
         }
     }
 
-    private void complainAbout(Object event) {
+    private void warnIfStillRunning(Object event) {
         if (current == event) {
-            String text = "a listener of the application is still busy with " + event + " after " + PATIENCE.toSeconds()
-                    + " s, and later events wait for it";
+            String text = "a listener of the application is still busy with " + event + " after "
+                    + SLOW_LISTENER_THRESHOLD.toSeconds() + " s, and later events wait for it";
             problems.show(PROBLEM, text);
             log.warn("{}", text);
             if (current != event) {

@@ -22,7 +22,7 @@ import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.coordination.CoordinationProblems;
 import org.hatask.internal.coordination.Loop;
-import org.hatask.internal.failure.Condition;
+import org.hatask.internal.failure.NodeCondition;
 import org.hatask.internal.failure.SickTask;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -34,21 +34,22 @@ import org.springframework.context.ApplicationEventPublisher;
  * Tells the application and the log what changes in the cluster. Called on the one thread that notifies, so events are
  * published in order; a listener that hangs or fails keeps nothing of the engine from going on.
  */
-public final class ClusterEvents implements ClusterListener, MastershipListener, GroupRole.Audience, AutoCloseable {
+public final class ClusterEvents
+        implements ClusterListener, MastershipListener, GroupRole.PartitionOwnershipListener, AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(ClusterEvents.class);
 
-    private static final int MOST_NAMED = 8;
+    private static final int MAX_LISTED_PARTITIONS = 8;
 
     private final String clusterName;
     private final ApplicationEvents application;
 
     /** The mastership of this node, or null; another object each time that it is gained. */
-    private volatile @Nullable Gained mastership;
+    private volatile @Nullable GainedEventDelivery mastership;
 
-    private static final class Gained {
+    private static final class GainedEventDelivery {
         /** Whether the application was told. Belongs to the thread of its events. */
-        private boolean told;
+        private boolean delivered;
     }
 
     /**
@@ -105,31 +106,35 @@ public final class ClusterEvents implements ClusterListener, MastershipListener,
     @Override
     public void onGained(long epoch) {
         log.info("This node is master of cluster '{}' in epoch {}", clusterName, epoch);
-        Gained gained = new Gained();
+        GainedEventDelivery gained = new GainedEventDelivery();
         mastership = gained;
         application.publish(new MasterGainedEvent(epoch), () -> {
-            gained.told = mastership == gained; // Else its end would be waited for by whatever it starts.
-            return gained.told;
+            gained.delivered = mastership == gained; // Else its end would be waited for by whatever it starts.
+            return gained.delivered;
         });
     }
 
     @Override
     public void onLost(long epoch, String cause) {
         log.info("This node is no longer master of cluster '{}', epoch {}: {}", clusterName, epoch, cause);
-        Gained lost = mastership;
+        GainedEventDelivery lost = mastership;
         mastership = null;
-        application.publish(new MasterLostEvent(epoch, cause), () -> lost != null && lost.told);
+        application.publish(new MasterLostEvent(epoch, cause), () -> lost != null && lost.delivered);
     }
 
     @Override
-    public void gained(Map<Partition, Long> epochs, String cause) {
-        log.info("This node is master of {} in cluster '{}': {}", words(epochs.keySet()), clusterName, cause);
+    public void onPartitionsGained(Map<Partition, Long> epochs, String cause) {
+        log.info("This node is master of {} in cluster '{}': {}", describe(epochs.keySet()), clusterName, cause);
         publish(new PartitionsGainedEvent(byName(epochs), cause));
     }
 
     @Override
-    public void lost(Map<Partition, Long> epochs, String cause) {
-        log.info("This node is no longer master of {} in cluster '{}': {}", words(epochs.keySet()), clusterName, cause);
+    public void onPartitionsLost(Map<Partition, Long> epochs, String cause) {
+        log.info(
+                "This node is no longer master of {} in cluster '{}': {}",
+                describe(epochs.keySet()),
+                clusterName,
+                cause);
         publish(new PartitionsLostEvent(byName(epochs), cause));
     }
 
@@ -140,16 +145,16 @@ public final class ClusterEvents implements ClusterListener, MastershipListener,
     }
 
     /** Such as "accounts/3, accounts/8, imports/0"; or how many they are. */
-    private static String words(Set<Partition> partitions) {
-        return partitions.size() > MOST_NAMED
+    private static String describe(Set<Partition> partitions) {
+        return partitions.size() > MAX_LISTED_PARTITIONS
                 ? partitions.size() + " partitions"
                 : partitions.stream().map(Partition::toString).sorted().collect(Collectors.joining(", "));
     }
 
     /** This node, with its view of the cluster, thinks otherwise of a node than before. */
-    public void healthChanged(ClusterView view, Node node, Condition before, Condition after) {
+    public void healthChanged(ClusterView view, Node node, NodeCondition before, NodeCondition after) {
         String reason = after.reason() == null ? "it is well" : after.reason();
-        log.atLevel(isUnfit(after.status()) && !isUnfit(before.status()) ? Level.WARN : Level.INFO)
+        log.atLevel(isUnhealthy(after.status()) && !isUnhealthy(before.status()) ? Level.WARN : Level.INFO)
                 .log(
                         "Node {} of cluster '{}' is {} (was {}): {}",
                         node.id(),
@@ -161,7 +166,7 @@ public final class ClusterEvents implements ClusterListener, MastershipListener,
                 LocalCluster.toHaNode(view, node), before.status(), after.status(), reason, after.since()));
     }
 
-    private static boolean isUnfit(NodeHealthChangedEvent.Status status) {
+    private static boolean isUnhealthy(NodeHealthChangedEvent.Status status) {
         return switch (status) {
             case UNREACHABLE, SICK, SUSPECT -> true;
             case UP, RAMPING, PROBING -> false;
@@ -182,7 +187,7 @@ public final class ClusterEvents implements ClusterListener, MastershipListener,
     }
 
     /** A task is overdue wherever it runs. */
-    public void sickTask(SickTask task) {
+    public void sickTaskDetected(SickTask task) {
         log.warn(
                 "Task {} is overdue on nodes {} of cluster '{}': the task is to blame, no further node is left out for it",
                 task.task(),

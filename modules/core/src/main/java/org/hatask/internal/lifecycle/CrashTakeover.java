@@ -46,22 +46,22 @@ public final class CrashTakeover implements LinkTransport.PeerWatcher {
     private final MasterElection election;
     private final Consumer<Node> groups;
     private final BiConsumer<Node, Boolean> neighbours;
-    private final Links links;
+    private final WatchRegistrar links;
     private final Predicate<Node> linked;
 
     /** By incarnation: the attended processes that were reached. */
     private final Set<String> reached = new HashSet<>();
 
     /** Those of which the log says that they cannot be reached. */
-    private final Set<String> complained = new HashSet<>();
+    private final Set<String> warned = new HashSet<>();
 
     /** Who was last the master of the cluster; its member record may go before its own. */
     private @Nullable Node master;
 
     /** What it needs of the links: see {@link LinkTransport#watch}. */
     @FunctionalInterface
-    public interface Links {
-        void attend(Collection<Node> targets, LinkTransport.PeerWatcher attendant);
+    public interface WatchRegistrar {
+        void watch(Collection<Node> targets, LinkTransport.PeerWatcher attendant);
     }
 
     /**
@@ -86,7 +86,7 @@ public final class CrashTakeover implements LinkTransport.PeerWatcher {
             MasterElection election,
             Consumer<Node> groups,
             BiConsumer<Node, Boolean> neighbours,
-            Links links,
+            WatchRegistrar links,
             Predicate<Node> linked) {
         this.cluster = cluster;
         this.election = election;
@@ -94,10 +94,10 @@ public final class CrashTakeover implements LinkTransport.PeerWatcher {
         this.neighbours = neighbours;
         this.links = links;
         this.linked = linked;
-        cluster.addObserver(this::look);
+        cluster.addObserver(this::updateWatchedNodes);
     }
 
-    private synchronized void look() {
+    private synchronized void updateWatchedNodes() {
         ClusterView view = cluster.view();
         List<Node> targets = Stream.of(masters(view).stream(), successors(view), neighbours(view))
                 .flatMap(nodes -> nodes)
@@ -105,9 +105,9 @@ public final class CrashTakeover implements LinkTransport.PeerWatcher {
                 .toList();
         Set<String> incarnations = targets.stream().map(Node::incarnation).collect(Collectors.toSet());
         reached.retainAll(incarnations);
-        complained.retainAll(incarnations);
+        warned.retainAll(incarnations);
         targets.stream().filter(linked).forEach(target -> reached.add(target.incarnation()));
-        links.attend(targets, this);
+        links.watch(targets, this);
     }
 
     /** Who will probably lead next: to open a link only then would take as long as the election, and calls wait for both. */
@@ -150,7 +150,7 @@ public final class CrashTakeover implements LinkTransport.PeerWatcher {
     }
 
     @Override
-    public void gone(Node target) {
+    public void onConnectionRefused(Node target) {
         boolean known;
         synchronized (this) {
             if (reached.contains(target.incarnation())
@@ -162,7 +162,7 @@ public final class CrashTakeover implements LinkTransport.PeerWatcher {
                 return;
             }
             known = reached.contains(target.incarnation());
-            if (!known && !complained.add(target.incarnation())) {
+            if (!known && !warned.add(target.incarnation())) {
                 return;
             }
         }
@@ -179,14 +179,14 @@ public final class CrashTakeover implements LinkTransport.PeerWatcher {
         } else if (current != null && current.is(view.self())) {
             synchronized (this) {
                 reached.remove(target.incarnation()); // Should it live, it is not deposed again and again.
-                complained.add(target.incarnation()); // Its address was right.
+                warned.add(target.incarnation()); // Its address was right.
             }
             groups.accept(target);
         }
     }
 
     @Override
-    public void reached(Node target) {
+    public void onConnected(Node target) {
         synchronized (this) {
             reached.add(target.incarnation());
             neighbours.accept(target, false);

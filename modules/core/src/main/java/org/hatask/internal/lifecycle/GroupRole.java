@@ -17,18 +17,18 @@ import org.hatask.internal.execute.TaskExecutor;
 public final class GroupRole implements GroupListener {
 
     private final Supplier<TaskExecutor> executor;
-    private final Audience audience;
+    private final PartitionOwnershipListener listener;
     private final ClusterState cluster;
     private final Drains.DrainLimits limits;
 
     /** Told when it has happened. */
-    public interface Audience {
+    public interface PartitionOwnershipListener {
 
         /** This node became master of these, in these epochs. */
-        void gained(Map<Partition, Long> epochs, String cause);
+        void onPartitionsGained(Map<Partition, Long> epochs, String cause);
 
         /** It is not any more. */
-        void lost(Map<Partition, Long> epochs, String cause);
+        void onPartitionsLost(Map<Partition, Long> epochs, String cause);
     }
 
     /**
@@ -36,9 +36,12 @@ public final class GroupRole implements GroupListener {
      * @param audience told of what was gained and lost
      */
     public GroupRole(
-            Supplier<TaskExecutor> executor, Audience audience, ClusterState cluster, Drains.DrainLimits limits) {
+            Supplier<TaskExecutor> executor,
+            PartitionOwnershipListener audience,
+            ClusterState cluster,
+            Drains.DrainLimits limits) {
         this.executor = executor;
-        this.audience = audience;
+        this.listener = audience;
         this.cluster = cluster;
         this.limits = limits;
     }
@@ -50,13 +53,13 @@ public final class GroupRole implements GroupListener {
                 .map(change -> change.getValue().cause())
                 .distinct()
                 .collect(Collectors.joining("; "));
-        audience.gained(epochs, cause);
+        listener.onPartitionsGained(epochs, cause);
     }
 
     @Override
     public void onLost(Map<Partition, Long> epochs, String cause) {
         epochs.forEach(executor.get()::stopMasterTasks);
-        audience.lost(epochs, cause);
+        listener.onPartitionsLost(epochs, cause);
     }
 
     @Override

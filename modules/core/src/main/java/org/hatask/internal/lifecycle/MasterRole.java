@@ -31,60 +31,60 @@ public final class MasterRole implements MastershipListener, Supervised {
 
     private static final Logger log = LoggerFactory.getLogger(MasterRole.class);
 
-    private final Supplier<Parts> parts;
-    private final MastershipListener audience;
+    private final Supplier<RoleCollaborators> collaborators;
+    private final MastershipListener listener;
     private final Executor duties;
     private final Drains.DrainLimits limits;
     private final FirstError errors = new FirstError("a promotion or demotion of this node");
 
     /** Belongs to the thread of the duties. */
-    private @Nullable Gain takenUp;
+    private @Nullable MastershipPeriod promotedPeriod;
 
     /** Set by the election. */
-    private volatile @Nullable Gain current;
+    private volatile @Nullable MastershipPeriod current;
 
     private volatile boolean active;
 
     /** One time of being master: the same epoch can be gained more than once. Its monitor guards what is in it. */
-    private static final class Gain {
+    private static final class MastershipPeriod {
 
         private final long epoch;
         private boolean over;
-        private @Nullable Thread busy;
+        private @Nullable Thread promotingThread;
 
         /** Whether the application was told; belongs to the thread of the duties. */
-        private boolean told;
+        private boolean listenerNotified;
 
-        Gain(long epoch) {
+        MastershipPeriod(long epoch) {
             this.epoch = epoch;
         }
 
         /** This thread takes the duties up; false when it is over already. */
-        synchronized boolean begin() {
+        synchronized boolean startPromotion() {
             if (!over) {
-                busy = Thread.currentThread();
+                promotingThread = Thread.currentThread();
             }
             return !over;
         }
 
         /** This thread has taken them up, or failed; whether it is over. Takes back an interrupt that came from here. */
-        synchronized boolean end() {
-            busy = null;
+        synchronized boolean finishPromotion() {
+            promotingThread = null;
             if (over) {
                 Thread.interrupted();
             }
             return over;
         }
 
-        synchronized boolean isOver() {
+        synchronized boolean hasEnded() {
             return over;
         }
 
         /** It is over: what is being taken up need not be brought to its end. */
         synchronized void over() {
             over = true;
-            if (busy != null) {
-                busy.interrupt();
+            if (promotingThread != null) {
+                promotingThread.interrupt();
             }
         }
     }
@@ -97,7 +97,7 @@ public final class MasterRole implements MastershipListener, Supervised {
      * @param operations notes what was brought about
      * @param duties what else a master does
      */
-    public record Parts(
+    public record RoleCollaborators(
             TaskExecutor executor, MasterElection election, CommandHandler operations, MasterDuties duties) {}
 
     /**
@@ -105,9 +105,13 @@ public final class MasterRole implements MastershipListener, Supervised {
      *     not waited for then
      * @param duties one thread
      */
-    public MasterRole(Supplier<Parts> parts, MastershipListener audience, Executor duties, Drains.DrainLimits limits) {
-        this.parts = parts;
-        this.audience = audience;
+    public MasterRole(
+            Supplier<RoleCollaborators> parts,
+            MastershipListener audience,
+            Executor duties,
+            Drains.DrainLimits limits) {
+        this.collaborators = parts;
+        this.listener = audience;
         this.duties = step -> duties.execute(() -> {
             try {
                 step.run();
@@ -126,7 +130,7 @@ public final class MasterRole implements MastershipListener, Supervised {
 
     /** Looks up what it needs now, and not while calls wait for a new master. */
     public void prepare() {
-        parts.get();
+        collaborators.get();
     }
 
     /** Whether this node has taken its mastership up, and has not lost it since. */
@@ -136,42 +140,42 @@ public final class MasterRole implements MastershipListener, Supervised {
 
     @Override
     public void onGained(long epoch) {
-        Gain gain = new Gain(epoch);
+        MastershipPeriod gain = new MastershipPeriod(epoch);
         current = gain;
-        if (parts.get().duties() == MasterDuties.NONE) {
-            open(gain);
+        if (collaborators.get().duties() == MasterDuties.NONE) {
+            openAdmission(gain);
         }
-        duties.execute(() -> takeUp(gain));
+        duties.execute(() -> promote(gain));
     }
 
-    private void open(Gain gain) {
-        parts.get().executor().masterAdmission().open(gain.epoch);
+    private void openAdmission(MastershipPeriod gain) {
+        collaborators.get().executor().masterAdmission().open(gain.epoch);
         active = true;
-        if (gain.isOver()) {
+        if (gain.hasEnded()) {
             // In between: whoever came first, it ends closed.
-            close();
+            closeAdmission();
         }
     }
 
-    private void close() {
+    private void closeAdmission() {
         active = false;
-        parts.get().executor().masterAdmission().close();
+        collaborators.get().executor().masterAdmission().close();
     }
 
-    private void takeUp(Gain gain) {
-        if (!gain.begin()) {
+    private void promote(MastershipPeriod gain) {
+        if (!gain.startPromotion()) {
             return;
         }
-        Parts engine = parts.get();
-        takenUp = gain;
+        RoleCollaborators engine = collaborators.get();
+        promotedPeriod = gain;
         Throwable problem = null;
         try {
             engine.duties().onPromoted(gain.epoch);
         } catch (Exception | Error e) {
-            takenUp = null;
+            promotedPeriod = null;
             problem = e;
         }
-        if (gain.end()) {
+        if (gain.finishPromotion()) {
             return; // What follows its end stands in the queue already.
         }
         if (problem != null) {
@@ -186,43 +190,43 @@ public final class MasterRole implements MastershipListener, Supervised {
             return;
         }
         if (engine.duties() != MasterDuties.NONE) {
-            open(gain);
+            openAdmission(gain);
         }
         engine.operations().onPromoted(gain.epoch);
-        gain.told = true;
-        audience.onGained(gain.epoch);
+        gain.listenerNotified = true;
+        listener.onGained(gain.epoch);
     }
 
     @Override
     public void onLost(long epoch, String cause) {
-        Gain gain = end();
-        parts.get().executor().stopMasterTasks(Partition.CLUSTER, epoch);
+        MastershipPeriod gain = endCurrentPeriod();
+        collaborators.get().executor().stopMasterTasks(Partition.CLUSTER, epoch);
         duties.execute(() -> {
-            layDown(gain);
-            parts.get().operations().onDemoted();
-            if (gain != null && gain.told) {
-                gain.told = false;
-                audience.onLost(epoch, cause);
+            demote(gain);
+            collaborators.get().operations().onDemoted();
+            if (gain != null && gain.listenerNotified) {
+                gain.listenerNotified = false;
+                listener.onLost(epoch, cause);
             }
         });
     }
 
-    private @Nullable Gain end() {
-        Gain gain = current;
+    private @Nullable MastershipPeriod endCurrentPeriod() {
+        MastershipPeriod gain = current;
         if (gain != null) {
             gain.over();
         }
-        close();
+        closeAdmission();
         return gain;
     }
 
-    private void layDown(@Nullable Gain gain) {
-        if (gain == null || takenUp != gain) {
+    private void demote(@Nullable MastershipPeriod gain) {
+        if (gain == null || promotedPeriod != gain) {
             return;
         }
-        takenUp = null;
+        promotedPeriod = null;
         try {
-            parts.get().duties().onDemoted(gain.epoch);
+            collaborators.get().duties().onDemoted(gain.epoch);
         } catch (RuntimeException e) {
             log.error("Laying down the mastership of epoch {} failed; going on", gain.epoch, e);
         }
@@ -231,24 +235,25 @@ public final class MasterRole implements MastershipListener, Supervised {
     @Override
     public CompletableFuture<?> onHandOver(long epoch, String cause) {
         // Admission stays open: the drain decides which calls are still served.
-        Gain gain = current;
+        MastershipPeriod gain = current;
         if (gain != null) {
             gain.over();
         }
         active = false;
-        audience.onHandOver(epoch, cause);
-        CompletableFuture<Void> laidDown = parts.get()
+        listener.onHandOver(epoch, cause);
+        CompletableFuture<Void> laidDown = collaborators
+                .get()
                 .executor()
                 .drains()
                 .handOver(Partition.CLUSTER, epoch, limits)
-                .thenRunAsync(() -> layDown(gain), duties);
+                .thenRunAsync(() -> demote(gain), duties);
         laidDown.whenComplete((done, error) -> errors.report(error));
-        warnWhenLate(laidDown, epoch);
+        logIfDemotionHangs(laidDown, epoch);
         return laidDown;
     }
 
     /** Two nodes with the beans of a primary would be worse than none: the hand-over waits, and says so. */
-    private void warnWhenLate(CompletableFuture<Void> laidDown, long epoch) {
+    private void logIfDemotionHangs(CompletableFuture<Void> laidDown, long epoch) {
         Duration late = limits.total().multipliedBy(2);
         laidDown.copy().orTimeout(late.toMillis(), TimeUnit.MILLISECONDS).whenComplete((done, error) -> {
             if (error instanceof TimeoutException) {

@@ -41,16 +41,16 @@ public final class NodeLifecycle implements SmartLifecycle {
     private static final Logger log = LoggerFactory.getLogger(NodeLifecycle.class);
 
     /** The time after the drain for releasing the masterships and the unfinished tasks. */
-    private static final Duration RELEASE = Duration.ofSeconds(1);
+    private static final Duration RELEASE_TIMEOUT = Duration.ofSeconds(1);
 
     /** The time that removing the member record gets even after the deadline. */
-    private static final Duration SHORTEST_LEAVE = Duration.ofMillis(500);
+    private static final Duration MIN_LEAVE_TIMEOUT = Duration.ofMillis(500);
 
     /** The time in which nodes that stop together see each other's state. */
-    private static final Duration SETTLE = Duration.ofSeconds(1);
+    private static final Duration RESIGNATION_DELAY = Duration.ofSeconds(1);
 
     /** The limit of that time while the cluster has no master. */
-    private static final Duration LONGEST_SETTLE = Duration.ofSeconds(3);
+    private static final Duration MAX_RESIGNATION_DELAY = Duration.ofSeconds(3);
 
     private final String clusterName;
     private final ClusterState cluster;
@@ -65,7 +65,7 @@ public final class NodeLifecycle implements SmartLifecycle {
     private final Consumer<Duration> awaitCalls;
     private final Predicate<TaskDefinition> runsElsewhere;
     private final Drains.DrainLimits limits;
-    private final boolean operated;
+    private final boolean manualElection;
     private volatile Runnable beforeLeaving = () -> {};
     private volatile boolean running;
 
@@ -104,7 +104,7 @@ public final class NodeLifecycle implements SmartLifecycle {
         this.awaitCalls = awaitCalls;
         this.runsElsewhere = runsElsewhere;
         this.limits = limits;
-        this.operated = operated;
+        this.manualElection = operated;
     }
 
     /**
@@ -135,15 +135,15 @@ public final class NodeLifecycle implements SmartLifecycle {
         long start = System.nanoTime();
         log.info("Node {} drains: {} tasks run", node.id(), executor.inFlight());
         long drainEnd = start + limits.timeout().toNanos();
-        long end = start + limits.total().plus(RELEASE).toNanos();
+        long end = start + limits.total().plus(RELEASE_TIMEOUT).toNanos();
 
         // Before the state changes, which starts the hand-overs: they share the deadline of the shutdown.
-        CompletableFuture<Boolean> drained = executor.drains().shutDown(node.id(), limits, new Peers());
+        CompletableFuture<Boolean> drained = executor.drains().shutDown(node.id(), limits, new OtherMembers());
         cluster.setSelf(node);
         membership.publishSelf();
         if (cluster.view().members().size() > 1
                 && (executor.inFlight() > 0 || linksToBusyNodes().findAny().isPresent())) {
-            settle(drainEnd);
+            delayResignation(drainEnd);
         }
         CompletableFuture<Void> groupsHandedOver = groups.resign();
         election.resign("shutdown of " + node.id(), until(end));
@@ -154,7 +154,7 @@ public final class NodeLifecycle implements SmartLifecycle {
         awaitCalls.accept(until(drainEnd));
 
         await(inBackground(beforeLeaving), until(end));
-        await(inBackground(membership::leave), until(end).plus(SHORTEST_LEAVE));
+        await(inBackground(membership::leave), until(end).plus(MIN_LEAVE_TIMEOUT));
         running = false;
         log.info(
                 "Node {} has left cluster '{}': mastership handed over after {} ms, drained after {} ms",
@@ -168,10 +168,10 @@ public final class NodeLifecycle implements SmartLifecycle {
      * Delays the resignation, which is final. Nodes that stop together take each other for successors at first. Until they resign, they
      * accept the masterships that the running tasks still need. Hand-overs to a node that is up do not wait for this.
      */
-    private void settle(long drainEnd) {
+    private void delayResignation(long drainEnd) {
         long end = System.nanoTime()
-                + Math.min(LONGEST_SETTLE.toNanos(), until(drainEnd).toNanos() / 4);
-        await(new CompletableFuture<>(), Collections.min(List.of(SETTLE, until(end))));
+                + Math.min(MAX_RESIGNATION_DELAY.toNanos(), until(drainEnd).toNanos() / 4);
+        await(new CompletableFuture<>(), Collections.min(List.of(RESIGNATION_DELAY, until(end))));
         for (ClusterView view = cluster.view();
                 view.master() == null && !until(end).isZero();
                 view = cluster.view()) {
@@ -206,7 +206,7 @@ public final class NodeLifecycle implements SmartLifecycle {
                 .join();
     }
 
-    private final class Peers implements Drains.DrainPeers {
+    private final class OtherMembers implements Drains.DrainPeers {
 
         @Override
         public boolean canExecute(TaskDefinition task) {
@@ -219,7 +219,7 @@ public final class NodeLifecycle implements SmartLifecycle {
             OperatorCommands.Appointment appointment = view.commands().appointment();
             return view.members().stream()
                     .filter(node -> node.mayLead() && !node.isSameProcessAs(view.self()))
-                    .anyMatch(node -> !operated || appointment != null && appointment.appoints(node));
+                    .anyMatch(node -> !manualElection || appointment != null && appointment.appoints(node));
         }
 
         @Override

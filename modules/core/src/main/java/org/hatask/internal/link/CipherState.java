@@ -21,7 +21,7 @@ final class CipherState {
     /** Messages until the next key: 2^28 blocks at most, where TLS 1.3 allows 2^34 for AES-GCM (RFC 8446, 5.5). */
     static final int MESSAGES_PER_KEY = 1 << 16;
 
-    private static final byte[] NOTHING = {};
+    private static final byte[] EMPTY = {};
 
     /** The nonce that the specification keeps for a new key (4.2). */
     private static final long REKEY_NONCE = -1;
@@ -40,7 +40,7 @@ final class CipherState {
     }
 
     /** From now on what is encrypted stays as it is, as the specification has it without a key: for a connection under TLS. */
-    void withoutKey() {
+    void disableEncryption() {
         key = null;
     }
 
@@ -55,7 +55,7 @@ final class CipherState {
      * @param message the plaintext, and behind it {@link #overhead()} bytes of room
      */
     void encrypt(byte[] message) {
-        encrypt(NOTHING, message);
+        encrypt(EMPTY, message);
     }
 
     byte[] encryptWithAd(byte[] ad, byte[] plaintext) {
@@ -72,7 +72,7 @@ final class CipherState {
         try {
             init(Cipher.ENCRYPT_MODE, current, nonce, ad);
             cipher.doFinal(message, 0, message.length - TAG_LENGTH, message, 0);
-            count(current);
+            incrementNonce(current);
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException("AES-GCM does not encrypt", e);
         }
@@ -84,7 +84,7 @@ final class CipherState {
      * @throws GeneralSecurityException when it is not what the other side encrypted next
      */
     ByteBuffer decrypt(ByteBuffer message) throws GeneralSecurityException {
-        return decryptWithAd(NOTHING, message);
+        return decryptWithAd(EMPTY, message);
     }
 
     ByteBuffer decryptWithAd(byte[] ad, ByteBuffer message) throws GeneralSecurityException {
@@ -95,14 +95,14 @@ final class CipherState {
         init(Cipher.DECRYPT_MODE, current, nonce, ad);
         ByteBuffer plaintext = ByteBuffer.allocate(Math.max(0, message.remaining() - TAG_LENGTH));
         cipher.doFinal(message, plaintext);
-        count(current);
+        incrementNonce(current);
         return plaintext.flip();
     }
 
-    private void count(SecretKeySpec current) throws GeneralSecurityException {
+    private void incrementNonce(SecretKeySpec current) throws GeneralSecurityException {
         nonce++;
         if (nonce % MESSAGES_PER_KEY == 0) {
-            init(Cipher.ENCRYPT_MODE, current, REKEY_NONCE, NOTHING);
+            init(Cipher.ENCRYPT_MODE, current, REKEY_NONCE, EMPTY);
             key = new SecretKeySpec(cipher.doFinal(new byte[32]), 0, 32, "AES");
         }
     }

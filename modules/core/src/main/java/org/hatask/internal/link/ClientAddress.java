@@ -17,18 +17,18 @@ record ClientAddress(String text, String group) {
 
     private static final Pattern IPV4 = Pattern.compile("[0-9]{1,3}(\\.[0-9]{1,3}){3}");
     private static final Pattern IPV6 = Pattern.compile("\\[?([0-9A-Fa-f:.]{2,45})(%[0-9A-Za-z]{1,16})?]?");
-    private static final ClientAddress ODD = new ClientAddress("an unreadable address", "");
+    private static final ClientAddress UNREADABLE = new ClientAddress("an unreadable address", "");
 
     static ClientAddress of(@Nullable String remote) {
         if (remote == null) {
-            return ODD;
+            return UNREADABLE;
         }
         if (IPV4.matcher(remote).matches()) {
             return new ClientAddress(remote, remote);
         }
         var sixth = IPV6.matcher(remote);
         if (!sixth.matches() || remote.indexOf(':') < 0) {
-            return ODD;
+            return UNREADABLE;
         }
         try {
             // With a colon and nothing but digits it is never looked up.
@@ -41,7 +41,7 @@ record ClientAddress(String text, String group) {
                             InetAddress.getByAddress(Arrays.copyOf(Arrays.copyOf(bytes, 8), 16))
                                     .getHostAddress());
         } catch (UnknownHostException e) {
-            return ODD;
+            return UNREADABLE;
         }
     }
 }

@@ -19,7 +19,7 @@ public record ClientTls(@Nullable SSLContext context, List<String> protocols, bo
     }
 
     /** What the Java platform trusts, and no certificate of our own. */
-    public static ClientTls ofPlatform() {
+    public static ClientTls platformDefault() {
         return new ClientTls(null, List.of(), false);
     }
 }

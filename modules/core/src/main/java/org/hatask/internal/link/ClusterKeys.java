@@ -23,7 +23,7 @@ public record ClusterKeys(List<byte[]> all) {
     }
 
     /** With which this node proves itself. */
-    byte[] own() {
+    byte[] primary() {
         return all.get(0);
     }
 

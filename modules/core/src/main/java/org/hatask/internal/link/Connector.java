@@ -17,7 +17,7 @@ interface Connector {
      * @param tls for {@code wss}
      * @param greeting the value of {@link Handshake#HEADER}
      * @param end what the connection is to be joined to
-     * @throws ExecutionException why there is none, with a cause that {@link DialProblem} understands
+     * @throws ExecutionException why there is none, with a cause that {@link DialError} understands
      * @throws ConnectException the same, where nobody listens
      */
     void connect(URI uri, ClientTls tls, String greeting, LinkEndpoint end)

@@ -8,7 +8,7 @@ import org.hatask.internal.execute.Refusal;
 sealed interface Frame {
 
     /** A frame that belongs to one call; ids are chosen by the calling process, which uses each once. */
-    sealed interface Answer extends Frame {
+    sealed interface CallResponse extends Frame {
         long correlationId();
     }
 
@@ -32,23 +32,23 @@ sealed interface Frame {
             implements Frame {}
 
     /** The method returned. */
-    record Result(long correlationId, byte[] json) implements Answer {}
+    record Result(long correlationId, byte[] json) implements CallResponse {}
 
     /** The method threw. */
-    record Error(long correlationId, byte[] json) implements Answer {}
+    record Error(long correlationId, byte[] json) implements CallResponse {}
 
     /**
      * The attempt was not started.
      *
-     * @param comeBackMillis how long the caller should stay away, zero where it makes no difference
+     * @param retryAfterMillis how long the caller should stay away, zero where it makes no difference
      */
-    record Refused(long correlationId, Refusal refusal, int comeBackMillis, String message) implements Answer {}
+    record Refused(long correlationId, Refusal refusal, int retryAfterMillis, String message) implements CallResponse {}
 
     /** The attempt was started and nobody knows how far it came, such as when it was interrupted at its deadline. */
-    record Unknown(long correlationId, Outcome.Unknown.Cause cause, String message) implements Answer {}
+    record Unknown(long correlationId, Outcome.Unknown.Cause cause, String message) implements CallResponse {}
 
     /** The attempt ended because it was cancelled. */
-    record Cancelled(long correlationId) implements Answer {}
+    record Cancelled(long correlationId) implements CallResponse {}
 
     /** What became of a call that was sent over another link? Answered like the call itself, as soon as it is known. */
     record Ask(long correlationId) implements Frame {}
@@ -57,7 +57,7 @@ sealed interface Frame {
     record Cancel(long correlationId) implements Frame {}
 
     /** A sign of life. */
-    record Heartbeat(NodeReport report, Pulse pulse) implements Frame {}
+    record Heartbeat(NodeReport report, RoundTripTimestamps timestamps) implements Frame {}
 
     /**
      * What two ends of a link tell each other to measure the way there and back. Every end counts nanoseconds on a clock of its
@@ -67,7 +67,7 @@ sealed interface Frame {
      * @param echo {@code sent} of the last heartbeat of the other end, 0 before the first
      * @param held how long ago that had come
      */
-    record Pulse(long sent, long echo, long held) {}
+    record RoundTripTimestamps(long sent, long echo, long held) {}
 
     /**
      * A part of another frame's bytes, which are too many for one message. The parts of one frame come one after the other, with
@@ -75,7 +75,7 @@ sealed interface Frame {
      *
      * @param last whether the frame ends with it
      */
-    record Part(boolean last, byte[] bytes) implements Frame {}
+    record Fragment(boolean last, byte[] bytes) implements Frame {}
 
     /** Asks for a heartbeat and {@link Statistics}, as somebody looks at the cluster. */
     record Poll() implements Frame {}

@@ -10,7 +10,7 @@ import java.util.Map;
 import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.Refusal;
-import org.hatask.internal.failure.Overdue;
+import org.hatask.internal.failure.OverdueTask;
 import org.hatask.internal.text.OneLine;
 
 /**
@@ -40,13 +40,13 @@ final class FrameCodec {
     private static final byte GO_AWAY_ACK = 14;
 
     /** Bytes of the length, the type and the correlation id. */
-    static final int HEAD = 4 + 1 + 8;
+    static final int HEADER_LENGTH = 4 + 1 + 8;
 
     /** Bytes that precede the content of a part. */
-    static final int PART_HEAD = 4 + 1 + 1;
+    static final int FRAGMENT_HEADER_LENGTH = 4 + 1 + 1;
 
-    private static final int PULSE = 8 + 8 + 8;
-    private static final int EPOCH = 8;
+    private static final int TIMESTAMPS_LENGTH = 8 + 8 + 8;
+    private static final int EPOCH_LENGTH = 8;
 
     private FrameCodec() {}
 
@@ -59,9 +59,9 @@ final class FrameCodec {
         FieldWriter out = new FieldWriter();
         if (frame instanceof Frame.Call call) {
             return out.putLong(call.correlationId())
-                    .putBlock(name(call.task(), MAX_NAME, "name of the task"))
-                    .putBlock(name(call.signature(), MAX_SIGNATURE, "signature of the task"))
-                    .putBlock(name(call.taskId(), MAX_NAME, "task id"))
+                    .putBlock(encodeName(call.task(), MAX_NAME, "name of the task"))
+                    .putBlock(encodeName(call.signature(), MAX_SIGNATURE, "signature of the task"))
+                    .putBlock(encodeName(call.taskId(), MAX_NAME, "task id"))
                     .putInt(call.attempt())
                     .putInt(call.partition())
                     .putLong(call.epoch())
@@ -74,14 +74,14 @@ final class FrameCodec {
             return out.putLong(error.correlationId()).toFrame(ERROR, error.json());
         } else if (frame instanceof Frame.Refused refused) {
             return out.putLong(refused.correlationId())
-                    .putByte(code(refused.refusal()))
-                    .putInt(refused.comeBackMillis())
-                    .putBlock(text(refused.message()))
+                    .putByte(encodeRefusal(refused.refusal()))
+                    .putInt(refused.retryAfterMillis())
+                    .putBlock(encodeText(refused.message()))
                     .toFrame(REFUSED);
         } else if (frame instanceof Frame.Unknown unknown) {
             return out.putLong(unknown.correlationId())
                     .putByte(unknown.cause().ordinal())
-                    .putBlock(text(unknown.message()))
+                    .putBlock(encodeText(unknown.message()))
                     .toFrame(UNKNOWN);
         } else if (frame instanceof Frame.Cancelled cancelled) {
             return out.putLong(cancelled.correlationId()).toFrame(CANCELLED);
@@ -90,8 +90,8 @@ final class FrameCodec {
         } else if (frame instanceof Frame.Ask ask) {
             return out.putLong(ask.correlationId()).toFrame(ASK);
         } else if (frame instanceof Frame.Heartbeat heartbeat) {
-            return withPulse(encodeHeartbeat(heartbeat.report()), heartbeat.pulse());
-        } else if (frame instanceof Frame.Part part) {
+            return withTimestamps(encodeHeartbeat(heartbeat.report()), heartbeat.timestamps());
+        } else if (frame instanceof Frame.Fragment part) {
             return out.putByte(part.last() ? 1 : 0).toFrame(PART, part.bytes());
         } else if (frame instanceof Frame.Statistics statistics) {
             return out.toFrame(STATISTICS, statistics.json());
@@ -105,7 +105,7 @@ final class FrameCodec {
         return type == CALL;
     }
 
-    /** Encodes the part of a heartbeat that all links share. Each link adds its own {@linkplain #withPulse pulse}. */
+    /** Encodes the part of a heartbeat that all links share. Each link adds its own {@linkplain #withTimestamps pulse}. */
     static byte[] encodeHeartbeat(NodeReport report) {
         FieldWriter out = new FieldWriter()
                 .putLong(report.uptimeMillis())
@@ -115,45 +115,45 @@ final class FrameCodec {
                 .putInt(report.inFlight())
                 .putShort(report.running().size());
         for (NodeReport.RunningTask task : report.running()) {
-            out.putBlock(name(task.task(), MAX_NAME, "name of the task"))
-                    .putBlock(name(task.taskId(), MAX_NAME, "task id"))
+            out.putBlock(encodeName(task.task(), MAX_NAME, "name of the task"))
+                    .putBlock(encodeName(task.taskId(), MAX_NAME, "task id"))
                     .putLong(task.runningMillis());
         }
         String suspect = report.suspect();
-        out.putByte(suspect == null ? 0 : 1).putBlock(text(suspect == null ? "" : suspect));
+        out.putByte(suspect == null ? 0 : 1).putBlock(encodeText(suspect == null ? "" : suspect));
         out.putShort(report.overdue().size());
-        for (Overdue entry : report.overdue()) {
-            out.putBlock(name(entry.task(), MAX_NAME, "name of the task"))
-                    .putBlock(name(entry.taskId(), MAX_NAME, "task id"))
-                    .putBlock(name(entry.nodeId(), MAX_NODE_ID, "node id"))
+        for (OverdueTask entry : report.overdue()) {
+            out.putBlock(encodeName(entry.task(), MAX_NAME, "name of the task"))
+                    .putBlock(encodeName(entry.taskId(), MAX_NAME, "task id"))
+                    .putBlock(encodeName(entry.nodeId(), MAX_NODE_ID, "node id"))
                     .putLong(entry.runningMillis());
         }
         return out.putLong(report.epoch()).toFrame(HEARTBEAT);
     }
 
-    /** Returns the header of a {@link Frame.Part}, so that the content need not be copied. */
-    static ByteBuffer partHead(int length, boolean last) {
-        return ByteBuffer.allocate(PART_HEAD)
-                .putInt(PART_HEAD - 4 + length)
+    /** Returns the header of a {@link Frame.Fragment}, so that the content need not be copied. */
+    static ByteBuffer fragmentHeader(int length, boolean last) {
+        return ByteBuffer.allocate(FRAGMENT_HEADER_LENGTH)
+                .putInt(FRAGMENT_HEADER_LENGTH - 4 + length)
                 .put(PART)
                 .put((byte) (last ? 1 : 0))
                 .flip();
     }
 
     /** Inserts one link's pulse into the shared heartbeat, before the epoch, which is the last field. */
-    static byte[] withPulse(byte[] heartbeat, Frame.Pulse pulse) {
-        int size = heartbeat.length + PULSE;
+    static byte[] withTimestamps(byte[] heartbeat, Frame.RoundTripTimestamps pulse) {
+        int size = heartbeat.length + TIMESTAMPS_LENGTH;
         return ByteBuffer.allocate(size)
-                .put(heartbeat, 0, heartbeat.length - EPOCH)
+                .put(heartbeat, 0, heartbeat.length - EPOCH_LENGTH)
                 .putInt(0, size - 4)
                 .putLong(pulse.sent())
                 .putLong(pulse.echo())
                 .putLong(pulse.held())
-                .put(heartbeat, heartbeat.length - EPOCH, EPOCH)
+                .put(heartbeat, heartbeat.length - EPOCH_LENGTH, EPOCH_LENGTH)
                 .array();
     }
 
-    private static byte[] name(String value, int max, String field) {
+    private static byte[] encodeName(String value, int max, String field) {
         byte[] bytes = value.getBytes(StandardCharsets.UTF_8);
         if (bytes.length > max) {
             throw new IllegalArgumentException("The " + field + " has " + bytes.length + " bytes; the limit is " + max);
@@ -162,7 +162,7 @@ final class FrameCodec {
     }
 
     /** Encodes a message, and truncates a message that is too long. */
-    private static byte[] text(String value) {
+    private static byte[] encodeText(String value) {
         byte[] bytes = value.getBytes(StandardCharsets.UTF_8);
         if (bytes.length <= MAX_TEXT) {
             return bytes;
@@ -190,25 +190,25 @@ final class FrameCodec {
     private static Frame decode(ByteBuffer in) throws MalformedFrameException {
         Frame frame =
                 switch (in.get()) {
-                    case CALL -> call(in);
-                    case RESULT -> new Frame.Result(in.getLong(), rest(in));
-                    case ERROR -> new Frame.Error(in.getLong(), rest(in));
+                    case CALL -> decodeCall(in);
+                    case RESULT -> new Frame.Result(in.getLong(), readRemaining(in));
+                    case ERROR -> new Frame.Error(in.getLong(), readRemaining(in));
                     case REFUSED ->
                         new Frame.Refused(
                                 in.getLong(),
-                                refusal(in.get()),
+                                decodeRefusal(in.get()),
                                 inRange(in.getInt(), 0, Integer.MAX_VALUE, "time to come back"),
-                                string(in, MAX_TEXT));
-                    case UNKNOWN -> new Frame.Unknown(in.getLong(), cause(in.get()), string(in, MAX_TEXT));
+                                readString(in, MAX_TEXT));
+                    case UNKNOWN -> new Frame.Unknown(in.getLong(), decodeCause(in.get()), readString(in, MAX_TEXT));
                     case CANCELLED -> new Frame.Cancelled(in.getLong());
                     case CANCEL -> new Frame.Cancel(in.getLong());
-                    case HEARTBEAT -> heartbeat(in);
+                    case HEARTBEAT -> decodeHeartbeat(in);
                     case GO_AWAY -> new Frame.GoAway();
                     case GO_AWAY_ACK -> new Frame.GoAwayAck();
                     case POLL -> new Frame.Poll();
-                    case STATISTICS -> new Frame.Statistics(rest(in));
+                    case STATISTICS -> new Frame.Statistics(readRemaining(in));
                     case ASK -> new Frame.Ask(in.getLong());
-                    case PART -> new Frame.Part(bool(in), rest(in));
+                    case PART -> new Frame.Fragment(readBoolean(in), readRemaining(in));
                     default -> throw new MalformedFrameException("unknown type of frame");
                 };
         if (in.hasRemaining()) {
@@ -217,11 +217,11 @@ final class FrameCodec {
         return frame;
     }
 
-    private static Frame call(ByteBuffer in) throws MalformedFrameException {
+    private static Frame decodeCall(ByteBuffer in) throws MalformedFrameException {
         long correlationId = in.getLong();
-        String task = string(in, MAX_NAME);
-        String signature = string(in, MAX_SIGNATURE);
-        String taskId = string(in, MAX_NAME);
+        String task = readString(in, MAX_NAME);
+        String signature = readString(in, MAX_SIGNATURE);
+        String taskId = readString(in, MAX_NAME);
         int attempt = inRange(in.getInt(), 1, Integer.MAX_VALUE, "number of an attempt");
         int partition = inRange(in.getInt(), 0, Partition.MAX_COUNT - 1, "number of a partition");
         long epoch = in.getLong();
@@ -229,10 +229,19 @@ final class FrameCodec {
         Map<String, String> headers =
                 TraceHeaders.decode(slice(in, Short.toUnsignedInt(in.getShort()), "length of the headers"));
         return new Frame.Call(
-                correlationId, task, signature, taskId, attempt, partition, epoch, remainingMillis, headers, rest(in));
+                correlationId,
+                task,
+                signature,
+                taskId,
+                attempt,
+                partition,
+                epoch,
+                remainingMillis,
+                headers,
+                readRemaining(in));
     }
 
-    private static Frame heartbeat(ByteBuffer in) throws MalformedFrameException {
+    private static Frame decodeHeartbeat(ByteBuffer in) throws MalformedFrameException {
         long uptime = in.getLong();
         double load = in.getDouble();
         long heapUsed = in.getLong();
@@ -241,17 +250,18 @@ final class FrameCodec {
         List<NodeReport.RunningTask> running = new ArrayList<>();
         int runningCount = inRange(in.getShort(), 0, NodeReport.MAX_RUNNING, "number of running tasks");
         while (running.size() < runningCount) {
-            running.add(new NodeReport.RunningTask(string(in, MAX_NAME), string(in, MAX_NAME), in.getLong()));
+            running.add(new NodeReport.RunningTask(readString(in, MAX_NAME), readString(in, MAX_NAME), in.getLong()));
         }
-        boolean isSuspect = bool(in);
-        String reason = string(in, MAX_TEXT);
-        List<Overdue> overdue = new ArrayList<>();
+        boolean isSuspect = readBoolean(in);
+        String reason = readString(in, MAX_TEXT);
+        List<OverdueTask> overdue = new ArrayList<>();
         int overdueCount = inRange(in.getShort(), 0, NodeReport.MAX_RUNNING, "number of overdue tasks");
         while (overdue.size() < overdueCount) {
-            overdue.add(new Overdue(string(in, MAX_NAME), string(in, MAX_NAME), string(in, MAX_NODE_ID), in.getLong()));
+            overdue.add(new OverdueTask(
+                    readString(in, MAX_NAME), readString(in, MAX_NAME), readString(in, MAX_NODE_ID), in.getLong()));
         }
-        Frame.Pulse pulse = new Frame.Pulse(in.getLong(), in.getLong(), in.getLong());
-        long epoch = in.remaining() < EPOCH ? NodeReport.UNKNOWN_EPOCH : in.getLong();
+        Frame.RoundTripTimestamps pulse = new Frame.RoundTripTimestamps(in.getLong(), in.getLong(), in.getLong());
+        long epoch = in.remaining() < EPOCH_LENGTH ? NodeReport.UNKNOWN_EPOCH : in.getLong();
         // Skip the fields that a later version may append.
         in.position(in.limit());
         String suspect = isSuspect ? reason : null;
@@ -259,12 +269,12 @@ final class FrameCodec {
                 new NodeReport(uptime, load, heapUsed, heapMax, inFlight, running, suspect, overdue, epoch), pulse);
     }
 
-    private static Outcome.Unknown.Cause cause(byte code) throws MalformedFrameException {
+    private static Outcome.Unknown.Cause decodeCause(byte code) throws MalformedFrameException {
         Outcome.Unknown.Cause[] causes = Outcome.Unknown.Cause.values();
         return causes[inRange(code, 0, causes.length - 1, "cause")];
     }
 
-    private static boolean bool(ByteBuffer in) throws MalformedFrameException {
+    private static boolean readBoolean(ByteBuffer in) throws MalformedFrameException {
         return inRange(in.get(), 0, 1, "flag") == 1;
     }
 
@@ -283,7 +293,7 @@ final class FrameCodec {
         return slice;
     }
 
-    static byte[] rest(ByteBuffer in) {
+    static byte[] readRemaining(ByteBuffer in) {
         byte[] bytes = new byte[in.remaining()];
         in.get(bytes);
         return bytes;
@@ -294,7 +304,7 @@ final class FrameCodec {
      *
      * @throws BufferUnderflowException if the input ends within the length
      */
-    static String string(ByteBuffer in, int max) throws MalformedFrameException {
+    static String readString(ByteBuffer in, int max) throws MalformedFrameException {
         int length = Short.toUnsignedInt(in.getShort());
         byte[] bytes = new byte[inRange(length, 0, Math.min(max, in.remaining()), "length of a text")];
         in.get(bytes);
@@ -307,7 +317,7 @@ final class FrameCodec {
     }
 
     /** Returns the wire code, which does not depend on the order of the enum constants. */
-    private static byte code(Refusal refusal) {
+    private static byte encodeRefusal(Refusal refusal) {
         return switch (refusal) {
             case BUSY -> 1;
             case DRAINING -> 2;
@@ -322,9 +332,9 @@ final class FrameCodec {
         };
     }
 
-    private static Refusal refusal(byte code) throws MalformedFrameException {
+    private static Refusal decodeRefusal(byte code) throws MalformedFrameException {
         for (Refusal refusal : Refusal.values()) {
-            if (code(refusal) == code) {
+            if (encodeRefusal(refusal) == code) {
                 return refusal;
             }
         }

@@ -45,22 +45,22 @@ final class Handshake {
     private Handshake() {}
 
     /** A process that proved to belong to the cluster. */
-    record Peer(String nodeId, String incarnation) {
+    record PeerId(String nodeId, String incarnation) {
 
-        static Peer of(Node node) {
-            return new Peer(node.id(), node.incarnation());
+        static PeerId of(Node node) {
+            return new PeerId(node.id(), node.incarnation());
         }
     }
 
     /** What this node proves and checks in a handshake. */
-    record Identity(String cluster, Supplier<Node> self, ClusterKeys keys) {
+    record LocalIdentity(String cluster, Supplier<Node> self, ClusterKeys keys) {
 
         Dialler dial(Node target) {
-            return new Dialler(keys.own(), cluster, self.get(), target);
+            return new Dialler(keys.primary(), cluster, self.get(), target);
         }
 
         Acceptor accept(@Nullable String greeting, boolean secured) throws FailedException {
-            return Acceptor.greeted(greeting, keys.all(), cluster, self.get(), secured);
+            return Acceptor.verifyGreeting(greeting, keys.all(), cluster, self.get(), secured);
         }
     }
 
@@ -72,7 +72,7 @@ final class Handshake {
      * @param send encrypts what this side sends
      * @param receive decrypts what it receives
      */
-    record Agreement(Peer peer, byte version, CipherState send, CipherState receive) {}
+    record Agreement(PeerId peer, byte version, CipherState send, CipherState receive) {}
 
     /** It failed; the message is for this side's log and echoes nothing that the other side sent. */
     static final class FailedException extends Exception {
@@ -88,7 +88,7 @@ final class Handshake {
         private final byte[] versions;
         private final Node target;
         private final HandshakeState noise;
-        private final KeyPair own = X25519.generate();
+        private final KeyPair ephemeralKeys = X25519.generate();
         private final String greeting;
 
         /** @param key with which this node proves itself */
@@ -103,11 +103,11 @@ final class Handshake {
             byte[] prologue = prologue(
                     versions,
                     cluster,
-                    Peer.of(self),
-                    Peer.of(target),
+                    PeerId.of(self),
+                    PeerId.of(target),
                     target.uri().toString());
             this.noise = new HandshakeState(concat(LABEL, prologue), psk(key));
-            this.greeting = header(prologue, noise.writeFirst(own, new byte[0]));
+            this.greeting = encodeGreeting(prologue, noise.writeFirst(ephemeralKeys, new byte[0]));
         }
 
         /** For the request to upgrade. */
@@ -116,10 +116,10 @@ final class Handshake {
         }
 
         /** Judges the acceptor's answer. */
-        Proven answered(ByteBuffer message) throws FailedException {
+        VerifiedAnswer verifyAnswer(ByteBuffer message) throws FailedException {
             byte[] chosen;
             try {
-                chosen = noise.readSecond(own, FrameCodec.rest(message));
+                chosen = noise.readSecond(ephemeralKeys, FrameCodec.readRemaining(message));
             } catch (GeneralSecurityException e) {
                 throw new FailedException("it does not hold this cluster's key");
             }
@@ -132,27 +132,28 @@ final class Handshake {
             }
             CipherState[] ciphers = noise.split();
             byte[] confirmation = ciphers[0].encryptWithAd(new byte[0], new byte[0]);
-            return new Proven(confirmation, agreement(Peer.of(target), chosen[0], ciphers[0], ciphers[1], encrypted));
+            return new VerifiedAnswer(
+                    confirmation, agreement(PeerId.of(target), chosen[0], ciphers[0], ciphers[1], encrypted));
         }
 
         /**
          * @param confirmation what to send before anything else
          * @param agreement valid at once
          */
-        record Proven(byte[] confirmation, Agreement agreement) {}
+        record VerifiedAnswer(byte[] confirmation, Agreement agreement) {}
     }
 
     /** The side that is called, by a holder of the key or somebody who repeats what one has said. */
     static final class Acceptor {
 
         private final HandshakeState noise;
-        private final Peer peer;
+        private final PeerId peer;
         private final byte version;
         private final boolean encrypted;
         private final ByteBuffer id;
         private CipherState @Nullable [] ciphers;
 
-        private Acceptor(HandshakeState noise, Peer peer, byte version, boolean encrypted, ByteBuffer id) {
+        private Acceptor(HandshakeState noise, PeerId peer, byte version, boolean encrypted, ByteBuffer id) {
             this.noise = noise;
             this.peer = peer;
             this.version = version;
@@ -168,46 +169,46 @@ final class Handshake {
          * @param self this node, at the address that it gives to others
          * @param secured whether the connection is under TLS that ends in this process
          */
-        static Acceptor greeted(
+        static Acceptor verifyGreeting(
                 @Nullable String greeting, List<byte[]> keys, String cluster, Node self, boolean secured)
                 throws FailedException {
-            ByteBuffer said = decoded(greeting);
+            ByteBuffer said = decodeGreeting(greeting);
             byte[] first = new byte[HandshakeState.OVERHEAD];
             byte[] prologue = new byte[said.remaining() - first.length];
             said.get(prologue).get(first);
             byte version;
-            Peer from;
+            PeerId from;
             try {
                 ByteBuffer in = ByteBuffer.wrap(prologue);
-                version = choose(in);
-                String theirCluster = FrameCodec.string(in, MAX_ID);
-                from = new Peer(name(in), name(in));
-                Peer target = new Peer(name(in), name(in));
-                String address = FrameCodec.string(in, MAX_ADDRESS);
+                version = chooseVersion(in);
+                String theirCluster = FrameCodec.readString(in, MAX_ID);
+                from = new PeerId(readName(in), readName(in));
+                PeerId target = new PeerId(readName(in), readName(in));
+                String address = FrameCodec.readString(in, MAX_ADDRESS);
                 if (in.hasRemaining()) {
                     throw new FailedException("it sent no proper greeting");
                 }
-                check(theirCluster, from, target, address, cluster, self);
+                checkIdentities(theirCluster, from, target, address, cluster, self);
             } catch (MalformedFrameException | BufferUnderflowException e) {
                 throw new FailedException("it sent no proper greeting");
             }
-            HandshakeState noise = read(first, concat(LABEL, prologue), keys);
+            HandshakeState noise = readWithAnyKey(first, concat(LABEL, prologue), keys);
             return new Acceptor(
                     noise, from, version, !secured || !isSecured(self), ByteBuffer.wrap(first, 0, X25519.LENGTH));
         }
 
-        private static void check(
-                String theirCluster, Peer from, Peer target, String address, String cluster, Node self)
+        private static void checkIdentities(
+                String theirCluster, PeerId from, PeerId target, String address, String cluster, Node self)
                 throws FailedException {
             if (!theirCluster.equals(cluster)) {
                 throw new FailedException("it belongs to another cluster");
             }
-            if (from.equals(Peer.of(self))) {
+            if (from.equals(PeerId.of(self))) {
                 throw new FailedException("it comes from this node itself, which has dialled " + self.uri()
                         + " to reach another: both announce that address, or what leads to it. Set ha.node.host on the other to"
                         + " an address that no other machine has");
             }
-            if (!target.equals(Peer.of(self))) {
+            if (!target.equals(PeerId.of(self))) {
                 throw new FailedException("it looks for another process at this address");
             }
             if (!address.equals(self.uri().toString())) {
@@ -218,7 +219,8 @@ final class Handshake {
         }
 
         /** With a few keys one looks which it was, so no message has to name it. */
-        private static HandshakeState read(byte[] first, byte[] prologue, List<byte[]> keys) throws FailedException {
+        private static HandshakeState readWithAnyKey(byte[] first, byte[] prologue, List<byte[]> keys)
+                throws FailedException {
             for (byte[] key : keys) {
                 HandshakeState noise = new HandshakeState(prologue, psk(key));
                 try {
@@ -236,7 +238,7 @@ final class Handshake {
             return id;
         }
 
-        byte[] answer() throws FailedException {
+        byte[] createAnswer() throws FailedException {
             try {
                 byte[] answer = noise.writeSecond(X25519.generate(), new byte[] {version, (byte) (encrypted ? 1 : 0)});
                 ciphers = noise.split();
@@ -247,7 +249,7 @@ final class Handshake {
         }
 
         /** Judges the dialler's confirmation; from then on the link is trusted. */
-        Agreement confirmed(ByteBuffer message) throws FailedException {
+        Agreement verifyConfirmation(ByteBuffer message) throws FailedException {
             CipherState[] current = ciphers;
             if (current == null) {
                 throw new FailedException("it spoke before it was answered");
@@ -264,10 +266,10 @@ final class Handshake {
     }
 
     private static Agreement agreement(
-            Peer peer, byte version, CipherState send, CipherState receive, boolean encrypted) {
+            PeerId peer, byte version, CipherState send, CipherState receive, boolean encrypted) {
         if (!encrypted) {
-            send.withoutKey();
-            receive.withoutKey();
+            send.disableEncryption();
+            receive.disableEncryption();
         }
         return new Agreement(peer, version, send, receive);
     }
@@ -277,24 +279,24 @@ final class Handshake {
     }
 
     /** What both sides must agree about. */
-    static byte[] prologue(byte[] versions, String cluster, Peer self, Peer target, String address) {
+    static byte[] prologue(byte[] versions, String cluster, PeerId self, PeerId target, String address) {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         out.write(versions.length);
         out.writeBytes(versions);
-        write(out, cluster, MAX_ID);
-        write(out, self.nodeId(), MAX_ID);
-        write(out, self.incarnation(), MAX_ID);
-        write(out, target.nodeId(), MAX_ID);
-        write(out, target.incarnation(), MAX_ID);
-        write(out, address, MAX_ADDRESS);
+        writeString(out, cluster, MAX_ID);
+        writeString(out, self.nodeId(), MAX_ID);
+        writeString(out, self.incarnation(), MAX_ID);
+        writeString(out, target.nodeId(), MAX_ID);
+        writeString(out, target.incarnation(), MAX_ID);
+        writeString(out, address, MAX_ADDRESS);
         return out.toByteArray();
     }
 
-    static String header(byte[] prologue, byte[] first) {
+    static String encodeGreeting(byte[] prologue, byte[] first) {
         return Base64.getUrlEncoder().withoutPadding().encodeToString(concat(prologue, first));
     }
 
-    private static ByteBuffer decoded(@Nullable String greeting) throws FailedException {
+    private static ByteBuffer decodeGreeting(@Nullable String greeting) throws FailedException {
         if (greeting == null || greeting.length() > MAX_GREETING) {
             throw new FailedException("it sent no greeting");
         }
@@ -315,7 +317,7 @@ final class Handshake {
     }
 
     /** The acceptor's best version among those offered. */
-    private static byte choose(ByteBuffer in) throws FailedException {
+    private static byte chooseVersion(ByteBuffer in) throws FailedException {
         byte[] offered = new byte[Byte.toUnsignedInt(in.get())];
         in.get(offered);
         for (byte own : VERSIONS) {
@@ -336,15 +338,15 @@ final class Handshake {
     }
 
     /** A node's names are logged wherever the node is, so they are to be names. */
-    private static String name(ByteBuffer in) throws MalformedFrameException {
-        String name = FrameCodec.string(in, MAX_ID);
+    private static String readName(ByteBuffer in) throws MalformedFrameException {
+        String name = FrameCodec.readString(in, MAX_ID);
         if (name.isEmpty() || !name.chars().allMatch(c -> c > ' ' && c < 0x7f)) {
             throw new MalformedFrameException("name of a node");
         }
         return name;
     }
 
-    private static void write(ByteArrayOutputStream out, String value, int max) {
+    private static void writeString(ByteArrayOutputStream out, String value, int max) {
         byte[] bytes = value.getBytes(StandardCharsets.UTF_8);
         if (bytes.length > max) {
             throw new IllegalArgumentException("Names of clusters and nodes may have " + MAX_ID

@@ -22,7 +22,7 @@ final class HandshakeState {
     static final int OVERHEAD = X25519.LENGTH + CipherState.TAG_LENGTH;
 
     private final SymmetricState symmetric = new SymmetricState(PROTOCOL);
-    private byte[] other = {};
+    private byte[] remotePublicKey = {};
 
     /**
      * @param prologue what both sides must agree about
@@ -44,7 +44,7 @@ final class HandshakeState {
 
     /** The responder reads it. */
     byte[] readFirst(byte[] message) throws GeneralSecurityException {
-        mixOther(message);
+        mixRemoteKey(message);
         return read(message);
     }
 
@@ -55,14 +55,14 @@ final class HandshakeState {
      */
     byte[] writeSecond(KeyPair own, byte[] payload) throws GeneralSecurityException {
         byte[] key = mix(own);
-        symmetric.mixKey(X25519.agree(own.getPrivate(), other));
+        symmetric.mixKey(X25519.agree(own.getPrivate(), remotePublicKey));
         return write(key, payload);
     }
 
     /** The initiator reads it. */
     byte[] readSecond(KeyPair own, byte[] message) throws GeneralSecurityException {
-        mixOther(message);
-        symmetric.mixKey(X25519.agree(own.getPrivate(), other));
+        mixRemoteKey(message);
+        symmetric.mixKey(X25519.agree(own.getPrivate(), remotePublicKey));
         return read(message);
     }
 
@@ -81,12 +81,12 @@ final class HandshakeState {
         return key;
     }
 
-    private void mixOther(byte[] message) throws GeneralSecurityException {
+    private void mixRemoteKey(byte[] message) throws GeneralSecurityException {
         if (message.length < OVERHEAD) {
             throw new GeneralSecurityException("too short");
         }
-        other = Arrays.copyOf(message, X25519.LENGTH);
-        mix(other);
+        remotePublicKey = Arrays.copyOf(message, X25519.LENGTH);
+        mix(remotePublicKey);
     }
 
     /** With a pre-shared key a public one is mixed into the keys, too (9.2). */

@@ -18,19 +18,19 @@ final class JdkWire implements Wire {
 
     private final WebSocket socket;
     private final Object lock = new Object();
-    private CompletableFuture<WebSocket> last;
+    private CompletableFuture<WebSocket> lastSend;
 
     JdkWire(WebSocket socket) {
         this.socket = socket;
-        this.last = CompletableFuture.completedFuture(socket);
+        this.lastSend = CompletableFuture.completedFuture(socket);
     }
 
     @Override
     public void send(ByteBuffer message, Consumer<@Nullable Throwable> done) {
         CompletableFuture<WebSocket> sent;
         synchronized (lock) {
-            sent = last.exceptionally(problem -> socket).thenCompose(open -> open.sendBinary(message, true));
-            last = sent;
+            sent = lastSend.exceptionally(problem -> socket).thenCompose(open -> open.sendBinary(message, true));
+            lastSend = sent;
         }
         sent.whenComplete((open, problem) -> done.accept(problem));
     }
@@ -41,14 +41,14 @@ final class JdkWire implements Wire {
             socket.abort(); // Nobody is left to tell, and this thread may have other links to read.
             return;
         }
-        socket.sendClose(sendable(code), "");
+        socket.sendClose(clientCloseCode(code), "");
         // Without an executor this would wait for the common pool, which the application can saturate.
         CompletableFuture.delayedExecutor(CLOSE_SECONDS, TimeUnit.SECONDS, Runnable::run)
                 .execute(socket::abort);
     }
 
     /** The platform lets clients send only some; the rest all say that this end wants no more of it. */
-    private static int sendable(CloseCode code) {
+    private static int clientCloseCode(CloseCode code) {
         return switch (code) {
             case NORMAL_CLOSURE, GOING_AWAY -> code.number();
             default -> CloseCode.VIOLATED_POLICY.number();

@@ -40,22 +40,22 @@ final class Link {
      * How much longer silence is tolerated on an accepted link: it is read on the container's request threads, so that
      * silence there may mean that this node is busy. It still ends, as two busy nodes could wait for each other for ever.
      */
-    private static final int ACCEPTED_PATIENCE = 4;
+    private static final int ACCEPTED_TIMEOUT_FACTOR = 4;
 
     /** How long a peer stays away whose bytes there is no room for: to send many again costs both sides a lot. */
-    private static final int REST_MILLIS = 100;
+    private static final int BUSY_RETRY_AFTER_MILLIS = 100;
 
-    private final Handshake.Peer peer;
+    private final Handshake.PeerId peer;
     private final boolean dialled;
     private final Wire wire;
     private final Outbox outbox;
     private final CipherState cipher;
-    private final Backlog.Account backlog;
+    private final LinkMemoryBudget.PeerAccount memory;
     private final LinkSettings settings;
     private final ArgumentCodec codec;
     private final TaskReceiver receiver;
     private final ServedCalls served;
-    private final Listener listener;
+    private final LinkListener listener;
     private final LongSupplier nanoTime;
     private final Instant since = Instant.now();
     private final long createdNanos;
@@ -63,70 +63,70 @@ final class Link {
     private final Map<Long, PendingCall> pending = new ConcurrentHashMap<>();
     private final Map<Long, Frame.Call> serving = new ConcurrentHashMap<>();
     private final AtomicBoolean closed = new AtomicBoolean();
-    private final AtomicBoolean polled = new AtomicBoolean();
+    private final AtomicBoolean pollPending = new AtomicBoolean();
 
     /** Calls that are not served any more, and whose answer is not in the outbox yet. */
-    private final AtomicInteger answering = new AtomicInteger();
+    private final AtomicInteger responsesInProgress = new AtomicInteger();
 
     /** The large frame that is coming; belongs to the thread that reads. */
-    private @Nullable LargeFrame coming;
+    private @Nullable FragmentedFrame incomingFrame;
 
     /** Bytes for which room was taken for it: they are given back by whoever sets this to 0. */
-    private final AtomicInteger keptForComing = new AtomicInteger();
+    private final AtomicInteger reservedForIncomingFrame = new AtomicInteger();
 
     private volatile long lastReceivedNanos;
     private volatile long lastUsedNanos;
-    private volatile boolean leaving;
-    private volatile boolean callsNoMore;
+    private volatile boolean goAwayReceived;
+    private volatile boolean goAwayAcknowledged;
     private volatile @Nullable NodeReport report;
-    private volatile @Nullable Heard heard;
+    private volatile @Nullable ReceivedHeartbeat lastHeartbeat;
 
     /** The peer's last pulse: its own time, and when it came by that of this end. */
-    private record Heard(long sent, long atNanos) {}
+    private record ReceivedHeartbeat(long sent, long atNanos) {}
 
     /** Hears of a link; called on whatever thread finds out, must not block. */
-    interface Listener {
+    interface LinkListener {
 
         /**
          * The link cannot be used any more. Called before its pending calls are judged.
          *
          * @param silent whether the peer gave no sign of life, rather than the connection having ended
          */
-        void closed(Link link, boolean silent);
+        void onClosed(Link link, boolean silent);
 
         /** The peer takes no calls any more. */
-        void leaving(Link link);
+        void onGoAway(Link link);
 
         /** The peer reported on itself. */
-        void reported(Link link, NodeReport report);
+        void onReport(Link link, NodeReport report);
 
         /** How long it took to the peer and back. */
-        void measured(Link link, Duration roundTrip);
+        void onRoundTrip(Link link, Duration roundTrip);
 
-        /** The peer waits for {@link #answerPoll}; not told again before that. */
-        default void polled(Link link) {}
+        /** The peer waits for {@link #sendStatistics}; not told again before that. */
+        default void onPoll(Link link) {}
 
         /** The peer has answered a poll. */
-        default void counted(Link link, byte[] statistics) {}
+        default void onStatistics(Link link, byte[] statistics) {}
     }
 
     Link(
             Handshake.Agreement agreement,
             boolean dialled,
             Wire wire,
-            Backlog.Account backlog,
+            LinkMemoryBudget.PeerAccount backlog,
             Executor writer,
             LinkSettings settings,
             ArgumentCodec codec,
             TaskReceiver receiver,
             ServedCalls served,
-            Listener listener,
+            LinkListener listener,
             LongSupplier nanoTime) {
         this.peer = agreement.peer();
         this.dialled = dialled;
         this.wire = wire;
         this.cipher = agreement.receive();
-        this.backlog = backlog;
+        this.memory = backlog;
         this.settings = settings;
         this.codec = codec;
         this.receiver = receiver;
@@ -142,7 +142,7 @@ final class Link {
         this.lastUsedNanos = lastReceivedNanos;
     }
 
-    Handshake.Peer peer() {
+    Handshake.PeerId peer() {
         return peer;
     }
 
@@ -156,7 +156,7 @@ final class Link {
     }
 
     boolean isLeaving() {
-        return leaving;
+        return goAwayReceived;
     }
 
     // --- own calls
@@ -177,18 +177,20 @@ final class Link {
         if (isTooLarge(frame)) {
             call.outcome()
                     .completeExceptionally(new TaskArgumentException(
-                            tooLarge("The arguments of " + call.attempt().task().name(), frame.length), null));
+                            tooLargeMessage(
+                                    "The arguments of " + call.attempt().task().name(), frame.length),
+                            null));
             return;
         }
         lastUsedNanos = nanoTime.getAsLong();
         pending.put(id, call);
         boolean isLarge = Outbox.isLarge(frame);
         // A container's side breaks the connection when its thread is interrupted, as a caller's may be at any time.
-        Outbox.Offer offer = outbox.offer(frame, call, settings.sendQueueSize(), dialled);
-        if (offer != Outbox.Offer.TAKEN) {
+        Outbox.OfferResult offer = outbox.offer(frame, call, settings.sendQueueSize(), dialled);
+        if (offer != Outbox.OfferResult.ACCEPTED) {
             if (pending.remove(id) != null) {
-                call.notSent(
-                        offer == Outbox.Offer.FULL
+                call.completeNotSent(
+                        offer == Outbox.OfferResult.FULL
                                 ? "link to " + peer.nodeId() + " is congested: " + settings.sendQueueSize()
                                         + " bytes wait to be sent"
                                 : "the connection to " + peer.nodeId() + " is closed");
@@ -201,7 +203,7 @@ final class Link {
             if (pending.remove(id) != null) {
                 byte[] cancel = FrameCodec.encode(new Frame.Cancel(id));
                 if (isLarge) {
-                    outbox.offerBehindLarge(cancel, limitOfAnswers());
+                    outbox.offerBehindLarge(cancel, responseQueueLimit());
                 } else {
                     send(cancel);
                 }
@@ -209,31 +211,31 @@ final class Link {
         });
     }
 
-    private void answered(Frame.Answer answer) {
+    private void onResponse(Frame.CallResponse answer) {
         PendingCall call = pending.remove(answer.correlationId());
         lastUsedNanos = nanoTime.getAsLong();
         if (call == null) {
             log.debug("An answer of {} that nobody waits for", peer.nodeId());
             return;
         }
-        call.outcome().complete(outcome(call.attempt().task(), answer));
+        call.outcome().complete(toOutcome(call.attempt().task(), answer));
     }
 
-    private Outcome outcome(TaskDefinition task, Frame.Answer answer) {
+    private Outcome toOutcome(TaskDefinition task, Frame.CallResponse answer) {
         if (answer instanceof Frame.Result result) {
-            return new Outcome.Undecoded(Outcome.OutcomeKind.SUCCEEDED, () -> result(task, result.json()));
+            return new Outcome.Undecoded(Outcome.OutcomeKind.SUCCEEDED, () -> readResult(task, result.json()));
         } else if (answer instanceof Frame.Error error) {
-            return new Outcome.Undecoded(Outcome.OutcomeKind.FAILED, () -> error(task, error.json()));
+            return new Outcome.Undecoded(Outcome.OutcomeKind.FAILED, () -> readError(task, error.json()));
         } else if (answer instanceof Frame.Refused refused) {
             return new Outcome.Refused(
-                    refused.refusal(), refused.message(), Duration.ofMillis(refused.comeBackMillis()));
+                    refused.refusal(), refused.message(), Duration.ofMillis(refused.retryAfterMillis()));
         } else if (answer instanceof Frame.Unknown unknown) {
             return new Outcome.Unknown(unknown.message(), unknown.cause(), 0);
         }
         return new Outcome.Cancelled();
     }
 
-    private Outcome result(TaskDefinition task, byte[] json) {
+    private Outcome readResult(TaskDefinition task, byte[] json) {
         try {
             return new Outcome.Succeeded(codec.readResult(task, json));
         } catch (TaskResultException e) {
@@ -245,7 +247,7 @@ final class Link {
         }
     }
 
-    private Outcome error(TaskDefinition task, byte[] json) {
+    private Outcome readError(TaskDefinition task, byte[] json) {
         try {
             return codec.readError(task, json, peer.nodeId());
         } catch (RuntimeException | Error e) {
@@ -256,37 +258,37 @@ final class Link {
     // --- what comes in, on the reading thread
 
     /** Something came, if only a part of a message: the peer lives. */
-    void touch() {
+    void recordActivity() {
         lastReceivedNanos = nanoTime.getAsLong();
     }
 
     /** Handles a whole message. The buffer is the caller's again afterwards. */
-    void received(ByteBuffer message) {
-        touch();
+    void onMessage(ByteBuffer message) {
+        recordActivity();
         if (closed.get()) {
             return;
         }
         try {
-            received(FrameCodec.decodeAll(cipher.decrypt(message)));
+            onMessage(FrameCodec.decodeAll(cipher.decrypt(message)));
         } catch (GeneralSecurityException e) {
-            malformed(new MalformedFrameException("a message that is not the next one of its own"));
+            closeMalformed(new MalformedFrameException("a message that is not the next one of its own"));
         } catch (MalformedFrameException e) {
-            malformed(e);
+            closeMalformed(e);
         }
     }
 
     /** Handles frames of a message that has been opened. */
-    void received(List<Frame> frames) {
+    void onMessage(List<Frame> frames) {
         try {
             for (Frame frame : frames) {
                 handle(frame);
             }
         } catch (MalformedFrameException e) {
-            malformed(e);
+            closeMalformed(e);
         }
     }
 
-    private void malformed(MalformedFrameException e) {
+    private void closeMalformed(MalformedFrameException e) {
         log.warn("Closing the link to {}: it sent {}", peer.nodeId(), e.getMessage());
         close(CloseCode.PROTOCOL_ERROR, "the link to " + peer.nodeId() + " was closed: protocol error");
     }
@@ -294,19 +296,19 @@ final class Link {
     private void handle(Frame frame) throws MalformedFrameException {
         if (frame instanceof Frame.Call call) {
             int length = call.arguments().length;
-            if (backlog.take(length)) {
+            if (memory.tryReserve(length)) {
                 serve(call, length);
             } else {
-                refuseForBytes(call.correlationId());
+                refuseOverBudget(call.correlationId());
             }
         } else if (frame instanceof Frame.Ask ask) {
             lastUsedNanos = nanoTime.getAsLong();
-            byte[] known = served.ask(peer, ask.correlationId(), this, nanoTime.getAsLong());
+            byte[] known = served.queryOutcome(peer, ask.correlationId(), this, nanoTime.getAsLong());
             if (known != null) {
                 send(known);
             }
-        } else if (frame instanceof Frame.Answer answer) {
-            answered(answer);
+        } else if (frame instanceof Frame.CallResponse answer) {
+            onResponse(answer);
         } else if (frame instanceof Frame.Cancel cancel) {
             Frame.Call call = serving.get(cancel.correlationId());
             if (call != null) {
@@ -314,35 +316,35 @@ final class Link {
             }
         } else if (frame instanceof Frame.Heartbeat heartbeat) {
             report = heartbeat.report();
-            listener.reported(this, heartbeat.report());
-            felt(heartbeat.pulse());
+            listener.onReport(this, heartbeat.report());
+            measureRoundTrip(heartbeat.timestamps());
         } else if (frame instanceof Frame.Poll) {
-            if (polled.compareAndSet(false, true)) {
-                listener.polled(this);
+            if (pollPending.compareAndSet(false, true)) {
+                listener.onPoll(this);
             }
         } else if (frame instanceof Frame.Statistics statistics) {
-            listener.counted(this, statistics.json());
-        } else if (frame instanceof Frame.Part part) {
-            gather(part);
+            listener.onStatistics(this, statistics.json());
+        } else if (frame instanceof Frame.Fragment part) {
+            onFragment(part);
         } else if (frame instanceof Frame.GoAway) {
-            leaving = true;
-            listener.leaving(this);
-            outbox.offerAfterLastCall(FrameCodec.encode(new Frame.GoAwayAck()), limitOfAnswers());
+            goAwayReceived = true;
+            listener.onGoAway(this);
+            outbox.offerAfterLastCall(FrameCodec.encode(new Frame.GoAwayAck()), responseQueueLimit());
         } else if (frame instanceof Frame.GoAwayAck) {
-            callsNoMore = true;
+            goAwayAcknowledged = true;
         } else {
             throw new MalformedFrameException("a frame out of place");
         }
     }
 
-    private void gather(Frame.Part part) throws MalformedFrameException {
-        LargeFrame current = coming;
+    private void onFragment(Frame.Fragment part) throws MalformedFrameException {
+        FragmentedFrame current = incomingFrame;
         if (current == null) {
-            current = LargeFrame.begin(part.bytes(), settings.maxMessageSize(), this::makeRoom);
+            current = FragmentedFrame.start(part.bytes(), settings.maxMessageSize(), this::reserveMemory);
         }
-        coming = part.last() ? null : current;
+        incomingFrame = part.last() ? null : current;
         Frame whole = current.add(part);
-        int kept = part.last() ? keptForComing.getAndSet(0) : 0;
+        int kept = part.last() ? reservedForIncomingFrame.getAndSet(0) : 0;
         if (kept == 0) {
             return; // There is more to come, there was no room, or the link was closed in between.
         }
@@ -353,61 +355,61 @@ final class Link {
         try {
             handle(Objects.requireNonNull(whole));
         } finally {
-            backlog.giveBack(kept);
+            memory.release(kept);
         }
     }
 
-    private boolean makeRoom(boolean isCall, long correlationId, int length) {
+    private boolean reserveMemory(boolean isCall, long correlationId, int length) {
         if (!isCall && pending.containsKey(correlationId)) {
-            backlog.add(length); // It is waited for, and comes once.
-        } else if (!backlog.take(length)) {
+            memory.forceReserve(length); // It is waited for, and comes once.
+        } else if (!memory.tryReserve(length)) {
             if (isCall) {
-                refuseForBytes(correlationId);
+                refuseOverBudget(correlationId);
             }
             return false;
         }
-        keptForComing.set(length);
+        reservedForIncomingFrame.set(length);
         if (closed.get()) {
-            forgetComing();
+            releaseIncomingFrame();
         }
         return true;
     }
 
-    private void forgetComing() {
-        int kept = keptForComing.getAndSet(0);
+    private void releaseIncomingFrame() {
+        int kept = reservedForIncomingFrame.getAndSet(0);
         if (kept > 0) {
-            backlog.giveBack(kept);
+            memory.release(kept);
         }
     }
 
-    private void refuseForBytes(long id) {
+    private void refuseOverBudget(long id) {
         String reason = "what waits there takes all the memory it may (ha.link.max-waiting)";
-        send(FrameCodec.encode(new Frame.Refused(id, Refusal.BUSY, REST_MILLIS, reason)));
+        send(FrameCodec.encode(new Frame.Refused(id, Refusal.BUSY, BUSY_RETRY_AFTER_MILLIS, reason)));
     }
 
     /** @param kept bytes for which room was taken, until it is answered */
     private void serve(Frame.Call call, int kept) throws MalformedFrameException {
         boolean begun = false;
         try {
-            begun = begin(call);
+            begun = register(call);
         } finally {
             if (!begun) {
-                backlog.giveBack(kept);
+                memory.release(kept);
             }
         }
         if (begun) {
             long id = call.correlationId();
             receiver.receive(call, peer.nodeId(), answer -> {
                 byte[] frame = encode(answer);
-                Link waiting = served.end(peer, id, frame, nanoTime.getAsLong());
-                backlog.giveBack(kept);
-                waiting.answer(id, frame);
+                Link waiting = served.complete(peer, id, frame, nanoTime.getAsLong());
+                memory.release(kept);
+                waiting.sendResponse(id, frame);
             });
         }
     }
 
     /** Whether it is to be executed; else it is answered. */
-    private boolean begin(Frame.Call call) throws MalformedFrameException {
+    private boolean register(Frame.Call call) throws MalformedFrameException {
         long id = call.correlationId();
         if (serving.putIfAbsent(id, call) != null) {
             throw new MalformedFrameException("a correlation id that is in use");
@@ -415,49 +417,50 @@ final class Link {
         lastUsedNanos = nanoTime.getAsLong();
         if (serving.size() > settings.maxServed()) {
             String reason = "more than " + settings.maxServed() + " calls of this node are under way over one link";
-            answer(id, FrameCodec.encode(new Frame.Refused(id, Refusal.BUSY, 0, reason)));
+            sendResponse(id, FrameCodec.encode(new Frame.Refused(id, Refusal.BUSY, 0, reason)));
             return false;
         }
-        ServedCalls.Arrival arrival = served.begin(peer, call, this);
-        if (arrival == ServedCalls.Arrival.REPEATED) {
+        ServedCalls.RegistrationResult arrival = served.register(peer, call, this);
+        if (arrival == ServedCalls.RegistrationResult.DUPLICATE) {
             throw new MalformedFrameException("a correlation id that was used before");
         }
-        if (arrival == ServedCalls.Arrival.DENIED) {
-            answer(id, ServedCalls.notReceived(id));
+        if (arrival == ServedCalls.RegistrationResult.DENIED) {
+            sendResponse(id, ServedCalls.notReceived(id));
         }
-        return arrival == ServedCalls.Arrival.NEW;
+        return arrival == ServedCalls.RegistrationResult.NEW;
     }
 
     /** A call that came over another link is answered over this one; called under the lock of {@link ServedCalls}. */
-    void take(Frame.Call call) {
+    void attachCall(Frame.Call call) {
         serving.put(call.correlationId(), call);
     }
 
     /** The call is answered over another link; called under the lock of {@link ServedCalls}. */
-    void handOver(Frame.Call call) {
+    void detachCall(Frame.Call call) {
         serving.remove(call.correlationId());
     }
 
-    private byte[] encode(Frame.Answer answer) {
+    private byte[] encode(Frame.CallResponse answer) {
         byte[] frame = FrameCodec.encode(answer);
         if (!isTooLarge(frame)) {
             return frame;
         }
         return FrameCodec.encode(new Frame.Result(
-                answer.correlationId(), codec.writeLostResult(tooLarge("What the task returned", frame.length))));
+                answer.correlationId(),
+                codec.writeLostResult(tooLargeMessage("What the task returned", frame.length))));
     }
 
     /** Sends the answer of a call of the peer; comes from the executor's threads. */
-    private void answer(long id, byte[] frame) {
-        answering.incrementAndGet();
+    private void sendResponse(long id, byte[] frame) {
+        responsesInProgress.incrementAndGet();
         try {
             serving.remove(id);
             lastUsedNanos = nanoTime.getAsLong();
-            if (send(frame, true) == Outbox.Offer.CLOSED) {
+            if (send(frame, true) == Outbox.OfferResult.CLOSED) {
                 log.debug("The answer to {} is dropped: its link is closed", peer.nodeId());
             }
         } finally {
-            answering.decrementAndGet();
+            responsesInProgress.decrementAndGet();
         }
     }
 
@@ -465,7 +468,7 @@ final class Link {
         return frame.length > settings.maxMessageSize();
     }
 
-    private String tooLarge(String what, int length) {
+    private String tooLargeMessage(String what, int length) {
         return what + " would be " + length + " bytes on the link to " + peer.nodeId()
                 + "; raise ha.link.max-message-size (" + settings.maxMessageSize()
                 + ") on all nodes or pass less data.";
@@ -481,14 +484,14 @@ final class Link {
         send(frame, false);
     }
 
-    private long limitOfAnswers() {
+    private long responseQueueLimit() {
         return 4L * settings.sendQueueSize();
     }
 
     /** Answers and signals are not refused for a full box, as nobody could retry them; a box far over its limit is hopeless. */
-    private Outbox.Offer send(byte[] frame, boolean directly) {
-        Outbox.Offer offer = outbox.offer(frame, null, limitOfAnswers(), directly);
-        if (offer == Outbox.Offer.FULL) {
+    private Outbox.OfferResult send(byte[] frame, boolean directly) {
+        Outbox.OfferResult offer = outbox.offer(frame, null, responseQueueLimit(), directly);
+        if (offer == Outbox.OfferResult.FULL) {
             log.warn("Closing the link to {}: it does not take its answers", peer.nodeId());
             close(CloseCode.GOING_AWAY, "the link to " + peer.nodeId() + " is congested");
         }
@@ -501,50 +504,53 @@ final class Link {
      * @param heartbeat what {@link FrameCodec#encodeHeartbeat} made
      */
     void sendHeartbeat(byte[] heartbeat) {
-        long now = age();
-        Heard last = heard;
-        send(FrameCodec.withPulse(
+        long now = ageNanos();
+        ReceivedHeartbeat last = lastHeartbeat;
+        send(FrameCodec.withTimestamps(
                 heartbeat,
-                last == null ? new Frame.Pulse(now, 0, 0) : new Frame.Pulse(now, last.sent(), now - last.atNanos())));
+                last == null
+                        ? new Frame.RoundTripTimestamps(now, 0, 0)
+                        : new Frame.RoundTripTimestamps(now, last.sent(), now - last.atNanos())));
     }
 
     /** What is too large is left out: the peer would close the link for it. */
-    void answerPoll(Supplier<byte[]> statistics) {
+    void sendStatistics(Supplier<byte[]> statistics) {
         try {
             byte[] frame = FrameCodec.encode(new Frame.Statistics(statistics.get()));
             if (!isTooLarge(frame)) {
                 send(frame);
             }
         } finally {
-            polled.set(false);
+            pollPending.set(false);
         }
     }
 
     /** Since it was established, in nanoseconds, and more than 0. */
-    private long age() {
+    private long ageNanos() {
         return nanoTime.getAsLong() - createdNanos + 1;
     }
 
     /** On the reading thread. The figures are the peer's: what cannot be is not believed. */
-    private void felt(Frame.Pulse pulse) {
-        long now = age();
-        heard = new Heard(pulse.sent(), now);
+    private void measureRoundTrip(Frame.RoundTripTimestamps pulse) {
+        long now = ageNanos();
+        lastHeartbeat = new ReceivedHeartbeat(pulse.sent(), now);
         boolean isOurs = pulse.echo() > 0 && pulse.echo() <= now;
         long atMost = now - pulse.echo();
         if (isOurs && pulse.held() >= 0 && pulse.held() <= atMost) {
-            listener.measured(this, Duration.ofNanos(atMost - pulse.held()));
+            listener.onRoundTrip(this, Duration.ofNanos(atMost - pulse.held()));
         }
     }
 
     /** Begins a new period of grace: this process was paused itself and could hear nothing. */
-    void resetSilence(long now) {
+    void resetHeartbeatTimeout(long now) {
         lastReceivedNanos = now;
     }
 
     /** Closes the link if the peer has been silent for too long. */
-    void closeIfSilent(long now) {
-        Duration limit =
-                dialled ? settings.silenceLimit() : settings.silenceLimit().multipliedBy(ACCEPTED_PATIENCE);
+    void closeIfTimedOut(long now) {
+        Duration limit = dialled
+                ? settings.heartbeatTimeout()
+                : settings.heartbeatTimeout().multipliedBy(ACCEPTED_TIMEOUT_FACTOR);
         if (now - lastReceivedNanos > limit.toNanos() && end(dialled)) {
             log.info("No sign of life from {} for {}: its link is closed", peer.nodeId(), text(limit));
             end(CloseCode.GOING_AWAY, "no sign of life from " + peer.nodeId() + " for " + text(limit));
@@ -552,8 +558,8 @@ final class Link {
     }
 
     /** Another link to this process is silent, so this one is not only slow to be read: closes it unless it has just spoken. */
-    void closeIfSilentToo(long now) {
-        Duration limit = settings.silenceLimit().minus(settings.heartbeatInterval());
+    void closeIfAlsoTimedOut(long now) {
+        Duration limit = settings.heartbeatTimeout().minus(settings.heartbeatInterval());
         if (now - lastReceivedNanos > limit.toNanos()) {
             close(CloseCode.GOING_AWAY, "no sign of life from " + peer.nodeId());
         }
@@ -566,7 +572,7 @@ final class Link {
 
     /** Whether the peer has said that no call follows, and all before are answered. */
     boolean isDrained() {
-        return callsNoMore && serving.isEmpty() && answering.get() == 0;
+        return goAwayAcknowledged && serving.isEmpty() && responsesInProgress.get() == 0;
     }
 
     /** Completes when nothing waits to be sent. */
@@ -584,19 +590,19 @@ final class Link {
         if (!closed.compareAndSet(false, true)) {
             return false;
         }
-        listener.closed(this, silent);
+        listener.onClosed(this, silent);
         return true;
     }
 
     private void end(CloseCode code, String reason) {
         outbox.close();
-        forgetComing();
+        releaseIncomingFrame();
         for (Long id : pending.keySet()) {
             PendingCall call = pending.remove(id);
             if (call != null) {
                 call.outcome()
                         .complete(
-                                call.isHandedOver()
+                                call.isWritten()
                                         ? new Outcome.Unknown(reason, false, id)
                                         : new Outcome.NotSent(reason));
             }
@@ -619,7 +625,7 @@ final class Link {
                 pending.size(),
                 serving.size(),
                 Instant.now().minusNanos(silentNanos),
-                leaving,
+                goAwayReceived,
                 report);
     }
 

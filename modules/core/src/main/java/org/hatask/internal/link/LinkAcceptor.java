@@ -21,21 +21,21 @@ final class LinkAcceptor {
 
     private static final Logger log = LoggerFactory.getLogger(LinkAcceptor.class);
 
-    private final Handshake.Identity identity;
+    private final Handshake.LocalIdentity identity;
     private final long timeoutNanos;
     private final LinkRegistry registry;
-    private final Admission admission;
-    private final Set<Endpoint> handshakes = ConcurrentHashMap.newKeySet();
+    private final HandshakeAdmission admission;
+    private final Set<AcceptedEndpoint> handshakes = ConcurrentHashMap.newKeySet();
     private final ExecutorService closers = DaemonThreads.newElasticPool(4, "ha-link-close-");
-    private final LogThrottle<String> anyWarning = new LogThrottle<>(Duration.ofSeconds(1));
-    private final LogThrottle<String> sameWarning = new LogThrottle<>(Duration.ofMinutes(10));
+    private final LogThrottle<String> addressThrottle = new LogThrottle<>(Duration.ofSeconds(1));
+    private final LogThrottle<String> reasonThrottle = new LogThrottle<>(Duration.ofMinutes(10));
     private volatile boolean stopped;
 
-    LinkAcceptor(Handshake.Identity identity, LinkSettings settings, LinkRegistry registry) {
+    LinkAcceptor(Handshake.LocalIdentity identity, LinkSettings settings, LinkRegistry registry) {
         this.identity = identity;
         this.timeoutNanos = settings.connectTimeout().toNanos();
         this.registry = registry;
-        this.admission = new Admission(settings.maxHandshakes());
+        this.admission = new HandshakeAdmission(settings.maxHandshakes());
     }
 
     /** Returns the address at which this node accepts links. */
@@ -57,45 +57,46 @@ final class LinkAcceptor {
      * @param greeting the value of {@link Handshake#HEADER}
      * @param secured whether the connection uses TLS that terminates in this process
      */
-    Endpoint accept(ClientAddress client, @Nullable String greeting, boolean secured) throws RefusedException {
+    AcceptedEndpoint accept(ClientAddress client, @Nullable String greeting, boolean secured)
+            throws UpgradeRefusedException {
         if (stopped) {
-            throw RefusedException.stopping();
+            throw UpgradeRefusedException.stopping();
         }
         Handshake.Acceptor handshake;
         try {
             handshake = identity.accept(greeting, secured);
         } catch (Handshake.FailedException e) {
             warn(client, String.valueOf(e.getMessage()));
-            throw RefusedException.stranger();
+            throw UpgradeRefusedException.unauthenticated();
         }
-        switch (admission.enter(handshake.id())) {
-            case REPEATED -> {
+        switch (admission.admit(handshake.id())) {
+            case REPLAYED -> {
                 warn(client, "it replayed the greeting of another node");
-                throw RefusedException.stranger();
+                throw UpgradeRefusedException.unauthenticated();
             }
-            case FULL -> throw RefusedException.tooMany();
-            case WELCOME -> {}
+            case FULL -> throw UpgradeRefusedException.tooManyHandshakes();
+            case ADMITTED -> {}
         }
-        Endpoint endpoint = new Endpoint(handshake, client);
+        AcceptedEndpoint endpoint = new AcceptedEndpoint(handshake, client);
         handshakes.add(endpoint);
         // Checked again, because the shutdown does not wait for a handshake that was added after stop().
         if (stopped) {
             endpoint.release();
-            throw RefusedException.stopping();
+            throw UpgradeRefusedException.stopping();
         }
         return endpoint;
     }
 
     private void warn(ClientAddress client, String reason) {
         long now = System.nanoTime();
-        if (anyWarning.allows(client.group(), "", now) && sameWarning.allows(client.group(), reason, now)) {
+        if (addressThrottle.allows(client.group(), "", now) && reasonThrottle.allows(client.group(), reason, now)) {
             log.warn("Refused a link from {}: {}", client.text(), reason);
         }
     }
 
     /** Closes the connections whose handshake has timed out. */
     void expireHandshakes(long now) {
-        for (Endpoint endpoint : handshakes) {
+        for (AcceptedEndpoint endpoint : handshakes) {
             if (now - endpoint.deadlineNanos > 0) {
                 endpoint.release();
                 endpoint.reject(CloseCode.VIOLATED_POLICY, "it did not complete the handshake in time");
@@ -113,31 +114,31 @@ final class LinkAcceptor {
     }
 
     /** The accepting side of a connection. */
-    final class Endpoint extends LinkEndpoint {
+    final class AcceptedEndpoint extends LinkEndpoint {
 
         private final Handshake.Acceptor handshake;
         private final ClientAddress client;
         private final long deadlineNanos = System.nanoTime() + timeoutNanos;
 
-        private Endpoint(Handshake.Acceptor handshake, ClientAddress client) {
+        private AcceptedEndpoint(Handshake.Acceptor handshake, ClientAddress client) {
             this.handshake = handshake;
             this.client = client;
         }
 
         @Override
-        void opened(Wire wire) throws Handshake.FailedException {
-            wire.send(ByteBuffer.wrap(handshake.answer()), problem -> {});
+        void startHandshake(Wire wire) throws Handshake.FailedException {
+            wire.send(ByteBuffer.wrap(handshake.createAnswer()), problem -> {});
         }
 
         @Override
-        Link handshake(Wire wire, ByteBuffer message) throws Handshake.FailedException {
-            Link link = registry.establish(handshake.confirmed(message), false, wire);
+        Link completeHandshake(Wire wire, ByteBuffer message) throws Handshake.FailedException {
+            Link link = registry.establish(handshake.verifyConfirmation(message), false, wire);
             release();
             return link;
         }
 
         @Override
-        void failed(String reason) {
+        void onHandshakeFailed(String reason) {
             release();
             warn(client, reason);
         }
@@ -145,7 +146,7 @@ final class LinkAcceptor {
         /** Frees the handshake slot. Idempotent. A server calls this method if the upgrade fails. */
         void release() {
             if (handshakes.remove(this)) {
-                admission.leave();
+                admission.release();
             }
         }
     }

@@ -40,18 +40,18 @@ final class LinkClient implements Connector {
     private static final int MAX_CLIENTS = 4;
 
     private final Duration connectTimeout;
-    private final Clients plain = new Clients(trustingNobody());
-    private Clients secured = new Clients(ClientTls.ofPlatform());
+    private final ClientPool plain = new ClientPool(emptyTrustStore());
+    private ClientPool secured = new ClientPool(ClientTls.platformDefault());
     private int exhaustions = HeapGuard.exhaustions();
 
     /** They know whom to trust, so each change of that needs others. */
-    private static final class Clients {
+    private static final class ClientPool {
 
         private final ClientTls tls;
-        private final List<HttpClient> made = new ArrayList<>();
+        private final List<HttpClient> created = new ArrayList<>();
         private int next;
 
-        Clients(ClientTls tls) {
+        ClientPool(ClientTls tls) {
             this.tls = tls;
         }
     }
@@ -61,7 +61,7 @@ final class LinkClient implements Connector {
     }
 
     /** Each client has a context, and the platform's takes its time to read all whom it trusts. */
-    private static ClientTls trustingNobody() {
+    private static ClientTls emptyTrustStore() {
         try {
             SSLContext context = SSLContext.getInstance("TLS");
             context.init(new KeyManager[0], new TrustManager[0], null);
@@ -74,7 +74,7 @@ final class LinkClient implements Connector {
     /** One without TLS needs many classes. */
     @Override
     public void prepare() {
-        client("ws", ClientTls.ofPlatform());
+        client("ws", ClientTls.platformDefault());
     }
 
     @Override
@@ -85,7 +85,7 @@ final class LinkClient implements Connector {
                 .subprotocols(LinkServer.SUBPROTOCOL)
                 .header(Handshake.HEADER, greeting)
                 .connectTimeout(connectTimeout)
-                .buildAsync(uri, new Reader(end));
+                .buildAsync(uri, new SocketListener(end));
         try {
             opening.get();
         } catch (InterruptedException e) {
@@ -107,8 +107,8 @@ final class LinkClient implements Connector {
     }
 
     private synchronized void discard(HttpClient client) {
-        plain.made.remove(client);
-        secured.made.remove(client);
+        plain.created.remove(client);
+        secured.created.remove(client);
     }
 
     /**
@@ -138,23 +138,23 @@ final class LinkClient implements Connector {
         if (exhaustions != HeapGuard.exhaustions()) {
             // A client never recovers from an error on its thread. Healthy clients keep serving their open links.
             exhaustions = HeapGuard.exhaustions();
-            plain.made.clear();
-            secured.made.clear();
+            plain.created.clear();
+            secured.created.clear();
         }
         if (scheme.equals("ws")) {
             return next(plain);
         }
         if (!secured.tls.equals(tls)) {
-            secured = new Clients(tls);
+            secured = new ClientPool(tls);
         }
         return next(secured);
     }
 
-    private HttpClient next(Clients clients) {
-        if (clients.made.size() < Math.min(Runtime.getRuntime().availableProcessors(), MAX_CLIENTS)) {
-            clients.made.add(create(clients.tls));
+    private HttpClient next(ClientPool clients) {
+        if (clients.created.size() < Math.min(Runtime.getRuntime().availableProcessors(), MAX_CLIENTS)) {
+            clients.created.add(create(clients.tls));
         }
-        return clients.made.get(Math.floorMod(clients.next++, clients.made.size()));
+        return clients.created.get(Math.floorMod(clients.next++, clients.created.size()));
     }
 
     private HttpClient create(ClientTls tls) {
@@ -174,42 +174,42 @@ final class LinkClient implements Connector {
     }
 
     /** Hands on what comes. Called by one thread at a time. */
-    private static final class Reader implements WebSocket.Listener {
+    private static final class SocketListener implements WebSocket.Listener {
 
-        private final LinkEndpoint end;
+        private final LinkEndpoint endpoint;
 
-        Reader(LinkEndpoint end) {
-            this.end = end;
+        SocketListener(LinkEndpoint end) {
+            this.endpoint = end;
         }
 
         @Override
         public void onOpen(WebSocket socket) {
-            end.open(new JdkWire(socket));
+            endpoint.onOpen(new JdkWire(socket));
             socket.request(Long.MAX_VALUE);
         }
 
         @Override
         public @Nullable CompletionStage<?> onBinary(WebSocket socket, ByteBuffer part, boolean last) {
-            end.part(part, last);
+            endpoint.onBinary(part, last);
             return null;
         }
 
         @Override
         public @Nullable CompletionStage<?> onText(WebSocket socket, CharSequence part, boolean last) {
-            end.text();
+            endpoint.onText();
             return null;
         }
 
         @Override
         public @Nullable CompletionStage<?> onClose(WebSocket socket, int code, String reason) {
-            end.closed(code);
+            endpoint.onClose(code);
             return null;
         }
 
         @Override
         public void onError(WebSocket socket, Throwable problem) {
-            end.broken(problem);
-            end.closed(CloseCode.CLOSED_ABNORMALLY.number());
+            endpoint.onError(problem);
+            endpoint.onClose(CloseCode.CLOSED_ABNORMALLY.number());
         }
     }
 }

@@ -14,8 +14,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.execute.DaemonThreads;
-import org.hatask.internal.link.Handshake.Peer;
-import org.hatask.internal.link.PeerLinks.Failure;
+import org.hatask.internal.link.Handshake.PeerId;
+import org.hatask.internal.link.PeerLinks.DialFailure;
 import org.hatask.internal.supervision.GuardedScheduler;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -35,7 +35,7 @@ final class LinkDialler {
     private static final int MAX_DIALS = 64;
 
     /** Receives the results of dials on any thread. Must not block. */
-    interface Listener {
+    interface DialListener {
 
         void dialSucceeded(Node target);
 
@@ -45,24 +45,24 @@ final class LinkDialler {
         void dialFailed(Node target, Duration retryAfter);
     }
 
-    private final Handshake.Identity identity;
+    private final Handshake.LocalIdentity identity;
     private final Supplier<ClientTls> tls;
     private final Connector connector;
     private final long timeoutMillis;
     private final LinkRegistry registry;
     private final ScheduledExecutorService timer;
-    private final Listener listener;
+    private final DialListener listener;
     private final ExecutorService threads = DaemonThreads.newElasticPool(MAX_DIALS, "ha-link-dial-");
-    private final LogThrottle<Peer> warnings = new LogThrottle<>(Duration.ofMinutes(10));
+    private final LogThrottle<PeerId> warnings = new LogThrottle<>(Duration.ofMinutes(10));
 
     LinkDialler(
-            Handshake.Identity identity,
+            Handshake.LocalIdentity identity,
             Supplier<ClientTls> tls,
             Connector connector,
             Duration timeout,
             LinkRegistry registry,
             ScheduledExecutorService timer,
-            Listener listener) {
+            DialListener listener) {
         this.identity = identity;
         this.tls = tls;
         this.connector = connector;
@@ -88,8 +88,8 @@ final class LinkDialler {
 
     /** Dials the node unless this node already has, or is opening, an outgoing link to it. */
     void ensureLink(Node target, boolean ignoreBackoff) {
-        PeerLinks peer = registry.peer(Peer.of(target));
-        if (!registry.isClosed() && peer.wantsDial(ignoreBackoff, System.nanoTime())) {
+        PeerLinks peer = registry.peer(PeerId.of(target));
+        if (!registry.isClosed() && peer.tryStartDial(ignoreBackoff, System.nanoTime())) {
             dial(target, peer);
         }
     }
@@ -99,7 +99,7 @@ final class LinkDialler {
         Dial dial = new Dial(target, peer);
         FutureTask<?> connecting = new FutureTask<>(dial::connect, null);
         Runnable timeout = () -> {
-            dial.fail("no answer within " + timeoutMillis + " ms", Failure.OTHER);
+            dial.fail("no answer within " + timeoutMillis + " ms", DialFailure.OTHER);
             // A server that sends its response slowly could otherwise hold the thread indefinitely.
             connecting.cancel(true);
         };
@@ -107,7 +107,7 @@ final class LinkDialler {
             timer.schedule(timeout, timeoutMillis, TimeUnit.MILLISECONDS);
             threads.execute(connecting);
         } catch (RejectedExecutionException e) {
-            dial.fail(LinkRegistry.STOPPING, Failure.OTHER);
+            dial.fail(LinkRegistry.STOPPING, DialFailure.OTHER);
         }
     }
 
@@ -135,14 +135,15 @@ final class LinkDialler {
                 }
                 ClientTls clientTls = tls.get();
                 if (clientTls.required() && !"https".equals(target.uri().getScheme())) {
-                    failed("its address is without TLS, and ha.link.ssl.bundle is set here: set server.ssl there, too");
+                    onHandshakeFailed(
+                            "its address is without TLS, and ha.link.ssl.bundle is set here: set server.ssl there, too");
                 } else if (!finished.get()) {
                     Handshake.Dialler started = identity.dial(target);
                     handshake = started;
                     connector.connect(uri, clientTls, started.greeting(), this);
                 }
             } catch (Exception e) {
-                DialProblem problem = DialProblem.of(e, target);
+                DialError problem = DialError.of(e, target);
                 if (!problem.expected()) {
                     warn(problem.reason());
                 }
@@ -154,50 +155,53 @@ final class LinkDialler {
         }
 
         @Override
-        Link handshake(Wire wire, ByteBuffer message) throws Handshake.FailedException {
-            Handshake.Dialler.Proven answer = Objects.requireNonNull(handshake).answered(message);
+        Link completeHandshake(Wire wire, ByteBuffer message) throws Handshake.FailedException {
+            Handshake.Dialler.VerifiedAnswer answer =
+                    Objects.requireNonNull(handshake).verifyAnswer(message);
             wire.send(ByteBuffer.wrap(answer.confirmation()), problem -> {});
             finished.set(true);
-            warnings.reset(Peer.of(target));
+            warnings.reset(PeerId.of(target));
             Link link = registry.establish(answer.agreement(), true, wire);
             // Only after registration, or a call in between would start a second dial.
-            peer.dialled();
+            peer.dialSucceeded();
             // If the registry has dropped this PeerLinks in the meantime, nothing else would send its waiting calls.
-            peer.takeWaiting().stream().filter(call -> !call.outcome().isDone()).forEach(link::call);
+            peer.removeWaiting().stream()
+                    .filter(call -> !call.outcome().isDone())
+                    .forEach(link::call);
             listener.dialSucceeded(target);
             return link;
         }
 
         @Override
-        void failed(String reason) {
+        void onHandshakeFailed(String reason) {
             warn(reason);
-            fail(reason, Failure.OTHER);
+            fail(reason, DialFailure.OTHER);
         }
 
         private void warn(String reason) {
-            if (!finished.get() && !peer.isLeaving() && warnings.allows(Peer.of(target), reason, System.nanoTime())) {
+            if (!finished.get() && !peer.isLeaving() && warnings.allows(PeerId.of(target), reason, System.nanoTime())) {
                 log.warn("No link to {}: {}", target, reason);
             }
         }
 
-        void fail(String reason, Failure failure) {
+        void fail(String reason, DialFailure failure) {
             if (!finished.compareAndSet(false, true)) {
                 return;
             }
             abandon(CloseCode.GOING_AWAY);
             log.debug("No link to {}: {}", target, reason);
-            boolean refused = failure == Failure.REFUSED;
+            boolean refused = failure == DialFailure.REFUSED;
             if (refused) {
                 listener.dialRefused(target);
             }
             List<PendingCall> waiting = peer.dialFailed(reason, failure, System.nanoTime());
-            listener.dialFailed(target, peer.pauseLeft(System.nanoTime()));
+            listener.dialFailed(target, peer.remainingBackoff(System.nanoTime()));
             // The peer may be able to reach this node although this node cannot reach the peer.
             Link accepted = peer.firstOpen();
             if (accepted != null) {
                 waiting.forEach(accepted::call);
             } else {
-                waiting.forEach(call -> call.notSent("no connection to " + target + ": " + reason, refused));
+                waiting.forEach(call -> call.completeNotSent("no connection to " + target + ": " + reason, refused));
             }
         }
     }

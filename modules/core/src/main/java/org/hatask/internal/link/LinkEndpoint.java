@@ -10,7 +10,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Our end of a WebSocket, whatever library the socket is of: first the handshake, then the link. What reads the socket calls it
- * with one part of a message at a time, in order; {@link #abandon} comes from the timer, {@link #closed} from anywhere.
+ * with one part of a message at a time, in order; {@link #abandon} comes from the timer, {@link #onClose} from anywhere.
  */
 abstract class LinkEndpoint {
 
@@ -20,20 +20,20 @@ abstract class LinkEndpoint {
     private final AtomicBoolean textReceived = new AtomicBoolean();
     private @Nullable Wire wire;
     private boolean abandoned;
-    private boolean ended;
+    private boolean socketClosed;
     private volatile @Nullable Link link;
 
     /** The session is open and nothing has been said. */
-    void opened(Wire wire) throws FailedException {}
+    void startHandshake(Wire wire) throws FailedException {}
 
     /** The other side's message, with which the handshake is over. */
-    abstract Link handshake(Wire wire, ByteBuffer message) throws FailedException;
+    abstract Link completeHandshake(Wire wire, ByteBuffer message) throws FailedException;
 
     /** The handshake failed; called at most once with a reason that matters, from any thread. */
-    abstract void failed(String reason);
+    abstract void onHandshakeFailed(String reason);
 
     /** The socket is open. */
-    final void open(Wire created) {
+    final void onOpen(Wire created) {
         boolean tooLate;
         synchronized (this) {
             wire = created;
@@ -44,7 +44,7 @@ abstract class LinkEndpoint {
             return;
         }
         try {
-            opened(created);
+            startHandshake(created);
         } catch (FailedException e) {
             reject(CloseCode.VIOLATED_POLICY, String.valueOf(e.getMessage()));
         }
@@ -55,11 +55,11 @@ abstract class LinkEndpoint {
      *
      * @param last whether the message ends with it
      */
-    final void part(ByteBuffer part, boolean last) {
+    final void onBinary(ByteBuffer part, boolean last) {
         Link established = link;
         try {
             if (established != null) {
-                established.touch();
+                established.recordActivity();
             }
             int limit = established == null ? Handshake.MAX_MESSAGE : Outbox.MAX_MESSAGE;
             ByteBuffer message = assembler.add(part, last, limit);
@@ -67,9 +67,9 @@ abstract class LinkEndpoint {
                 return;
             }
             if (established != null) {
-                established.received(message);
+                established.onMessage(message);
             } else {
-                greet(message);
+                onHandshakeMessage(message);
             }
         } catch (TooLargeException e) {
             if (established != null) {
@@ -84,7 +84,7 @@ abstract class LinkEndpoint {
     }
 
     /** Closes the connection, before or after the handshake, because a text message or a part of one has arrived. */
-    final void text() {
+    final void onText() {
         reject(CloseCode.CANNOT_ACCEPT, "it sent text");
         Link established = link;
         if (established != null && textReceived.compareAndSet(false, true)) {
@@ -93,7 +93,7 @@ abstract class LinkEndpoint {
         }
     }
 
-    private void greet(ByteBuffer message) throws FailedException {
+    private void onHandshakeMessage(ByteBuffer message) throws FailedException {
         Wire current;
         synchronized (this) {
             current = wire;
@@ -101,11 +101,11 @@ abstract class LinkEndpoint {
                 return;
             }
         }
-        Link created = handshake(current, message);
+        Link created = completeHandshake(current, message);
         boolean tooLate;
         synchronized (this) {
             link = created;
-            tooLate = ended;
+            tooLate = socketClosed;
         }
         if (tooLate) {
             // Closed in between, so that closed() has not seen the link.
@@ -116,7 +116,7 @@ abstract class LinkEndpoint {
     /** Closes a connection whose handshake is not complete, and reports the failure once. */
     final void reject(CloseCode code, String reason) {
         if (abandon(code)) {
-            failed(reason);
+            onHandshakeFailed(reason);
         }
     }
 
@@ -145,19 +145,19 @@ abstract class LinkEndpoint {
      *
      * @param code what the other end gave as the reason, by its number
      */
-    final void closed(int code) {
+    final void onClose(int code) {
         Link established;
         boolean first;
         synchronized (this) {
             established = link;
-            ended = true;
+            socketClosed = true;
             first = established == null && !abandoned;
             abandoned = abandoned || first;
         }
         if (established != null) {
             closeLink(established);
         } else if (first) {
-            failed(
+            onHandshakeFailed(
                     code == CloseCode.VIOLATED_POLICY.number()
                             ? "it refused the handshake, its log says why"
                             : "it closed the connection during the handshake");
@@ -168,8 +168,8 @@ abstract class LinkEndpoint {
         link.close(CloseCode.GOING_AWAY, "the connection to " + link.peer().nodeId() + " was closed");
     }
 
-    /** Something went wrong on the socket; if that was its end, {@link #closed} comes as well. */
-    final void broken(Throwable problem) {
+    /** Something went wrong on the socket; if that was its end, {@link #onClose} comes as well. */
+    final void onError(Throwable problem) {
         log.debug("An error on a connection: {}", problem.toString());
     }
 }

@@ -13,7 +13,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.hatask.internal.execute.ArgumentCodec;
 import org.hatask.internal.execute.DaemonThreads;
-import org.hatask.internal.link.Handshake.Peer;
+import org.hatask.internal.link.Handshake.PeerId;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -33,9 +33,9 @@ final class LinkRegistry {
     private final ArgumentCodec codec;
     private final TaskReceiver receiver;
     private final ServedCalls served;
-    private final Link.Listener listener;
-    private final Backlog backlog;
-    private final Map<Peer, PeerLinks> peers = new ConcurrentHashMap<>();
+    private final Link.LinkListener listener;
+    private final LinkMemoryBudget backlog;
+    private final Map<PeerId, PeerLinks> peers = new ConcurrentHashMap<>();
     private final ExecutorService writers = new ThreadPoolExecutor(
             0, Integer.MAX_VALUE, 10, TimeUnit.SECONDS, new SynchronousQueue<>(), new DaemonThreads("ha-link-write-"));
     private final AtomicBoolean closed = new AtomicBoolean();
@@ -46,23 +46,23 @@ final class LinkRegistry {
             ArgumentCodec codec,
             TaskReceiver receiver,
             ServedCalls served,
-            Link.Listener listener) {
+            Link.LinkListener listener) {
         this.settings = settings;
         this.codec = codec;
         this.receiver = receiver;
         this.served = served;
         this.listener = listener;
-        this.backlog = new Backlog(settings.maxWaiting());
+        this.backlog = new LinkMemoryBudget(settings.maxWaiting());
     }
 
     /** Returns the state of a peer, and creates the state if necessary. */
-    PeerLinks peer(Peer id) {
+    PeerLinks peer(PeerId id) {
         PeerLinks known = peers.get(id);
         return known != null ? known : peers.computeIfAbsent(id, key -> new PeerLinks());
     }
 
     /** Returns the live map of all known peers. */
-    Map<Peer, PeerLinks> peers() {
+    Map<PeerId, PeerLinks> peers() {
         return peers;
     }
 
@@ -76,7 +76,7 @@ final class LinkRegistry {
 
     /** Creates the link for a completed handshake, and sends everything that was waiting for a link to this peer. */
     Link establish(Handshake.Agreement agreement, boolean dialled, Wire wire) {
-        Backlog.Account account = backlog.of(agreement.peer());
+        LinkMemoryBudget.PeerAccount account = backlog.account(agreement.peer());
         Link link = new Link(
                 agreement,
                 dialled,
@@ -125,7 +125,7 @@ final class LinkRegistry {
         if (!closed.compareAndSet(false, true)) {
             return false;
         }
-        peers.values().forEach(peer -> peer.close().forEach(call -> call.notSent(STOPPING)));
+        peers.values().forEach(peer -> peer.close().forEach(call -> call.completeNotSent(STOPPING)));
         flushAndClose(links());
         writers.shutdown();
         return true;

@@ -59,10 +59,10 @@ public final class LinkServer implements Filter {
             return;
         }
         try {
-            LinkAcceptor.Endpoint endpoint = acceptor.accept(
+            LinkAcceptor.AcceptedEndpoint endpoint = acceptor.accept(
                     ClientAddress.of(http.getRemoteAddr()), http.getHeader(Handshake.HEADER), isSecured(http));
             upgrade(http, answer, server, endpoint);
-        } catch (RefusedException e) {
+        } catch (UpgradeRefusedException e) {
             refuse(answer, e.status());
         }
     }
@@ -76,7 +76,7 @@ public final class LinkServer implements Filter {
             HttpServletRequest request,
             HttpServletResponse response,
             ServerContainer server,
-            LinkAcceptor.Endpoint endpoint)
+            LinkAcceptor.AcceptedEndpoint endpoint)
             throws IOException {
         ServerEndpointConfig config = ServerEndpointConfig.Builder.create(JakartaEndpoint.class, PATH)
                 .subprotocols(List.of(SUBPROTOCOL))

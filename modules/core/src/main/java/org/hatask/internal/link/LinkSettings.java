@@ -32,19 +32,19 @@ public record LinkSettings(
         Duration flushTimeout) {
 
     /** Smallest {@code maxMessageSize}: below it not even an error would fit. */
-    static final int SMALLEST_MESSAGE = 16 * 1024;
+    static final int MIN_MESSAGE_SIZE = 16 * 1024;
 
     public LinkSettings {
-        positive(connectTimeout, "connect-timeout");
-        positive(heartbeatInterval, "heartbeat-interval");
-        positive(departedIdle, "departed-idle");
-        positive(flushTimeout, "flush-timeout");
-        atLeast(1, missedHeartbeats, "missed-heartbeats");
-        atLeast(SMALLEST_MESSAGE, maxMessageSize, "max-message-size");
-        atLeast(SMALLEST_MESSAGE, sendQueueSize, "send-queue-size");
-        atLeast(maxMessageSize, maxWaiting, "max-waiting");
-        atLeast(1, maxHandshakes, "max-handshakes");
-        atLeast(1, maxServed, "max-served");
+        requirePositive(connectTimeout, "connect-timeout");
+        requirePositive(heartbeatInterval, "heartbeat-interval");
+        requirePositive(departedIdle, "departed-idle");
+        requirePositive(flushTimeout, "flush-timeout");
+        requireAtLeast(1, missedHeartbeats, "missed-heartbeats");
+        requireAtLeast(MIN_MESSAGE_SIZE, maxMessageSize, "max-message-size");
+        requireAtLeast(MIN_MESSAGE_SIZE, sendQueueSize, "send-queue-size");
+        requireAtLeast(maxMessageSize, maxWaiting, "max-waiting");
+        requireAtLeast(1, maxHandshakes, "max-handshakes");
+        requireAtLeast(1, maxServed, "max-served");
     }
 
     public static LinkSettings defaults() {
@@ -54,7 +54,7 @@ public record LinkSettings(
                 3,
                 16 * 1024 * 1024,
                 16 * 1024 * 1024,
-                shareOfHeap(16 * 1024 * 1024),
+                defaultMaxWaiting(16 * 1024 * 1024),
                 Duration.ofSeconds(10),
                 256,
                 16 * 1024,
@@ -62,22 +62,22 @@ public record LinkSettings(
     }
 
     /** A sixteenth of the heap, and so an eighth for all peers: what becomes of it takes up to six times as much. At least one message. */
-    public static long shareOfHeap(int maxMessageSize) {
+    public static long defaultMaxWaiting(int maxMessageSize) {
         return Math.max(Runtime.getRuntime().maxMemory() / 16, maxMessageSize);
     }
 
     /** A link without any message for this long is dead. */
-    Duration silenceLimit() {
+    Duration heartbeatTimeout() {
         return heartbeatInterval.multipliedBy(missedHeartbeats);
     }
 
-    private static void positive(Duration value, String name) {
+    private static void requirePositive(Duration value, String name) {
         if (value.isZero() || value.isNegative()) {
             throw new IllegalArgumentException("ha.link." + name + " must be positive, not " + value);
         }
     }
 
-    private static void atLeast(long least, long value, String name) {
+    private static void requireAtLeast(long least, long value, String name) {
         if (value < least) {
             throw new IllegalArgumentException("ha.link." + name + " must be at least " + least + ", not " + value);
         }

@@ -17,8 +17,8 @@ import org.hatask.internal.execute.ArgumentCodec;
 import org.hatask.internal.execute.Attempt;
 import org.hatask.internal.execute.DaemonThreads;
 import org.hatask.internal.execute.Outcome;
-import org.hatask.internal.link.Handshake.Identity;
-import org.hatask.internal.link.Handshake.Peer;
+import org.hatask.internal.link.Handshake.LocalIdentity;
+import org.hatask.internal.link.Handshake.PeerId;
 import org.hatask.internal.supervision.GuardedScheduler;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -41,10 +41,10 @@ public final class LinkTransport implements TaskTransport {
     public interface PeerWatcher {
 
         /** Reports that a new connection was refused, so no process listens at the node's address. Called for every such dial. */
-        void gone(Node target);
+        void onConnectionRefused(Node target);
 
         /** Reports that a link to the node was opened. */
-        void reached(Node target);
+        void onConnected(Node target);
     }
 
     private final Supplier<NodeReport> report;
@@ -82,7 +82,7 @@ public final class LinkTransport implements TaskTransport {
             LinkSettings settings,
             Supplier<ClientTls> tls) {
         this(
-                new Identity(cluster, self, keys),
+                new LocalIdentity(cluster, self, keys),
                 codec,
                 receiver,
                 report,
@@ -105,12 +105,19 @@ public final class LinkTransport implements TaskTransport {
             Supplier<NodeReport> report,
             LinkSettings settings,
             MemoryPort port) {
-        this(new Identity(cluster, self, keys), codec, receiver, report, settings, ClientTls::ofPlatform, port);
+        this(
+                new LocalIdentity(cluster, self, keys),
+                codec,
+                receiver,
+                report,
+                settings,
+                ClientTls::platformDefault,
+                port);
         port.serve(acceptor);
     }
 
     private LinkTransport(
-            Identity identity,
+            LocalIdentity identity,
             ArgumentCodec codec,
             TaskReceiver receiver,
             Supplier<NodeReport> report,
@@ -120,7 +127,7 @@ public final class LinkTransport implements TaskTransport {
         this.report = report;
         this.flushTimeout = settings.flushTimeout();
         this.connector = connector;
-        Events events = new Events();
+        LinkEventRouter events = new LinkEventRouter();
         this.registry = new LinkRegistry(settings, codec, receiver, served, events);
         this.dialler = new LinkDialler(identity, tls, connector, settings.connectTimeout(), registry, timer, events);
         this.acceptor = new LinkAcceptor(identity, settings, registry);
@@ -146,27 +153,27 @@ public final class LinkTransport implements TaskTransport {
     public CompletableFuture<Outcome> send(Node target, Attempt attempt, byte[] arguments) {
         return route(
                 target,
-                PendingCall.of(callIds.incrementAndGet(), attempt, arguments).to(target));
+                PendingCall.of(callIds.incrementAndGet(), attempt, arguments).addressTo(target));
     }
 
     @Override
-    public CompletableFuture<Outcome> ask(Node target, Attempt attempt, long callId) {
-        return route(target, PendingCall.question(callId, attempt));
+    public CompletableFuture<Outcome> queryOutcome(Node target, Attempt attempt, long callId) {
+        return route(target, PendingCall.outcomeQuery(callId, attempt));
     }
 
     private CompletableFuture<Outcome> route(Node target, PendingCall call) {
-        PeerLinks peer = registry.peer(Peer.of(target));
-        PeerLinks.Route route = registry.isClosed()
-                ? new PeerLinks.NotNow(LinkRegistry.STOPPING, false)
+        PeerLinks peer = registry.peer(PeerId.of(target));
+        PeerLinks.CallRoute route = registry.isClosed()
+                ? new PeerLinks.Unavailable(LinkRegistry.STOPPING, false)
                 : peer.route(call, target.id(), System.nanoTime());
-        if (route instanceof PeerLinks.Over over) {
+        if (route instanceof PeerLinks.UseLink over) {
             over.link().call(call);
             if (over.dial()) {
                 dialler.dial(target, peer);
             }
-        } else if (route instanceof PeerLinks.NotNow notNow) {
-            call.notSent(notNow.reason(), notNow.gone());
-        } else if (route instanceof PeerLinks.Waits waits && waits.dial()) {
+        } else if (route instanceof PeerLinks.Unavailable notNow) {
+            call.completeNotSent(notNow.reason(), notNow.gone());
+        } else if (route instanceof PeerLinks.AwaitDial waits && waits.dial()) {
             dialler.dial(target, peer);
         }
         return call.outcome();
@@ -174,13 +181,13 @@ public final class LinkTransport implements TaskTransport {
 
     @Override
     public boolean isReachable(Node target) {
-        PeerLinks peer = registry.peers().get(Peer.of(target));
+        PeerLinks peer = registry.peers().get(PeerId.of(target));
         return peer == null || peer.isReachable(System.nanoTime());
     }
 
     @Override
     public boolean isGone(Node target) {
-        PeerLinks peer = registry.peers().get(Peer.of(target));
+        PeerLinks peer = registry.peers().get(PeerId.of(target));
         return peer != null && peer.isGone();
     }
 
@@ -225,8 +232,8 @@ public final class LinkTransport implements TaskTransport {
      * @return a future that never completes if the node does not answer; until it completes, further requests return the same future
      */
     public CompletableFuture<byte[]> poll(Node target) {
-        PeerLinks peer = registry.peer(Peer.of(target));
-        CompletableFuture<byte[]> answer = peer.awaitStatistics();
+        PeerLinks peer = registry.peer(PeerId.of(target));
+        CompletableFuture<byte[]> answer = peer.requestStatistics();
         Link open = peer.firstOpen();
         if (open != null) {
             open.send(new Frame.Poll());
@@ -237,7 +244,7 @@ public final class LinkTransport implements TaskTransport {
     }
 
     /** Sets the source of this node's answers to {@link #poll}. The supplier is called on a link writer thread. */
-    public void answerPollsWith(Supplier<byte[]> ownStatistics) {
+    public void setStatisticsSupplier(Supplier<byte[]> ownStatistics) {
         statistics = ownStatistics;
     }
 
@@ -297,37 +304,37 @@ public final class LinkTransport implements TaskTransport {
     }
 
     /** Passes the events of links and dials to the part that handles them. */
-    private final class Events implements Link.Listener, LinkDialler.Listener {
+    private final class LinkEventRouter implements Link.LinkListener, LinkDialler.DialListener {
 
         @Override
-        public void closed(Link link, boolean silent) {
+        public void onClosed(Link link, boolean silent) {
             monitor.onLinkClosed(link, silent);
             log.debug("Closed {}", link);
         }
 
         @Override
-        public void leaving(Link link) {
+        public void onGoAway(Link link) {
             registry.peer(link.peer()).leaving();
         }
 
         @Override
-        public void reported(Link link, NodeReport received) {
+        public void onReport(Link link, NodeReport received) {
             reportListeners.forEach(listener ->
-                    listener.reported(link.peer().nodeId(), link.peer().incarnation(), received));
+                    listener.onReport(link.peer().nodeId(), link.peer().incarnation(), received));
         }
 
         @Override
-        public void measured(Link link, Duration roundTrip) {
+        public void onRoundTrip(Link link, Duration roundTrip) {
             reportListeners.forEach(listener ->
-                    listener.measured(link.peer().nodeId(), link.peer().incarnation(), roundTrip));
+                    listener.onRoundTrip(link.peer().nodeId(), link.peer().incarnation(), roundTrip));
         }
 
         @Override
-        public void polled(Link link) {
+        public void onPoll(Link link) {
             try {
                 registry.writers().execute(() -> {
                     link.sendHeartbeat(monitor.encodeHeartbeat());
-                    link.answerPoll(statistics);
+                    link.sendStatistics(statistics);
                 });
             } catch (RejectedExecutionException e) {
                 // This node is stopping.
@@ -335,7 +342,7 @@ public final class LinkTransport implements TaskTransport {
         }
 
         @Override
-        public void counted(Link link, byte[] received) {
+        public void onStatistics(Link link, byte[] received) {
             CompletableFuture<byte[]> awaited = registry.peer(link.peer()).awaitedStatistics();
             if (awaited != null) {
                 awaited.complete(received);
@@ -344,12 +351,12 @@ public final class LinkTransport implements TaskTransport {
 
         @Override
         public void dialSucceeded(Node target) {
-            monitor.notifyWatcher(target, PeerWatcher::reached);
+            monitor.notifyWatcher(target, PeerWatcher::onConnected);
         }
 
         @Override
         public void dialRefused(Node target) {
-            monitor.notifyWatcher(target, PeerWatcher::gone);
+            monitor.notifyWatcher(target, PeerWatcher::onConnectionRefused);
         }
 
         /** Does not wait for the next tick, so that the death of a process that is just exiting is detected quickly. */
@@ -357,7 +364,7 @@ public final class LinkTransport implements TaskTransport {
         public void dialFailed(Node target, Duration retryAfter) {
             try {
                 timer.schedule(
-                        () -> monitor.redialIfWatched(Peer.of(target), false),
+                        () -> monitor.redialIfWatched(PeerId.of(target), false),
                         retryAfter.toNanos(),
                         TimeUnit.NANOSECONDS);
             } catch (RejectedExecutionException e) {

@@ -36,9 +36,9 @@ public final class MemoryNetwork {
         ports.remove(port);
     }
 
-    MemoryPort at(URI uri) throws ConnectException {
+    MemoryPort findPort(URI uri) throws ConnectException {
         return ports.stream()
-                .filter(port -> port.isAt(uri))
+                .filter(port -> port.listensAt(uri))
                 .findFirst()
                 .orElseThrow(() -> new ConnectException("Connection refused"));
     }

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 /** Where a node is joined to a {@link MemoryNetwork}, and can be cut off from it. Thread-safe. */
 public final class MemoryPort implements Connector {
 
-    private static final ClientAddress HERE = ClientAddress.of("127.0.0.1");
+    private static final ClientAddress LOOPBACK = ClientAddress.of("127.0.0.1");
 
     private final MemoryNetwork network;
     private final ExecutorService reader = Executors.newSingleThreadExecutor(new DaemonThreads("ha-link-memory-"));
@@ -38,7 +38,7 @@ public final class MemoryPort implements Connector {
         network.add(this);
     }
 
-    boolean isAt(URI uri) {
+    boolean listensAt(URI uri) {
         LinkAcceptor links = acceptor;
         return links != null && links.uri().equals(uri);
     }
@@ -51,7 +51,7 @@ public final class MemoryPort implements Connector {
     /** All connections break, and nobody gets through either way before {@link #restore()}. */
     public void cut() {
         cut = true;
-        breakAll();
+        closeAllConnections();
     }
 
     /** Connections can be opened again. */
@@ -63,11 +63,11 @@ public final class MemoryPort implements Connector {
     @Override
     public void close() {
         network.remove(this);
-        breakAll();
+        closeAllConnections();
         reader.shutdown();
     }
 
-    private void breakAll() {
+    private void closeAllConnections() {
         List.copyOf(wires).forEach(wire -> wire.close(CloseCode.CLOSED_ABNORMALLY));
     }
 
@@ -80,7 +80,7 @@ public final class MemoryPort implements Connector {
     }
 
     /** Something has come to this node. */
-    void handle(Runnable what) {
+    void dispatch(Runnable what) {
         try {
             reader.execute(what);
         } catch (RejectedExecutionException e) {
@@ -94,27 +94,27 @@ public final class MemoryPort implements Connector {
     @Override
     public void probe(URI uri) throws ConnectException {
         if (!cut) {
-            network.at(uri);
+            network.findPort(uri);
         }
     }
 
     @Override
     public void connect(URI uri, ClientTls tls, String greeting, LinkEndpoint end)
             throws ExecutionException, ConnectException {
-        MemoryPort other = network.at(uri);
+        MemoryPort other = network.findPort(uri);
         LinkAcceptor there = other.acceptor;
         if (cut || other.cut || there == null) {
             throw new ExecutionException(new IOException("it does not answer"));
         }
         LinkEndpoint accepting;
         try {
-            accepting = there.accept(HERE, greeting, false);
-        } catch (RefusedException e) {
+            accepting = there.accept(LOOPBACK, greeting, false);
+        } catch (UpgradeRefusedException e) {
             throw new ExecutionException(new IOException("it refused the connection: " + e.getMessage()));
         }
-        MemoryWire wire = MemoryWire.between(this, end, other, accepting);
-        end.open(wire);
-        accepting.open(wire.other());
+        MemoryWire wire = MemoryWire.connect(this, end, other, accepting);
+        end.onOpen(wire);
+        accepting.onOpen(wire.other());
         if (cut || other.cut) {
             wire.close(CloseCode.CLOSED_ABNORMALLY); // In between, perhaps unseen.
         }

@@ -11,18 +11,18 @@ import org.jspecify.annotations.Nullable;
 final class MemoryWire implements Wire {
 
     private final MemoryPort port;
-    private final LinkEndpoint end;
+    private final LinkEndpoint endpoint;
     private final AtomicBoolean closed;
     private @Nullable MemoryWire other;
 
     private MemoryWire(MemoryPort port, LinkEndpoint end, AtomicBoolean closed) {
         this.port = port;
-        this.end = end;
+        this.endpoint = end;
         this.closed = closed;
     }
 
     /** The first one's end of a new connection. */
-    static MemoryWire between(MemoryPort port, LinkEndpoint end, MemoryPort otherPort, LinkEndpoint otherEnd) {
+    static MemoryWire connect(MemoryPort port, LinkEndpoint end, MemoryPort otherPort, LinkEndpoint otherEnd) {
         AtomicBoolean closed = new AtomicBoolean();
         MemoryWire here = new MemoryWire(port, end, closed);
         MemoryWire there = new MemoryWire(otherPort, otherEnd, closed);
@@ -44,20 +44,20 @@ final class MemoryWire implements Wire {
             return;
         }
         MemoryWire there = other();
-        there.port.handle(() -> there.end.part(message, true));
+        there.port.dispatch(() -> there.endpoint.onBinary(message, true));
         done.accept(null);
     }
 
     @Override
     public void close(CloseCode code) {
         if (closed.compareAndSet(false, true)) {
-            ended(code);
-            other().ended(code);
+            notifyClosed(code);
+            other().notifyClosed(code);
         }
     }
 
-    private void ended(CloseCode code) {
+    private void notifyClosed(CloseCode code) {
         port.remove(this);
-        port.handle(() -> end.closed(code.number()));
+        port.dispatch(() -> endpoint.onClose(code.number()));
     }
 }

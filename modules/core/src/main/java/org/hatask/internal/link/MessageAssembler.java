@@ -13,9 +13,9 @@ import org.jspecify.annotations.Nullable;
 final class MessageAssembler {
 
     /** Bytes of a piece, unless what comes is larger. However small the parts are, they take no more memory than that. */
-    private static final int PIECE = 4096;
+    private static final int CHUNK_SIZE = 4096;
 
-    private List<ByteBuffer> pieces = new ArrayList<>();
+    private List<ByteBuffer> chunks = new ArrayList<>();
     private int length;
 
     /**
@@ -32,23 +32,23 @@ final class MessageAssembler {
         }
         length += part.remaining();
         if (!last) {
-            keep(part);
+            append(part);
             return null;
         }
         ByteBuffer message = ByteBuffer.allocate(length);
-        pieces.forEach(piece -> message.put(piece.flip()));
+        chunks.forEach(piece -> message.put(piece.flip()));
         message.put(part);
-        pieces = new ArrayList<>();
+        chunks = new ArrayList<>();
         length = 0;
         return message.flip();
     }
 
-    private void keep(ByteBuffer part) {
+    private void append(ByteBuffer part) {
         while (part.hasRemaining()) {
-            ByteBuffer piece = pieces.isEmpty() ? null : pieces.get(pieces.size() - 1);
+            ByteBuffer piece = chunks.isEmpty() ? null : chunks.get(chunks.size() - 1);
             if (piece == null || !piece.hasRemaining()) {
-                piece = ByteBuffer.allocate(Math.max(PIECE, part.remaining()));
-                pieces.add(piece);
+                piece = ByteBuffer.allocate(Math.max(CHUNK_SIZE, part.remaining()));
+                chunks.add(piece);
             }
             int fitting = Math.min(piece.remaining(), part.remaining());
             piece.put(part.slice(part.position(), fitting));

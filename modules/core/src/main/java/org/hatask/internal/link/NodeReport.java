@@ -3,7 +3,7 @@ package org.hatask.internal.link;
 import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryUsage;
 import java.util.List;
-import org.hatask.internal.failure.Overdue;
+import org.hatask.internal.failure.OverdueTask;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,7 +27,7 @@ public record NodeReport(
         int inFlight,
         List<RunningTask> running,
         @Nullable String suspect,
-        List<Overdue> overdue,
+        List<OverdueTask> overdue,
         long epoch) {
 
     static final long UNKNOWN_EPOCH = -1;
@@ -50,8 +50,8 @@ public record NodeReport(
     public record RunningTask(String task, String taskId, long runningMillis) {}
 
     /** The report of this process at this moment, without its epoch. */
-    public static NodeReport ofThisProcess(
-            int inFlight, List<RunningTask> running, @Nullable String suspect, List<Overdue> overdue) {
+    public static NodeReport capture(
+            int inFlight, List<RunningTask> running, @Nullable String suspect, List<OverdueTask> overdue) {
         MemoryUsage heap = ManagementFactory.getMemoryMXBean().getHeapMemoryUsage();
         return new NodeReport(
                 ManagementFactory.getRuntimeMXBean().getUptime(),

@@ -24,26 +24,26 @@ final class Outbox {
     static final int MAX_MESSAGE = 65_535;
 
     /** Frames are gathered up to this many bytes. */
-    static final int BATCH = MAX_MESSAGE - CipherState.TAG_LENGTH;
+    static final int MAX_BATCH = MAX_MESSAGE - CipherState.TAG_LENGTH;
 
     /** Bytes of the parts in which a larger frame goes out: half of a message, so that there is always room for others. */
-    static final int PART = BATCH / 2 - FrameCodec.PART_HEAD;
+    static final int FRAGMENT_SIZE = MAX_BATCH / 2 - FrameCodec.FRAGMENT_HEADER_LENGTH;
 
     private final Wire wire;
     private final CipherState cipher;
-    private final Backlog.Account backlog;
+    private final LinkMemoryBudget.PeerAccount memory;
     private final Executor writer;
-    private final Consumer<Throwable> broken;
-    private final Queue<Item> queue = new ArrayDeque<>();
-    private final Queue<Item> large = new ArrayDeque<>();
+    private final Consumer<Throwable> onFailure;
+    private final Queue<QueuedFrame> queue = new ArrayDeque<>();
+    private final Queue<QueuedFrame> large = new ArrayDeque<>();
 
     /** Bytes of the first large frame that are on their way. */
-    private int begun;
+    private int largeFrameOffset;
 
     private CompletableFuture<Void> flushed = CompletableFuture.completedFuture(null);
     private long queuedBytes;
     private boolean busy;
-    private boolean takesCalls = true;
+    private boolean acceptsCalls = true;
     private boolean closed;
 
     /**
@@ -52,18 +52,23 @@ final class Outbox {
      *     when the thread is interrupted, as a caller's or a cancelled task's may be at any time
      * @param broken told when the socket does not take a message
      */
-    Outbox(Wire wire, CipherState cipher, Backlog.Account backlog, Executor writer, Consumer<Throwable> broken) {
+    Outbox(
+            Wire wire,
+            CipherState cipher,
+            LinkMemoryBudget.PeerAccount backlog,
+            Executor writer,
+            Consumer<Throwable> broken) {
         this.wire = wire;
         this.cipher = cipher;
-        this.backlog = backlog;
+        this.memory = backlog;
         this.writer = writer;
-        this.broken = broken;
+        this.onFailure = broken;
     }
 
-    private record Item(byte[] frame, @Nullable PendingCall call) {}
+    private record QueuedFrame(byte[] frame, @Nullable PendingCall call) {}
 
-    enum Offer {
-        TAKEN,
+    enum OfferResult {
+        ACCEPTED,
         FULL,
         CLOSED
     }
@@ -74,57 +79,58 @@ final class Outbox {
      * @param directly whether this thread may hand it to the socket if nothing is under way, which is quicker than to wake
      *     another one
      */
-    Offer offer(byte[] frame, @Nullable PendingCall call, long limit, boolean directly) {
+    OfferResult offer(byte[] frame, @Nullable PendingCall call, long limit, boolean directly) {
         return offer(frame, call, limit, directly, isLarge(frame));
     }
 
     /** Takes a frame that has to arrive after the large one it is about. */
-    Offer offerBehindLarge(byte[] frame, long limit) {
+    OfferResult offerBehindLarge(byte[] frame, long limit) {
         return offer(frame, null, limit, false, true);
     }
 
     /** Takes no calls from now on, and this frame behind those that it has. */
     void offerAfterLastCall(byte[] frame, long limit) {
         synchronized (queue) {
-            takesCalls = false;
+            acceptsCalls = false;
         }
         offerBehindLarge(frame, limit);
     }
 
     static boolean isLarge(byte[] frame) {
-        return frame.length > PART;
+        return frame.length > FRAGMENT_SIZE;
     }
 
-    private Offer offer(byte[] frame, @Nullable PendingCall call, long limit, boolean directly, boolean behindLarge) {
+    private OfferResult offer(
+            byte[] frame, @Nullable PendingCall call, long limit, boolean directly, boolean behindLarge) {
         synchronized (queue) {
-            if (closed || !takesCalls && call != null && !call.isQuestion()) {
-                return Offer.CLOSED;
+            if (closed || !acceptsCalls && call != null && !call.isOutcomeQuery()) {
+                return OfferResult.CLOSED;
             }
             if (queuedBytes > 0 && queuedBytes + frame.length > limit) {
-                return Offer.FULL;
+                return OfferResult.FULL;
             }
-            (behindLarge ? large : queue).add(new Item(frame, call));
+            (behindLarge ? large : queue).add(new QueuedFrame(frame, call));
             queuedBytes += frame.length;
-            backlog.add(frame.length);
+            memory.forceReserve(frame.length);
             if (busy) {
-                return Offer.TAKEN;
+                return OfferResult.ACCEPTED;
             }
             busy = true;
             flushed = new CompletableFuture<>();
         }
         boolean direct = directly && !Thread.currentThread().isInterrupted();
         // One message and no more: what came meanwhile may be larger than what this thread may write.
-        if (!direct || sendNext() && !rests()) {
-            handOver();
+        if (!direct || sendNext() && !stopIfEmpty()) {
+            scheduleWriter();
         }
-        return Offer.TAKEN;
+        return OfferResult.ACCEPTED;
     }
 
-    private void handOver() {
+    private void scheduleWriter() {
         try {
-            writer.execute(this::pump);
+            writer.execute(this::sendAll);
         } catch (RejectedExecutionException e) {
-            broken.accept(e);
+            onFailure.accept(e);
         }
     }
 
@@ -133,8 +139,8 @@ final class Outbox {
         CompletableFuture<Void> waiting;
         synchronized (queue) {
             closed = true;
-            queue.forEach(item -> backlog.giveBack(item.frame().length));
-            large.forEach(item -> backlog.giveBack(item.frame().length));
+            queue.forEach(item -> memory.release(item.frame().length));
+            large.forEach(item -> memory.release(item.frame().length));
             queue.clear();
             large.clear();
             queuedBytes = 0;
@@ -151,7 +157,7 @@ final class Outbox {
     }
 
     /** Sends message after message until there is none or one is under way; then its end goes on with the next. */
-    private void pump() {
+    private void sendAll() {
         boolean more = true;
         while (more) {
             more = sendNext();
@@ -160,17 +166,17 @@ final class Outbox {
 
     /** Whether a message has been sent, and not only begun. */
     private boolean sendNext() {
-        ByteBuffer message = next();
+        ByteBuffer message = nextMessage();
         if (message == null) {
             return false;
         }
-        Sent sent = new Sent();
+        SendCallback sent = new SendCallback();
         wire.send(message, sent);
-        return sent.returned();
+        return sent.onSendReturned();
     }
 
     /** Gives the right to write back, if nothing waits. */
-    private boolean rests() {
+    private boolean stopIfEmpty() {
         CompletableFuture<Void> done;
         synchronized (queue) {
             if (!queue.isEmpty() || !large.isEmpty()) {
@@ -183,25 +189,25 @@ final class Outbox {
         return true;
     }
 
-    private @Nullable ByteBuffer next() {
+    private @Nullable ByteBuffer nextMessage() {
         List<ByteBuffer> frames = new ArrayList<>();
         int length = 0;
         CompletableFuture<Void> done = null;
         synchronized (queue) {
-            int room = large.isEmpty() ? BATCH : BATCH / 2;
-            for (Item item = queue.peek(); item != null; item = queue.peek()) {
+            int room = large.isEmpty() ? MAX_BATCH : MAX_BATCH / 2;
+            for (QueuedFrame item = queue.peek(); item != null; item = queue.peek()) {
                 if (length > 0 && length + item.frame().length > room) {
                     break;
                 }
                 queue.remove();
                 queuedBytes -= item.frame().length;
-                backlog.giveBack(item.frame().length);
-                if (goesOut(item)) {
+                memory.release(item.frame().length);
+                if (markSentIfWanted(item)) {
                     frames.add(ByteBuffer.wrap(item.frame()));
                     length += item.frame().length;
                 }
             }
-            length += addPart(frames);
+            length += addFragment(frames);
             if (frames.isEmpty()) {
                 busy = false;
                 done = flushed;
@@ -218,13 +224,13 @@ final class Outbox {
     }
 
     /** Whether anybody still waits for its call, if it is one, which the socket then may have taken. */
-    private static boolean goesOut(Item item) {
+    private static boolean markSentIfWanted(QueuedFrame item) {
         PendingCall call = item.call();
         if (call != null) {
             if (call.outcome().isDone()) {
                 return false;
             }
-            call.handOver();
+            call.markWritten();
         }
         return true;
     }
@@ -234,28 +240,28 @@ final class Outbox {
      *
      * @return its bytes, 0 when there is none
      */
-    private int addPart(List<ByteBuffer> frames) {
-        for (Item item = large.peek(); item != null; item = large.peek()) {
+    private int addFragment(List<ByteBuffer> frames) {
+        for (QueuedFrame item = large.peek(); item != null; item = large.peek()) {
             byte[] frame = item.frame();
-            if (begun > 0 || goesOut(item)) {
-                int length = Math.min(PART, frame.length - begun);
-                boolean last = begun + length == frame.length;
-                boolean whole = frame.length <= PART;
+            if (largeFrameOffset > 0 || markSentIfWanted(item)) {
+                int length = Math.min(FRAGMENT_SIZE, frame.length - largeFrameOffset);
+                boolean last = largeFrameOffset + length == frame.length;
+                boolean whole = frame.length <= FRAGMENT_SIZE;
                 if (!whole) {
-                    frames.add(FrameCodec.partHead(length, last));
+                    frames.add(FrameCodec.fragmentHeader(length, last));
                 }
-                frames.add(ByteBuffer.wrap(frame, begun, length));
-                begun = last ? 0 : begun + length;
+                frames.add(ByteBuffer.wrap(frame, largeFrameOffset, length));
+                largeFrameOffset = last ? 0 : largeFrameOffset + length;
                 queuedBytes -= length;
                 if (last) {
                     large.remove();
-                    backlog.giveBack(frame.length);
+                    memory.release(frame.length);
                 }
-                return whole ? length : FrameCodec.PART_HEAD + length;
+                return whole ? length : FrameCodec.FRAGMENT_HEADER_LENGTH + length;
             }
             large.remove();
             queuedBytes -= frame.length;
-            backlog.giveBack(frame.length);
+            memory.release(frame.length);
         }
         return 0;
     }
@@ -264,25 +270,25 @@ final class Outbox {
      * The end of one message. Where the container tells of it from within {@code send}, the loop goes on instead of a
      * recursion; a thread compares the field with itself only, so it needs no synchronisation.
      */
-    private final class Sent implements Consumer<@Nullable Throwable> {
+    private final class SendCallback implements Consumer<@Nullable Throwable> {
 
         private @Nullable Thread sender = Thread.currentThread();
-        private boolean within;
+        private boolean completedInline;
 
         @Override
         public void accept(@Nullable Throwable problem) {
             if (problem != null) {
-                broken.accept(problem);
+                onFailure.accept(problem);
             } else if (Thread.currentThread() == sender) {
-                within = true;
+                completedInline = true;
             } else {
-                pump();
+                sendAll();
             }
         }
 
-        boolean returned() {
+        boolean onSendReturned() {
             sender = null;
-            return within;
+            return completedInline;
         }
     }
 }

@@ -23,13 +23,13 @@ final class PeerLinks {
     private boolean dialling;
     private int failures;
     private long unreachableUntil;
-    private @Nullable String unreachable;
-    private boolean gone;
+    private @Nullable String unreachableReason;
+    private boolean connectionRefused;
     private boolean leaving;
     private boolean closed;
 
     /** Why a dial failed, with the range of the exponential backoff before the next dial. */
-    enum Failure {
+    enum DialFailure {
         /** No process listens at the address. Another dial is cheap. */
         REFUSED(250, 1_000),
         /**
@@ -45,7 +45,7 @@ final class PeerLinks {
         private final long firstMillis;
         private final long maxMillis;
 
-        Failure(long firstMillis, long maxMillis) {
+        DialFailure(long firstMillis, long maxMillis) {
             this.firstMillis = firstMillis;
             this.maxMillis = maxMillis;
         }
@@ -56,49 +56,49 @@ final class PeerLinks {
     }
 
     /** What to do with a call. */
-    sealed interface Route {}
+    sealed interface CallRoute {}
 
     /**
      * @param dial whether to open an own link beside it, for the calls to come
      */
-    record Over(Link link, boolean dial) implements Route {}
+    record UseLink(Link link, boolean dial) implements CallRoute {}
 
     /**
      * @param gone whether nothing listens at its address
      */
-    record NotNow(String reason, boolean gone) implements Route {}
+    record Unavailable(String reason, boolean gone) implements CallRoute {}
 
     /** The call waits for a connection; whoever gets {@code dial} opens it. */
-    record Waits(boolean dial) implements Route {}
+    record AwaitDial(boolean dial) implements CallRoute {}
 
-    Route route(PendingCall call, String nodeId, long now) {
+    CallRoute route(PendingCall call, String nodeId, long now) {
         Link usual = preferred;
         if (usual != null && usual.isDialled() && usual.isOpen() && !usual.isLeaving()) {
-            return new Over(usual, false);
+            return new UseLink(usual, false);
         }
         synchronized (this) {
             if (closed) {
-                return new NotNow(LinkRegistry.STOPPING, false);
+                return new Unavailable(LinkRegistry.STOPPING, false);
             }
             // Who is about to stop still answers.
-            if (leaving && !call.isQuestion()) {
-                return new NotNow(nodeId + " is about to stop", false);
+            if (leaving && !call.isOutcomeQuery()) {
+                return new Unavailable(nodeId + " is about to stop", false);
             }
             Link open = firstOpen();
-            String reason = unreachable;
+            String reason = unreachableReason;
             boolean pausing = reason != null && now - unreachableUntil < 0;
             if (open != null && (open.isDialled() || failures > 0)) {
                 boolean dial = !open.isDialled() && !dialling && !pausing;
                 dialling = dialling || dial;
-                return new Over(open, dial);
+                return new UseLink(open, dial);
             }
             if (open == null && !dialling && pausing) {
-                return new NotNow("no connection to " + nodeId + " a moment ago: " + reason, gone);
+                return new Unavailable("no connection to " + nodeId + " a moment ago: " + reason, connectionRefused);
             }
             waiting.add(call);
             boolean first = !dialling;
             dialling = true;
-            return new Waits(first);
+            return new AwaitDial(first);
         }
     }
 
@@ -119,9 +119,9 @@ final class PeerLinks {
             return List.of();
         }
         failures = 0;
-        unreachable = null;
-        gone = false;
-        return takeWaiting();
+        unreachableReason = null;
+        connectionRefused = false;
+        return removeWaiting();
     }
 
     /** The link is no more. */
@@ -131,8 +131,8 @@ final class PeerLinks {
     }
 
     /** Whether to open an own link now, to be there before it is needed; then the dial is the caller's to make. */
-    synchronized boolean wantsDial(boolean atOnce, long now) {
-        boolean pausing = !atOnce && unreachable != null && now - unreachableUntil < 0;
+    synchronized boolean tryStartDial(boolean atOnce, long now) {
+        boolean pausing = !atOnce && unreachableReason != null && now - unreachableUntil < 0;
         Link open = firstOpen();
         // A draining process is dialled when its last link has closed, because it may have been killed.
         if (closed || dialling || pausing || open != null && (leaving || open.isDialled())) {
@@ -147,7 +147,7 @@ final class PeerLinks {
         return connectedBefore;
     }
 
-    synchronized void dialled() {
+    synchronized void dialSucceeded() {
         dialling = false;
     }
 
@@ -156,30 +156,30 @@ final class PeerLinks {
      *
      * @return calls that waited for it
      */
-    synchronized List<PendingCall> dialFailed(String reason, Failure failure, long now) {
+    synchronized List<PendingCall> dialFailed(String reason, DialFailure failure, long now) {
         dialling = false;
-        gone = failure == Failure.REFUSED;
+        connectionRefused = failure == DialFailure.REFUSED;
         backOff(reason, failure, now);
-        return takeWaiting();
+        return removeWaiting();
     }
 
     /** How long no other dial is worth making. */
-    synchronized Duration pauseLeft(long now) {
-        return unreachable == null ? Duration.ZERO : Duration.ofNanos(Math.max(0, unreachableUntil - now));
+    synchronized Duration remainingBackoff(long now) {
+        return unreachableReason == null ? Duration.ZERO : Duration.ofNanos(Math.max(0, unreachableUntil - now));
     }
 
     /** The process gave no sign of life over a link. */
-    synchronized void silent(long now) {
-        backOff("it gave no sign of life", Failure.OTHER, now);
+    synchronized void onHeartbeatTimeout(long now) {
+        backOff("it gave no sign of life", DialFailure.OTHER, now);
     }
 
-    private void backOff(String reason, Failure failure, long now) {
-        unreachable = reason;
+    private void backOff(String reason, DialFailure failure, long now) {
+        unreachableReason = reason;
         unreachableUntil = now + failure.backoff(failures++).toNanos();
     }
 
     /** The answer to the next poll, or to one that is under way. */
-    synchronized CompletableFuture<byte[]> awaitStatistics() {
+    synchronized CompletableFuture<byte[]> requestStatistics() {
         if (awaitedStatistics == null || awaitedStatistics.isDone()) {
             awaitedStatistics = new CompletableFuture<>();
         }
@@ -203,7 +203,7 @@ final class PeerLinks {
         if (leaving) {
             return false;
         }
-        if (firstOpen() != null || unreachable == null) {
+        if (firstOpen() != null || unreachableReason == null) {
             return true;
         }
         // While it is tried again, one call waits for the outcome and not all.
@@ -212,12 +212,12 @@ final class PeerLinks {
 
     /** Whether it will not be reached any more. Who only did not answer in time may be there in a moment. */
     synchronized boolean isGone() {
-        return leaving || gone && firstOpen() == null;
+        return leaving || connectionRefused && firstOpen() == null;
     }
 
     /** Whether a link that was there or was tried is missing. */
-    synchronized boolean isLost() {
-        return firstOpen() == null && (connectedBefore || unreachable != null);
+    synchronized boolean needsReconnect() {
+        return firstOpen() == null && (connectedBefore || unreachableReason != null);
     }
 
     /** Whether nothing would be lost by forgetting this process. */
@@ -232,10 +232,10 @@ final class PeerLinks {
     /** No link is added any more. */
     synchronized List<PendingCall> close() {
         closed = true;
-        return takeWaiting();
+        return removeWaiting();
     }
 
-    synchronized List<PendingCall> takeWaiting() {
+    synchronized List<PendingCall> removeWaiting() {
         List<PendingCall> taken = List.copyOf(waiting);
         waiting.clear();
         return taken;

@@ -7,7 +7,7 @@ import java.util.Map;
 import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 import org.hatask.internal.cluster.Node;
-import org.hatask.internal.link.Handshake.Peer;
+import org.hatask.internal.link.Handshake.PeerId;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -23,7 +23,7 @@ final class PeerMonitor {
 
     private static final Logger log = LoggerFactory.getLogger(PeerMonitor.class);
 
-    private record Watch(Map<Peer, Node> targets, LinkTransport.@Nullable PeerWatcher watcher) {}
+    private record WatchList(Map<PeerId, Node> targets, LinkTransport.@Nullable PeerWatcher watcher) {}
 
     private final LinkSettings settings;
     private final LinkRegistry registry;
@@ -31,12 +31,12 @@ final class PeerMonitor {
     private final ServedCalls served;
     private final TaskReceiver receiver;
     private final Supplier<NodeReport> report;
-    private final Heartbeats heartbeats;
+    private final HeartbeatSchedule heartbeats;
 
     /** Null until the first cluster view. */
-    private volatile @Nullable Map<Peer, Node> members;
+    private volatile @Nullable Map<PeerId, Node> members;
 
-    private volatile Watch watch = new Watch(Map.of(), null);
+    private volatile WatchList watch = new WatchList(Map.of(), null);
 
     PeerMonitor(
             LinkSettings settings,
@@ -51,7 +51,7 @@ final class PeerMonitor {
         this.served = served;
         this.receiver = receiver;
         this.report = report;
-        this.heartbeats = new Heartbeats(settings.heartbeatInterval(), System.nanoTime());
+        this.heartbeats = new HeartbeatSchedule(settings.heartbeatInterval(), System.nanoTime());
     }
 
     long tickPeriodNanos() {
@@ -63,15 +63,15 @@ final class PeerMonitor {
         if (heartbeats.wasPaused(now)) {
             log.info(
                     "This process was paused; other nodes get another {} ms to send a heartbeat",
-                    settings.silenceLimit().toMillis());
-            links.forEach(link -> link.resetSilence(now));
+                    settings.heartbeatTimeout().toMillis());
+            links.forEach(link -> link.resetHeartbeatTimeout(now));
         }
         if (heartbeats.isDue(now) && !links.isEmpty()) {
             byte[] heartbeat = encodeHeartbeat();
             links.forEach(link -> link.sendHeartbeat(heartbeat));
         }
-        links.forEach(link -> link.closeIfSilent(now));
-        Map<Peer, Node> current = members;
+        links.forEach(link -> link.closeIfTimedOut(now));
+        Map<PeerId, Node> current = members;
         if (current != null) {
             reconcileLinks(current, now);
             cancelOrphanedCalls(current);
@@ -85,7 +85,7 @@ final class PeerMonitor {
             return FrameCodec.encodeHeartbeat(report.get());
         } catch (RuntimeException e) {
             log.error("Failed to build this node's report; the heartbeat is sent without load and running tasks", e);
-            return FrameCodec.encodeHeartbeat(NodeReport.ofThisProcess(0, List.of(), null, List.of()));
+            return FrameCodec.encodeHeartbeat(NodeReport.capture(0, List.of(), null, List.of()));
         }
     }
 
@@ -97,10 +97,10 @@ final class PeerMonitor {
         peer.remove(link);
         if (silent) {
             long now = System.nanoTime();
-            peer.silent(now);
+            peer.onHeartbeatTimeout(now);
             // Accepted links have a longer silence limit, which is pointless once another link has shown that the peer
             // is silent.
-            peer.links().forEach(other -> other.closeIfSilentToo(now));
+            peer.links().forEach(other -> other.closeIfAlsoTimedOut(now));
         } else {
             redialIfWatched(link.peer(), true);
         }
@@ -109,18 +109,18 @@ final class PeerMonitor {
     // --- members
 
     void setMembers(Collection<Node> nodes) {
-        Map<Peer, Node> before = members;
-        Map<Peer, Node> current = byPeer(nodes);
+        Map<PeerId, Node> before = members;
+        Map<PeerId, Node> current = byPeer(nodes);
         members = current;
         // Dialling a frozen master takes seconds, in which its successor could already answer.
         registry.peers().forEach((id, peer) -> {
             if (before != null && before.containsKey(id) && !current.containsKey(id)) {
-                peer.takeWaiting().forEach(call -> call.notSent(id.nodeId() + " has left the cluster"));
+                peer.removeWaiting().forEach(call -> call.completeNotSent(id.nodeId() + " has left the cluster"));
             }
         });
     }
 
-    private void reconcileLinks(Map<Peer, Node> current, long now) {
+    private void reconcileLinks(Map<PeerId, Node> current, long now) {
         registry.peers().forEach((id, peer) -> {
             Node member = current.get(id);
             if (member == null) {
@@ -130,7 +130,7 @@ final class PeerMonitor {
                 if (peer.isUnused()) {
                     registry.peers().remove(id, peer);
                 }
-            } else if (peer.isLost()) {
+            } else if (peer.needsReconnect()) {
                 // Without a new link, the member would count as unreachable until the next call.
                 dialler.ensureLink(member, false);
             }
@@ -141,11 +141,11 @@ final class PeerMonitor {
      * Cancels the calls of a caller that is neither a member nor connected. One condition alone is not enough: a member reconnects
      * after a broken link, and a node that shuts down normally waits for its last answers after leaving.
      */
-    private void cancelOrphanedCalls(Map<Peer, Node> current) {
-        for (Peer caller : served.callers()) {
+    private void cancelOrphanedCalls(Map<PeerId, Node> current) {
+        for (PeerId caller : served.callers()) {
             PeerLinks peer = registry.peers().get(caller);
             if (!current.containsKey(caller) && (peer == null || peer.firstOpen() == null)) {
-                receiver.callerGone(served.underWay(caller));
+                receiver.cancelOrphanedCalls(served.runningCalls(caller));
             }
         }
     }
@@ -153,15 +153,15 @@ final class PeerMonitor {
     // --- watched nodes
 
     void watch(Collection<Node> targets, LinkTransport.PeerWatcher watcher) {
-        Map<Peer, Node> before = watch.targets();
-        Map<Peer, Node> current = byPeer(targets);
-        watch = new Watch(current, watcher);
+        Map<PeerId, Node> before = watch.targets();
+        Map<PeerId, Node> current = byPeer(targets);
+        watch = new WatchList(current, watcher);
         if (!List.copyOf(current.values()).equals(List.copyOf(before.values()))) {
             current.values().forEach(target -> dialler.ensureLink(target, true));
         }
     }
 
-    void redialIfWatched(Peer id, boolean ignoreBackoff) {
+    void redialIfWatched(PeerId id, boolean ignoreBackoff) {
         Node target = watch.targets().get(id);
         if (target != null) {
             dialler.ensureLink(target, ignoreBackoff);
@@ -169,15 +169,15 @@ final class PeerMonitor {
     }
 
     void notifyWatcher(Node target, BiConsumer<LinkTransport.PeerWatcher, Node> event) {
-        Watch current = watch;
-        if (current.watcher() != null && current.targets().containsKey(Peer.of(target))) {
+        WatchList current = watch;
+        if (current.watcher() != null && current.targets().containsKey(PeerId.of(target))) {
             event.accept(current.watcher(), target);
         }
     }
 
-    private static Map<Peer, Node> byPeer(Collection<Node> nodes) {
-        Map<Peer, Node> byPeer = new LinkedHashMap<>();
-        nodes.forEach(node -> byPeer.putIfAbsent(Peer.of(node), node));
+    private static Map<PeerId, Node> byPeer(Collection<Node> nodes) {
+        Map<PeerId, Node> byPeer = new LinkedHashMap<>();
+        nodes.forEach(node -> byPeer.putIfAbsent(PeerId.of(node), node));
         return byPeer;
     }
 }

@@ -26,7 +26,7 @@ final class PendingCall {
     private final CompletableFuture<Outcome> outcome = new CompletableFuture<>();
 
     /** Whether the socket may have taken it. Written and read under the lock of the {@link Outbox}, or after its close. */
-    private boolean handedOver;
+    private boolean written;
 
     /** The name under which the receiver has the task. Set before the call is queued. */
     private String taskName;
@@ -46,12 +46,12 @@ final class PendingCall {
     }
 
     /** Asks about the call that was sent with this id. */
-    static PendingCall question(long id, Attempt attempt) {
+    static PendingCall outcomeQuery(long id, Attempt attempt) {
         return new PendingCall(id, attempt, null);
     }
 
     /** Addresses the call to a node, which may have the task under a former name. */
-    PendingCall to(Node target) {
+    PendingCall addressTo(Node target) {
         taskName = attempt.task().nameOn(target);
         return this;
     }
@@ -60,7 +60,7 @@ final class PendingCall {
         return id;
     }
 
-    boolean isQuestion() {
+    boolean isOutcomeQuery() {
         return arguments == null;
     }
 
@@ -113,15 +113,15 @@ final class PendingCall {
         return headers;
     }
 
-    void handOver() {
-        handedOver = true;
+    void markWritten() {
+        written = true;
     }
 
-    boolean isHandedOver() {
-        return handedOver;
+    boolean isWritten() {
+        return written;
     }
 
-    void notSent(String reason) {
+    void completeNotSent(String reason) {
         outcome.complete(new Outcome.NotSent(reason));
     }
 
@@ -130,7 +130,7 @@ final class PendingCall {
      *
      * @param gone whether there is no process any more, so that there is nobody to ask either
      */
-    void notSent(String reason, boolean gone) {
-        outcome.complete(gone && isQuestion() ? new Outcome.Unknown(reason, false) : new Outcome.NotSent(reason));
+    void completeNotSent(String reason, boolean gone) {
+        outcome.complete(gone && isOutcomeQuery() ? new Outcome.Unknown(reason, false) : new Outcome.NotSent(reason));
     }
 }

@@ -36,14 +36,14 @@ public final class ReactiveLinkServer implements WebFilter, Ordered {
     private static final Logger log = LoggerFactory.getLogger(ReactiveLinkServer.class);
 
     private final LinkAcceptor acceptor;
-    private final @Nullable ApplicationContext home;
+    private final @Nullable ApplicationContext mainContext;
 
     /**
      * @param home whose requests are answered; a port of its own for operators has a context below it, with the same filters
      */
     public ReactiveLinkServer(LinkTransport transport, @Nullable ApplicationContext home) {
         this.acceptor = transport.acceptor();
-        this.home = home;
+        this.mainContext = home;
     }
 
     @Override
@@ -55,7 +55,7 @@ public final class ReactiveLinkServer implements WebFilter, Ordered {
     public Mono<Void> filter(ServerWebExchange exchange, WebFilterChain chain) {
         ServerHttpRequest request = exchange.getRequest();
         if (!request.getPath().pathWithinApplication().value().equals(LinkServer.PATH)
-                || exchange.getApplicationContext() != home) {
+                || exchange.getApplicationContext() != mainContext) {
             return chain.filter(exchange);
         }
         ServerHttpResponse response = exchange.getResponse();
@@ -64,20 +64,20 @@ public final class ReactiveLinkServer implements WebFilter, Ordered {
             response.getHeaders().set(HttpHeaders.UPGRADE, "websocket");
             return refuse(response, HttpStatus.UPGRADE_REQUIRED);
         }
-        if (!isOfThisVersion(headers) || !hasToken(headers, "Sec-WebSocket-Protocol", LinkServer.SUBPROTOCOL)) {
+        if (!isValidUpgrade(headers) || !hasToken(headers, "Sec-WebSocket-Protocol", LinkServer.SUBPROTOCOL)) {
             return refuse(response, HttpStatus.BAD_REQUEST);
         }
         if (!(ServerHttpResponseDecorator.getNativeResponse(response) instanceof HttpServerResponse netty)) {
             // The node has said so when it started, and has told nobody to come here.
             return refuse(response, HttpStatus.SERVICE_UNAVAILABLE);
         }
-        LinkAcceptor.Endpoint endpoint;
+        LinkAcceptor.AcceptedEndpoint endpoint;
         try {
             endpoint = acceptor.accept(
                     ClientAddress.of(address(request)),
                     headers.getFirst(Handshake.HEADER),
                     request.getSslInfo() != null);
-        } catch (RefusedException e) {
+        } catch (UpgradeRefusedException e) {
             return refuse(response, HttpStatusCode.valueOf(e.status()));
         }
         return Mono.defer(() -> netty.sendWebsocket((in, out) -> serve(endpoint, in, out), spec()))
@@ -90,7 +90,7 @@ public final class ReactiveLinkServer implements WebFilter, Ordered {
     }
 
     /** Netty knows older ones, and notices too late for an answer that a header is missing. */
-    private static boolean isOfThisVersion(HttpHeaders headers) {
+    private static boolean isValidUpgrade(HttpHeaders headers) {
         return "13".equals(headers.getFirst("Sec-WebSocket-Version"))
                 && headers.getFirst("Sec-WebSocket-Key") != null
                 && hasToken(headers, HttpHeaders.CONNECTION, "Upgrade");
@@ -106,23 +106,23 @@ public final class ReactiveLinkServer implements WebFilter, Ordered {
     }
 
     /** The upgrade is done. What is returned ends with the connection. */
-    private Mono<Void> serve(LinkAcceptor.Endpoint endpoint, WebsocketInbound in, WebsocketOutbound out) {
+    private Mono<Void> serve(LinkAcceptor.AcceptedEndpoint endpoint, WebsocketInbound in, WebsocketOutbound out) {
         in.withConnection(connection -> {
-            connection.onDispose(() -> endpoint.closed(CloseCode.CLOSED_ABNORMALLY.number()));
-            endpoint.open(new NettyWire(connection.channel(), out));
+            connection.onDispose(() -> endpoint.onClose(CloseCode.CLOSED_ABNORMALLY.number()));
+            endpoint.onOpen(new NettyWire(connection.channel(), out));
         });
-        in.receiveCloseStatus().subscribe(status -> endpoint.closed(status.code()), endpoint::broken);
+        in.receiveCloseStatus().subscribe(status -> endpoint.onClose(status.code()), endpoint::onError);
         return in.receiveFrames()
-                .doOnNext(frame -> received(endpoint, frame))
-                .doOnError(endpoint::broken)
+                .doOnNext(frame -> onFrame(endpoint, frame))
+                .doOnError(endpoint::onError)
                 .then();
     }
 
-    private static void received(LinkAcceptor.Endpoint endpoint, WebSocketFrame frame) {
+    private static void onFrame(LinkAcceptor.AcceptedEndpoint endpoint, WebSocketFrame frame) {
         if (frame instanceof TextWebSocketFrame) {
-            endpoint.text();
+            endpoint.onText();
         } else if (frame instanceof BinaryWebSocketFrame || frame instanceof ContinuationWebSocketFrame) {
-            endpoint.part(frame.content().nioBuffer(), frame.isFinalFragment());
+            endpoint.onBinary(frame.content().nioBuffer(), frame.isFinalFragment());
         }
     }
 

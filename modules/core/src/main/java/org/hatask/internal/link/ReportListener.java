@@ -13,7 +13,7 @@ public interface ReportListener {
      * @param incarnation its incarnation
      * @param report what it says
      */
-    void reported(String nodeId, String incarnation, NodeReport report);
+    void onReport(String nodeId, String incarnation, NodeReport report);
 
     /**
      * A heartbeat brought back the time of one of this node's own.
@@ -22,5 +22,5 @@ public interface ReportListener {
      * @param incarnation its incarnation
      * @param roundTrip the way there and back, with the time that either waited to be sent
      */
-    default void measured(String nodeId, String incarnation, Duration roundTrip) {}
+    default void onRoundTrip(String nodeId, String incarnation, Duration roundTrip) {}
 }

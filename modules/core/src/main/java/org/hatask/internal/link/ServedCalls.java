@@ -30,13 +30,13 @@ import org.jspecify.annotations.Nullable;
 final class ServedCalls {
 
     /** Most answers that are remembered. */
-    static final int MAX_ANSWERS = 8192;
+    static final int MAX_RESPONSES = 8192;
 
     /** Most bytes of them all. */
     static final long MAX_BYTES = 16L * 1024 * 1024;
 
     /** A larger answer is not kept, only that there was one. */
-    static final int MAX_ANSWER = 64 * 1024;
+    static final int MAX_RESPONSE_SIZE = 64 * 1024;
 
     /** Most calls that were asked for and had not come. */
     static final int MAX_DENIED = 4096;
@@ -45,47 +45,47 @@ final class ServedCalls {
     static final Duration MAX_AGE = Duration.ofSeconds(60);
 
     /** Processes of which is known what was forgotten; beyond, "not received" is not said to others any more. */
-    static final int MAX_PROCESSES = 10_000;
+    static final int MAX_CALLERS = 10_000;
 
-    private final Map<Key, Running> running = new HashMap<>();
-    private final Map<Key, Kept> answers = new LinkedHashMap<>();
-    private final Map<Key, Long> denied = new LinkedHashMap<>();
-    private final LinkedHashMap<Handshake.Peer, Forgotten> forgotten = new LinkedHashMap<>(16, 0.75f, true);
+    private final Map<CallKey, RunningCall> running = new HashMap<>();
+    private final Map<CallKey, CachedResponse> responses = new LinkedHashMap<>();
+    private final Map<CallKey, Long> denied = new LinkedHashMap<>();
+    private final LinkedHashMap<Handshake.PeerId, EvictionWatermarks> watermarks = new LinkedHashMap<>(16, 0.75f, true);
     private long bytes;
-    private boolean processForgotten;
+    private boolean callerEvicted;
 
-    private record Key(Handshake.Peer caller, long id) {}
+    private record CallKey(Handshake.PeerId caller, long id) {}
 
-    private static final class Running {
+    private static final class RunningCall {
 
         private final Frame.Call call;
-        private Link waiting;
+        private Link responseLink;
 
-        Running(Frame.Call call, Link waiting) {
+        RunningCall(Frame.Call call, Link waiting) {
             this.call = call;
-            this.waiting = waiting;
+            this.responseLink = waiting;
         }
     }
 
     /**
      * @param frame the encoded answer
      */
-    private record Kept(byte[] frame, long sinceNanos) {}
+    private record CachedResponse(byte[] frame, long sinceNanos) {}
 
     /** Highest ids of a process about which something was known. */
-    private static final class Forgotten {
-        private long any;
-        private long denied;
+    private static final class EvictionWatermarks {
+        private long highestId;
+        private long highestDeniedId;
     }
 
     /** What to do with a call that has arrived. */
-    enum Arrival {
+    enum RegistrationResult {
         /** Execute it, and say how it ended. */
         NEW,
         /** Its caller was told that it is not executed. */
         DENIED,
         /** Its id was used before, against the protocol. */
-        REPEATED
+        DUPLICATE
     }
 
     /**
@@ -93,35 +93,36 @@ final class ServedCalls {
      *
      * @param over where its answer goes
      */
-    synchronized Arrival begin(Handshake.Peer caller, Frame.Call call, Link over) {
-        Key key = new Key(caller, call.correlationId());
-        if (denied.containsKey(key) || key.id() <= of(caller).denied) {
-            return Arrival.DENIED;
+    synchronized RegistrationResult register(Handshake.PeerId caller, Frame.Call call, Link over) {
+        CallKey key = new CallKey(caller, call.correlationId());
+        if (denied.containsKey(key) || key.id() <= watermarksFor(caller).highestDeniedId) {
+            return RegistrationResult.DENIED;
         }
-        if (running.containsKey(key) || answers.containsKey(key)) {
-            return Arrival.REPEATED;
+        if (running.containsKey(key) || responses.containsKey(key)) {
+            return RegistrationResult.DUPLICATE;
         }
-        running.put(key, new Running(call, over));
-        return Arrival.NEW;
+        running.put(key, new RunningCall(call, over));
+        return RegistrationResult.NEW;
     }
 
     /**
-     * A call has ended, for which {@link #begin} said {@link Arrival#NEW}.
+     * A call has ended, for which {@link #register} said {@link RegistrationResult#NEW}.
      *
      * @param frame the encoded answer
      * @return where to send it
      */
-    synchronized Link end(Handshake.Peer caller, long id, byte[] frame, long now) {
-        Key key = new Key(caller, id);
-        Running ended = running.remove(key);
+    synchronized Link complete(Handshake.PeerId caller, long id, byte[] frame, long now) {
+        CallKey key = new CallKey(caller, id);
+        RunningCall ended = running.remove(key);
         if (ended == null) {
             throw new IllegalStateException("call " + id + " of " + caller.nodeId() + " has ended before");
         }
-        Kept kept = new Kept(frame.length <= MAX_ANSWER ? frame : tooLargeToKeep(id, frame.length), now);
-        answers.put(key, kept);
+        CachedResponse kept =
+                new CachedResponse(frame.length <= MAX_RESPONSE_SIZE ? frame : tooLargeToCache(id, frame.length), now);
+        responses.put(key, kept);
         bytes += kept.frame().length;
-        forgetAnswers(now);
-        return ended.waiting;
+        evictResponses(now);
+        return ended.responseLink;
     }
 
     /**
@@ -130,36 +131,36 @@ final class ServedCalls {
      * @param over where it waits
      * @return what to answer; null when the call is under way and its answer will be sent there
      */
-    synchronized byte @Nullable [] ask(Handshake.Peer caller, long id, Link over, long now) {
-        Key key = new Key(caller, id);
-        Running current = running.get(key);
+    synchronized byte @Nullable [] queryOutcome(Handshake.PeerId caller, long id, Link over, long now) {
+        CallKey key = new CallKey(caller, id);
+        RunningCall current = running.get(key);
         if (current != null) {
-            current.waiting.handOver(current.call);
-            current.waiting = over;
-            over.take(current.call);
+            current.responseLink.detachCall(current.call);
+            current.responseLink = over;
+            over.attachCall(current.call);
             return null;
         }
-        Kept kept = answers.get(key);
+        CachedResponse kept = responses.get(key);
         if (kept != null) {
             return kept.frame();
         }
         if (!denied.containsKey(key)) {
-            if (id <= of(caller).any) {
+            if (id <= watermarksFor(caller).highestId) {
                 return unknown(id, "the node does not remember it any more");
             }
             denied.put(key, now);
-            forgetDenied(now);
+            evictDenied(now);
         }
         return notReceived(id);
     }
 
     /** Who has calls under way. */
-    synchronized Set<Handshake.Peer> callers() {
-        return running.keySet().stream().map(Key::caller).collect(Collectors.toSet());
+    synchronized Set<Handshake.PeerId> callers() {
+        return running.keySet().stream().map(CallKey::caller).collect(Collectors.toSet());
     }
 
     /** The calls of a process that are under way. */
-    synchronized List<Frame.Call> underWay(Handshake.Peer caller) {
+    synchronized List<Frame.Call> runningCalls(Handshake.PeerId caller) {
         return running.entrySet().stream()
                 .filter(entry -> entry.getKey().caller().equals(caller))
                 .map(entry -> entry.getValue().call)
@@ -168,49 +169,51 @@ final class ServedCalls {
 
     /** Forgets what is too old. */
     synchronized void expire(long now) {
-        forgetAnswers(now);
-        forgetDenied(now);
+        evictResponses(now);
+        evictDenied(now);
     }
 
-    private void forgetAnswers(long now) {
-        for (Iterator<Map.Entry<Key, Kept>> eldest = answers.entrySet().iterator(); eldest.hasNext(); ) {
-            Map.Entry<Key, Kept> entry = eldest.next();
-            if (answers.size() <= MAX_ANSWERS
+    private void evictResponses(long now) {
+        for (Iterator<Map.Entry<CallKey, CachedResponse>> eldest =
+                        responses.entrySet().iterator();
+                eldest.hasNext(); ) {
+            Map.Entry<CallKey, CachedResponse> entry = eldest.next();
+            if (responses.size() <= MAX_RESPONSES
                     && bytes <= MAX_BYTES
                     && now - entry.getValue().sinceNanos() <= MAX_AGE.toNanos()) {
                 return;
             }
             eldest.remove();
             bytes -= entry.getValue().frame().length;
-            Forgotten of = of(entry.getKey().caller());
-            of.any = Math.max(of.any, entry.getKey().id());
+            EvictionWatermarks of = watermarksFor(entry.getKey().caller());
+            of.highestId = Math.max(of.highestId, entry.getKey().id());
         }
     }
 
-    private void forgetDenied(long now) {
-        for (Iterator<Map.Entry<Key, Long>> eldest = denied.entrySet().iterator(); eldest.hasNext(); ) {
-            Map.Entry<Key, Long> entry = eldest.next();
+    private void evictDenied(long now) {
+        for (Iterator<Map.Entry<CallKey, Long>> eldest = denied.entrySet().iterator(); eldest.hasNext(); ) {
+            Map.Entry<CallKey, Long> entry = eldest.next();
             if (denied.size() <= MAX_DENIED && now - entry.getValue() <= MAX_AGE.toNanos()) {
                 return;
             }
             eldest.remove();
-            Forgotten of = of(entry.getKey().caller());
-            of.any = Math.max(of.any, entry.getKey().id());
-            of.denied = Math.max(of.denied, entry.getKey().id());
+            EvictionWatermarks of = watermarksFor(entry.getKey().caller());
+            of.highestId = Math.max(of.highestId, entry.getKey().id());
+            of.highestDeniedId = Math.max(of.highestDeniedId, entry.getKey().id());
         }
     }
 
-    private Forgotten of(Handshake.Peer caller) {
-        Forgotten known = forgotten.get(caller);
+    private EvictionWatermarks watermarksFor(Handshake.PeerId caller) {
+        EvictionWatermarks known = watermarks.get(caller);
         if (known == null) {
-            known = new Forgotten();
-            known.any = processForgotten ? Long.MAX_VALUE : 0;
-            forgotten.put(caller, known);
-            if (forgotten.size() > MAX_PROCESSES) {
-                Iterator<Handshake.Peer> longestSilent = forgotten.keySet().iterator();
+            known = new EvictionWatermarks();
+            known.highestId = callerEvicted ? Long.MAX_VALUE : 0;
+            watermarks.put(caller, known);
+            if (watermarks.size() > MAX_CALLERS) {
+                Iterator<Handshake.PeerId> longestSilent = watermarks.keySet().iterator();
                 longestSilent.next();
                 longestSilent.remove();
-                processForgotten = true;
+                callerEvicted = true;
             }
         }
         return known;
@@ -221,7 +224,7 @@ final class ServedCalls {
                 id, Refusal.NOT_RECEIVED, 0, "the node had not received it when it was asked, and does not start it"));
     }
 
-    private static byte[] tooLargeToKeep(long id, int length) {
+    private static byte[] tooLargeToCache(long id, int length) {
         return unknown(id, "it has ended, but its answer of " + length + " bytes was too large to be kept");
     }
 

@@ -32,7 +32,7 @@ public final class TaskReceiver {
     private static final Logger log = LoggerFactory.getLogger(TaskReceiver.class);
 
     /** No attempt lasts longer, whatever a caller claims: keeps deadlines on the monotonic clock comparable. */
-    private static final long LONGEST_MILLIS = TimeUnit.DAYS.toMillis(365);
+    private static final long MAX_TIMEOUT_MILLIS = TimeUnit.DAYS.toMillis(365);
 
     private final Supplier<TaskRegistry> registry;
     private final ArgumentCodec codec;
@@ -50,7 +50,7 @@ public final class TaskReceiver {
     /**
      * @param answer called exactly once, here or later on a thread of the executor
      */
-    void receive(Frame.Call call, String callerNode, Consumer<Frame.Answer> answer) {
+    void receive(Frame.Call call, String callerNode, Consumer<Frame.CallResponse> answer) {
         try {
             admit(call, callerNode, answer);
         } catch (RuntimeException e) {
@@ -65,7 +65,7 @@ public final class TaskReceiver {
         }
     }
 
-    private void admit(Frame.Call call, String callerNode, Consumer<Frame.Answer> answer) {
+    private void admit(Frame.Call call, String callerNode, Consumer<Frame.CallResponse> answer) {
         TaskDefinition task = registry.get().find(call.task()).orElse(null);
         if (task == null || !task.signature().equals(call.signature())) {
             answer.accept(refused(
@@ -88,7 +88,7 @@ public final class TaskReceiver {
             return;
         }
         long deadline =
-                System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(Math.min(call.remainingMillis(), LONGEST_MILLIS));
+                System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(Math.min(call.remainingMillis(), MAX_TIMEOUT_MILLIS));
         Attempt attempt = new Attempt(
                 task,
                 call.taskId(),
@@ -107,7 +107,7 @@ public final class TaskReceiver {
             // Whether it began is not known.
             running = CompletableFuture.failedFuture(e);
         }
-        running.whenComplete((outcome, error) -> answer.accept(answer(call, task, outcome, error)));
+        running.whenComplete((outcome, error) -> answer.accept(toResponse(call, task, outcome, error)));
     }
 
     /** Returns the depth of the call, or 0 if the header is missing or malformed. */
@@ -125,7 +125,7 @@ public final class TaskReceiver {
     }
 
     /** The process that made these calls has left and cannot be answered. */
-    void callerGone(Collection<Frame.Call> calls) {
+    void cancelOrphanedCalls(Collection<Frame.Call> calls) {
         Set<AttemptKey> gone = calls.stream()
                 .map(call -> new AttemptKey(call.taskId(), call.attempt()))
                 .collect(Collectors.toSet());
@@ -134,7 +134,7 @@ public final class TaskReceiver {
 
     private record AttemptKey(String taskId, int number) {}
 
-    private Frame.Answer answer(
+    private Frame.CallResponse toResponse(
             Frame.Call call, TaskDefinition task, @Nullable Outcome outcome, @Nullable Throwable error) {
         long id = call.correlationId();
         try {

@@ -35,7 +35,7 @@ public interface TaskTransport extends AutoCloseable {
      * connection now but may be one in a moment; and with {@link Outcome.Unknown} when the node does not know, or there is
      * nobody to ask. With a {@code callId} again, it can be asked once more. Otherwise it is like that of {@link #send}.
      */
-    default CompletableFuture<Outcome> ask(Node target, Attempt attempt, long callId) {
+    default CompletableFuture<Outcome> queryOutcome(Node target, Attempt attempt, long callId) {
         return CompletableFuture.completedFuture(new Outcome.Unknown("this transport cannot ask", false));
     }
 

@@ -29,7 +29,7 @@ final class TraceHeaders {
             String name = header.getKey();
             String value = header.getValue();
             if (count < MAX_HEADERS
-                    && isHeader(name, value)
+                    && isValidHeader(name, value)
                     && out.size() + 1 + name.length() + 2 + value.length() <= MAX_BYTES) {
                 count++;
                 out.write(name.length());
@@ -49,19 +49,19 @@ final class TraceHeaders {
         }
         Map<String, String> headers = new LinkedHashMap<>();
         while (in.hasRemaining() && headers.size() < MAX_HEADERS) {
-            String name = take(in, Byte.toUnsignedInt(in.get()));
-            String value = in.remaining() < 2 ? null : take(in, Short.toUnsignedInt(in.getShort()));
+            String name = readString(in, Byte.toUnsignedInt(in.get()));
+            String value = in.remaining() < 2 ? null : readString(in, Short.toUnsignedInt(in.getShort()));
             if (name == null || value == null) {
                 return Map.of();
             }
-            if (isHeader(name, value)) {
+            if (isValidHeader(name, value)) {
                 headers.put(name, value);
             }
         }
         return headers;
     }
 
-    private static @Nullable String take(ByteBuffer in, int length) {
+    private static @Nullable String readString(ByteBuffer in, int length) {
         if (length > in.remaining()) {
             return null;
         }
@@ -71,7 +71,7 @@ final class TraceHeaders {
     }
 
     /** Nothing but what may stand in a line of a log, where values of a trace can end. */
-    private static boolean isHeader(String name, String value) {
+    private static boolean isValidHeader(String name, String value) {
         return !name.isEmpty()
                 && name.length() <= MAX_NAME
                 && value.length() <= MAX_VALUE

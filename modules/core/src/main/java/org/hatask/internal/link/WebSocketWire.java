@@ -25,7 +25,7 @@ final class WebSocketWire implements Wire {
 
     private final Session session;
     private final Executor closer;
-    private final Queue<Waiting> queue = new ArrayDeque<>();
+    private final Queue<QueuedMessage> queue = new ArrayDeque<>();
     private boolean busy;
 
     /**
@@ -36,13 +36,13 @@ final class WebSocketWire implements Wire {
         this.closer = closer;
     }
 
-    private record Waiting(ByteBuffer message, Consumer<@Nullable Throwable> done) {}
+    private record QueuedMessage(ByteBuffer message, Consumer<@Nullable Throwable> done) {}
 
     @Override
     public void send(ByteBuffer message, Consumer<@Nullable Throwable> done) {
         synchronized (queue) {
             if (busy) {
-                queue.add(new Waiting(message, done));
+                queue.add(new QueuedMessage(message, done));
                 return;
             }
             busy = true;
@@ -52,15 +52,15 @@ final class WebSocketWire implements Wire {
 
     private void start(ByteBuffer message, Consumer<@Nullable Throwable> done) {
         try {
-            session.getAsyncRemote().sendBinary(message, result -> sent(result, done));
+            session.getAsyncRemote().sendBinary(message, result -> onSent(result, done));
         } catch (RuntimeException e) {
             // The session is closed.
             done.accept(e);
         }
     }
 
-    private void sent(SendResult result, Consumer<@Nullable Throwable> done) {
-        Waiting next;
+    private void onSent(SendResult result, Consumer<@Nullable Throwable> done) {
+        QueuedMessage next;
         synchronized (queue) {
             next = queue.poll();
             busy = next != null;

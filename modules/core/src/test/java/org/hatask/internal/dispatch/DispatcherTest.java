@@ -85,7 +85,7 @@ class DispatcherTest {
             }
 
             @Override
-            public CompletableFuture<Outcome> ask(Node target, Attempt attempt, long callId) {
+            public CompletableFuture<Outcome> queryOutcome(Node target, Attempt attempt, long callId) {
                 whenAsked.run();
                 return asked;
             }

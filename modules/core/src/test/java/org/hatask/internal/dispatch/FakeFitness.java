@@ -9,12 +9,12 @@ import org.hatask.NodeHealthChangedEvent.Status;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.execute.Attempt;
 import org.hatask.internal.execute.Outcome;
-import org.hatask.internal.failure.Condition;
-import org.hatask.internal.failure.Fitness;
+import org.hatask.internal.failure.NodeCondition;
+import org.hatask.internal.failure.NodeHealthGate;
 import org.jspecify.annotations.Nullable;
 
 /** Nodes are fit but for those that a test names; everything it is told is written down. */
-public final class FakeFitness implements Fitness {
+public final class FakeFitness implements NodeHealthGate {
 
     final Set<String> unfit = new HashSet<>();
     final Set<String> denying = new HashSet<>();
@@ -22,46 +22,46 @@ public final class FakeFitness implements Fitness {
     final List<String> told = new CopyOnWriteArrayList<>();
 
     @Override
-    public List<Node> notBarred(List<Node> nodes) {
+    public List<Node> withoutForcedOpen(List<Node> nodes) {
         return nodes.stream().filter(node -> !barred.contains(node.id())).toList();
     }
 
     @Override
-    public List<Node> fit(List<Node> nodes) {
+    public List<Node> admitNodes(List<Node> nodes) {
         return nodes.stream().filter(node -> !unfit.contains(node.id())).toList();
     }
 
     @Override
-    public List<Node> couldBeFit(List<Node> nodes) {
-        return fit(nodes);
+    public List<Node> availableNodes(List<Node> nodes) {
+        return admitNodes(nodes);
     }
 
     @Override
-    public List<Node> lastResort(List<Node> nodes) {
+    public List<Node> fallbackNodes(List<Node> nodes) {
         return nodes;
     }
 
     @Override
-    public Condition condition(Node node) {
+    public NodeCondition condition(Node node) {
         return unfit.contains(node.id())
-                ? new Condition(Status.SICK, "a test says so", Instant.EPOCH)
-                : new Condition(Status.UP, null, Instant.EPOCH);
+                ? new NodeCondition(Status.SICK, "a test says so", Instant.EPOCH)
+                : new NodeCondition(Status.UP, null, Instant.EPOCH);
     }
 
     @Override
-    public @Nullable Trial begin(Node node, Attempt attempt, boolean anyway, long now) {
+    public @Nullable AttemptPermit startAttempt(Node node, Attempt attempt, boolean anyway, long now) {
         if (!anyway && denying.contains(node.id())) {
             return null;
         }
         told.add("begin " + node.id());
-        return new Trial() {
+        return new AttemptPermit() {
             @Override
-            public void ended(Outcome outcome, long now) {
+            public void complete(Outcome outcome, long now) {
                 told.add("ended " + node.id() + " " + outcome.getClass().getSimpleName());
             }
 
             @Override
-            public void abandoned() {
+            public void abandon() {
                 told.add("abandoned " + node.id());
             }
         };

@@ -173,11 +173,11 @@ class StrategiesTest {
         loads.track(n2, CompletableFuture.completedFuture(new Outcome.Succeeded(null)));
         assertThat(loads.load(n2)).isEqualTo(1);
 
-        loads.reported("n2", "n2-a", report(3, self.incarnation() + "-1", "n9-a-1", "n9-a-2"));
+        loads.onReport("n2", "n2-a", report(3, self.incarnation() + "-1", "n9-a-1", "n9-a-2"));
         assertThat(loads.load(n2)).isEqualTo(3);
 
         // Only half of the tasks are named: what is named stands for all.
-        loads.reported("n2", "n2-a", report(400, self.incarnation() + "-1", "n9-a-1"));
+        loads.onReport("n2", "n2-a", report(400, self.incarnation() + "-1", "n9-a-1"));
         assertThat(loads.load(n2)).isEqualTo(201);
 
         nanos += HEARTBEAT.multipliedBy(3).toNanos();
@@ -190,7 +190,7 @@ class StrategiesTest {
 
     @Test
     void processesThatAreGoneAreForgotten() {
-        loads.reported("n2", "n2-a", report(3));
+        loads.onReport("n2", "n2-a", report(3));
         loads.track(node("n2"), new CompletableFuture<>());
 
         loads.retainOnly(List.of(self));

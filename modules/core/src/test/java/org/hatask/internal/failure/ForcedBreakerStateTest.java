@@ -3,9 +3,9 @@ package org.hatask.internal.failure;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.hatask.NodeHealthChangedEvent.Status.SICK;
 import static org.hatask.NodeHealthChangedEvent.Status.UP;
-import static org.hatask.internal.failure.Judge.BROKE;
-import static org.hatask.internal.failure.Judge.QUOTE;
-import static org.hatask.internal.failure.Judge.SUCCEEDED;
+import static org.hatask.internal.failure.HealthFixture.BROKE;
+import static org.hatask.internal.failure.HealthFixture.QUOTE;
+import static org.hatask.internal.failure.HealthFixture.SUCCEEDED;
 
 import io.github.resilience4j.circuitbreaker.CircuitBreaker;
 import io.github.resilience4j.circuitbreaker.CircuitBreaker.State;
@@ -21,7 +21,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.hatask.internal.cluster.Node;
-import org.hatask.internal.failure.Fitness.Trial;
+import org.hatask.internal.failure.NodeHealthGate.AttemptPermit;
 import org.junit.jupiter.api.Test;
 
 /** A state that an operator forces on a node's circuit breaker is never lost or overwritten. */
@@ -34,7 +34,7 @@ class ForcedBreakerStateTest {
 
     private final CircuitBreakerRegistry registry = interceptingRegistry();
 
-    private final Judge judge = new Judge(3, Judge.DEFAULTS, registry);
+    private final HealthFixture judge = new HealthFixture(3, HealthFixture.DEFAULTS, registry);
 
     /** Returns a registry whose breakers run the commands in {@link #commandBefore}. */
     private CircuitBreakerRegistry interceptingRegistry() {
@@ -81,11 +81,11 @@ class ForcedBreakerStateTest {
     }
 
     private void tick() {
-        judge.pass(Duration.ZERO);
+        judge.advance(Duration.ZERO);
     }
 
     private void reportStuckTask() {
-        judge.words.put("n2", new SelfReport("n2", judge.node("n2").incarnation(), "a task is stuck", List.of()));
+        judge.words.put("n2", new HealthReport("n2", judge.node("n2").incarnation(), "a task is stuck", List.of()));
     }
 
     private void leave() {
@@ -94,11 +94,13 @@ class ForcedBreakerStateTest {
     }
 
     private void join() {
-        judge.members = List.of(judge.node("n1"), Judge.node("n2", "b"), judge.node("n3"));
+        judge.members = List.of(judge.node("n1"), HealthFixture.node("n2", "b"), judge.node("n3"));
     }
 
     private void assertForcedOpen() {
-        assertThat(judge.health.notBarred(judge.members)).extracting(Node::id).containsExactly("n1", "n3");
+        assertThat(judge.health.withoutForcedOpen(judge.members))
+                .extracting(Node::id)
+                .containsExactly("n1", "n3");
         assertThat(breaker().getState()).isEqualTo(State.FORCED_OPEN);
         assertThat(commandBefore).isEmpty();
         tick();
@@ -109,7 +111,7 @@ class ForcedBreakerStateTest {
     void appliesBeforeTheNextTick() {
         breaker().transitionToForcedOpenState();
 
-        assertThat(judge.begin("n2", QUOTE)).isNull();
+        assertThat(judge.startAttempt("n2", QUOTE)).isNull();
         assertForcedOpen();
     }
 
@@ -169,8 +171,8 @@ class ForcedBreakerStateTest {
         breaker().transitionToForcedOpenState();
         tick();
         for (int i = 0; i < 200; i++) {
-            judge.members = List.of(judge.node("n1"), judge.node("n3"), Judge.node("other" + i, "a"));
-            judge.sicken("other" + i);
+            judge.members = List.of(judge.node("n1"), judge.node("n3"), HealthFixture.node("other" + i, "a"));
+            judge.makeSick("other" + i);
         }
 
         join();
@@ -226,10 +228,10 @@ class ForcedBreakerStateTest {
     @Test
     void isNotOverwrittenWhenGoodAnswersLeaveTheWindow() {
         judge.calls(3, "n2", Duration.ZERO, SUCCEEDED);
-        judge.passSeconds(30).calls(10, "n2", Duration.ZERO, BROKE);
+        judge.advanceSeconds(30).calls(10, "n2", Duration.ZERO, BROKE);
         commandBefore.put("transitionToOpenState", CircuitBreaker::transitionToForcedOpenState);
 
-        judge.passSeconds(30);
+        judge.advanceSeconds(30);
 
         assertForcedOpen();
     }
@@ -237,7 +239,7 @@ class ForcedBreakerStateTest {
     @Test
     void isNotOverwrittenWhenAFailedCallOpensTheBreaker() {
         judge.calls(9, "n2", Duration.ZERO, BROKE);
-        Trial last = judge.begin("n2", QUOTE);
+        AttemptPermit last = judge.startAttempt("n2", QUOTE);
         CircuitBreaker breaker = breaker();
         // Resilience4j reads the clock while it builds the open state, after it has decided to open.
         judge.onClockRead = () -> {
@@ -250,7 +252,7 @@ class ForcedBreakerStateTest {
             }
         };
 
-        last.ended(BROKE, judge.nanos);
+        last.complete(BROKE, judge.nanos);
 
         assertForcedOpen();
     }

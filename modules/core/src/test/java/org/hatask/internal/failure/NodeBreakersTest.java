@@ -5,8 +5,8 @@ import static org.hatask.NodeHealthChangedEvent.Status.PROBING;
 import static org.hatask.NodeHealthChangedEvent.Status.SICK;
 import static org.hatask.NodeHealthChangedEvent.Status.SUSPECT;
 import static org.hatask.NodeHealthChangedEvent.Status.UP;
-import static org.hatask.internal.failure.Judge.BROKE;
-import static org.hatask.internal.failure.Judge.QUOTE;
+import static org.hatask.internal.failure.HealthFixture.BROKE;
+import static org.hatask.internal.failure.HealthFixture.QUOTE;
 
 import io.github.resilience4j.circuitbreaker.CircuitBreaker;
 import io.github.resilience4j.circuitbreaker.CircuitBreaker.State;
@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 /** The nodes' circuit breakers as Resilience4j's users find them, and as they may change them. */
 class NodeBreakersTest {
 
-    private final Judge judge = new Judge(3);
+    private final HealthFixture judge = new HealthFixture(3);
 
     private CircuitBreaker breaker(String id) {
         return judge.registry.find("ha-task-" + id).orElseThrow();
@@ -36,7 +36,7 @@ class NodeBreakersTest {
     }
 
     private List<String> allowed() {
-        return judge.health.notBarred(judge.members).stream()
+        return judge.health.withoutForcedOpen(judge.members).stream()
                 .map(node -> node.id())
                 .toList();
     }
@@ -45,7 +45,7 @@ class NodeBreakersTest {
     void everyNodeHasOneUnderItsId() {
         assertThat(names()).containsExactly("ha-task-n1", "ha-task-n2", "ha-task-n3");
 
-        judge.sicken("n2");
+        judge.makeSick("n2");
 
         assertThat(breaker("n2").getState()).isEqualTo(State.OPEN);
     }
@@ -53,7 +53,7 @@ class NodeBreakersTest {
     @Test
     void aNodeThatHasLeftHasNone() {
         judge.members = judge.members.subList(0, 2);
-        judge.pass(Duration.ZERO);
+        judge.advance(Duration.ZERO);
 
         assertThat(names()).containsExactly("ha-task-n1", "ha-task-n2");
     }
@@ -71,15 +71,15 @@ class NodeBreakersTest {
     @Test
     void aNodeWhoseBreakerIsForcedOpenGetsNoWorkUntilItIsClosed() {
         breaker("n2").transitionToForcedOpenState();
-        judge.pass(Duration.ofHours(1));
+        judge.advance(Duration.ofHours(1));
 
-        assertThat(judge.fit()).containsExactly("n1", "n3");
+        assertThat(judge.admittedIds()).containsExactly("n1", "n3");
         assertThat(allowed()).containsExactly("n1", "n3");
         assertThat(judge.status("n2")).isEqualTo(SICK);
         assertThat(judge.reason("n2")).isEqualTo("its circuit breaker was forced open by hand");
 
         breaker("n2").transitionToClosedState();
-        judge.pass(Duration.ZERO);
+        judge.advance(Duration.ZERO);
 
         assertThat(allowed()).containsExactly("n1", "n2", "n3");
         assertThat(judge.status("n2")).isEqualTo(UP);
@@ -90,7 +90,7 @@ class NodeBreakersTest {
     void theGuardDoesNotOverruleWhoeverForcedItOpen() {
         breaker("n2").transitionToForcedOpenState();
         breaker("n3").transitionToForcedOpenState();
-        judge.pass(Duration.ZERO);
+        judge.advance(Duration.ZERO);
 
         assertThat(judge.panic).isFalse();
         assertThat(allowed()).containsExactly("n1");
@@ -99,7 +99,7 @@ class NodeBreakersTest {
     @Test
     void whatWasForcedOpenStaysSoWhenTheNodeIsStartedAgain() {
         breaker("n2").transitionToForcedOpenState();
-        judge.pass(Duration.ZERO);
+        judge.advance(Duration.ZERO);
 
         judge.restart("n2");
 
@@ -110,12 +110,12 @@ class NodeBreakersTest {
     @Test
     void soItDoesWhenTheNewProcessTakesThePlaceOfTheOldWithinOneTick() {
         breaker("n2").transitionToForcedOpenState();
-        judge.pass(Duration.ZERO);
+        judge.advance(Duration.ZERO);
 
-        judge.members = List.of(judge.node("n1"), Judge.node("n2", "b"), judge.node("n3"));
+        judge.members = List.of(judge.node("n1"), HealthFixture.node("n2", "b"), judge.node("n3"));
 
         assertThat(allowed()).as("before the timer fires").containsExactly("n1", "n3");
-        judge.pass(Duration.ZERO);
+        judge.advance(Duration.ZERO);
         assertThat(allowed()).containsExactly("n1", "n3");
     }
 
@@ -123,14 +123,14 @@ class NodeBreakersTest {
     void aCallerThatStillGoesToAProcessThatHasLeftChangesNothing() {
         Node gone = judge.node("n2");
         breaker("n2").transitionToForcedOpenState();
-        judge.pass(Duration.ZERO);
+        judge.advance(Duration.ZERO);
         judge.members = List.of(judge.node("n1"), judge.node("n3"));
-        judge.pass(Duration.ZERO);
+        judge.advance(Duration.ZERO);
 
-        judge.health.begin(gone, judge.attempt(QUOTE), true, judge.nanos).ended(BROKE, judge.nanos);
+        judge.health.startAttempt(gone, judge.attempt(QUOTE), true, judge.nanos).complete(BROKE, judge.nanos);
         assertThat(names()).containsExactly("ha-task-n1", "ha-task-n3");
-        judge.members = List.of(judge.node("n1"), Judge.node("n2", "b"), judge.node("n3"));
-        judge.pass(Duration.ZERO);
+        judge.members = List.of(judge.node("n1"), HealthFixture.node("n2", "b"), judge.node("n3"));
+        judge.advance(Duration.ZERO);
 
         assertThat(allowed()).containsExactly("n1", "n3");
         assertThat(judge.changes).as("once of each process").containsExactly("n2 UP -> SICK", "n2 UP -> SICK");
@@ -138,12 +138,12 @@ class NodeBreakersTest {
 
     @Test
     void whatWasForcedOpenStaysSoWhenAStuckTaskEndsInTheSameMoment() {
-        judge.words.put("n2", new SelfReport("n2", judge.node("n2").incarnation(), "a task is stuck", List.of()));
-        judge.pass(Duration.ZERO);
+        judge.words.put("n2", new HealthReport("n2", judge.node("n2").incarnation(), "a task is stuck", List.of()));
+        judge.advance(Duration.ZERO);
 
         breaker("n2").transitionToForcedOpenState();
         judge.words.clear();
-        judge.pass(Duration.ZERO);
+        judge.advance(Duration.ZERO);
 
         assertThat(allowed()).containsExactly("n1", "n3");
         assertThat(judge.changes).containsExactly("n2 UP -> SUSPECT", "n2 SUSPECT -> SICK");
@@ -152,26 +152,26 @@ class NodeBreakersTest {
     @Test
     void aDisabledBreakerLetsEverythingThrough() {
         breaker("n2").transitionToDisabledState();
-        judge.pass(Duration.ZERO);
-        judge.words.put("n2", new SelfReport("n2", judge.node("n2").incarnation(), "a task is stuck", List.of()));
+        judge.advance(Duration.ZERO);
+        judge.words.put("n2", new HealthReport("n2", judge.node("n2").incarnation(), "a task is stuck", List.of()));
 
         judge.calls(100, "n2", Duration.ZERO, BROKE);
-        judge.pass(Duration.ZERO);
+        judge.advance(Duration.ZERO);
 
-        assertThat(judge.fit()).contains("n2");
+        assertThat(judge.admittedIds()).contains("n2");
         assertThat(judge.status("n2")).isEqualTo(UP);
     }
 
     @Test
     void aNodeWithAStuckTaskLooksOpenAndNotForcedOpen() {
-        judge.words.put("n2", new SelfReport("n2", judge.node("n2").incarnation(), "a task is stuck", List.of()));
-        judge.pass(Duration.ofHours(1));
+        judge.words.put("n2", new HealthReport("n2", judge.node("n2").incarnation(), "a task is stuck", List.of()));
+        judge.advance(Duration.ofHours(1));
 
         assertThat(judge.status("n2")).isEqualTo(SUSPECT);
         assertThat(breaker("n2").getState()).isEqualTo(State.OPEN);
 
         judge.words.clear();
-        judge.pass(Duration.ZERO);
+        judge.advance(Duration.ZERO);
 
         assertThat(judge.status("n2")).isEqualTo(PROBING);
     }
@@ -187,26 +187,27 @@ class NodeBreakersTest {
                 .permittedNumberOfCallsInHalfOpenState(1)
                 .ignoreExceptions(Throwable.class)
                 .build();
-        Judge other = new Judge(3, Judge.DEFAULTS, CircuitBreakerRegistry.of(Map.of("ha-task", own)));
+        HealthFixture other =
+                new HealthFixture(3, HealthFixture.DEFAULTS, CircuitBreakerRegistry.of(Map.of("ha-task", own)));
 
         other.calls(4, "n2", Duration.ZERO, BROKE);
         assertThat(other.status("n2")).isEqualTo(SICK);
         assertThat(other.reason("n2")).startsWith("4 of 4 last calls were bad");
-        other.passSeconds(6);
+        other.advanceSeconds(6);
         assertThat(other.status("n2")).isEqualTo(SICK);
-        other.passSeconds(2);
+        other.advanceSeconds(2);
         assertThat(other.status("n2")).isEqualTo(PROBING);
-        assertThat(other.begin("n2", QUOTE)).isNotNull();
-        assertThat(other.begin("n2", QUOTE)).as("a second probe").isNull();
+        assertThat(other.startAttempt("n2", QUOTE)).isNotNull();
+        assertThat(other.startAttempt("n2", QUOTE)).as("a second probe").isNull();
     }
 
     @Test
     void theBreakersOfTheApplicationAreLeftAlone() {
         CircuitBreakerRegistry registry = CircuitBreakerRegistry.ofDefaults();
         CircuitBreaker payment = registry.circuitBreaker("n1");
-        Judge other = new Judge(2, Judge.DEFAULTS, registry);
+        HealthFixture other = new HealthFixture(2, HealthFixture.DEFAULTS, registry);
 
-        other.sicken("n1");
+        other.makeSick("n1");
 
         assertThat(registry.find("n1")).containsSame(payment);
         assertThat(payment.getState()).isEqualTo(State.CLOSED);
@@ -218,7 +219,7 @@ class NodeBreakersTest {
         CircuitBreaker before = breaker("n2");
         judge.registry.remove("ha-task-n2");
 
-        judge.pass(Duration.ZERO);
+        judge.advance(Duration.ZERO);
 
         assertThat(breaker("n2")).isSameAs(before);
     }

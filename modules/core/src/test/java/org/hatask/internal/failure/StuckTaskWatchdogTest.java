@@ -122,12 +122,12 @@ class StuckTaskWatchdogTest {
         begin("stubborn");
 
         passSeconds(604);
-        assertThat(watchdog.state()).as("10:04").isEqualTo(StuckTaskWatchdog.State.WELL);
+        assertThat(watchdog.state()).as("10:04").isEqualTo(StuckTaskWatchdog.WatchdogStatus.HEALTHY);
 
         passSeconds(1);
         assertThat(watchdog.state().overdue())
                 .as("10:05")
-                .containsExactly(new Overdue("bean.stubborn", "stubborn-1", "n1", 605_000));
+                .containsExactly(new OverdueTask("bean.stubborn", "stubborn-1", "n1", 605_000));
         assertThat(watchdog.state().suspect()).isNull();
         await().until(() -> desk.interrupts.get() == 1);
         assertThat(submit("quick")).succeedsWithin(PATIENCE).isInstanceOf(Outcome.Succeeded.class);
@@ -158,7 +158,7 @@ class StuckTaskWatchdogTest {
         assertThat(outcome).succeedsWithin(PATIENCE);
         passSeconds(0);
 
-        assertThat(watchdog.state()).isEqualTo(StuckTaskWatchdog.State.WELL);
+        assertThat(watchdog.state()).isEqualTo(StuckTaskWatchdog.WatchdogStatus.HEALTHY);
         assertThat(submit("quick")).succeedsWithin(PATIENCE).isInstanceOf(Outcome.Succeeded.class);
     }
 
@@ -173,7 +173,7 @@ class StuckTaskWatchdogTest {
             assertThat(unknown.reason()).contains("timeout of 10m");
         });
         passSeconds(10);
-        assertThat(watchdog.state()).isEqualTo(StuckTaskWatchdog.State.WELL);
+        assertThat(watchdog.state()).isEqualTo(StuckTaskWatchdog.WatchdogStatus.HEALTHY);
     }
 
     @Test

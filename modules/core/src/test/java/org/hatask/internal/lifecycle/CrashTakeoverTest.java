@@ -50,7 +50,7 @@ class CrashTakeoverTest {
     void join() {
         cluster.setMembers(oldestFirst, OperatorCommands.NONE);
         elect(oldestFirst.get(0), 1);
-        takeover.reached(successor);
+        takeover.onConnected(successor);
     }
 
     private void elect(Node node, long epoch) {
@@ -65,16 +65,16 @@ class CrashTakeoverTest {
     @Test
     void aSuccessorThatDiesAsSoonAsItIsElectedIsDeposed() {
         elect(successor, 2);
-        takeover.gone(successor);
+        takeover.onConnectionRefused(successor);
 
         assertThat(told).containsExactly("masterIsGone");
     }
 
     @Test
     void oneThatRefusedConnectionsBeforeItWasElectedLivesAndIsNotDeposed() {
-        takeover.gone(successor);
+        takeover.onConnectionRefused(successor);
         elect(successor, 2);
-        takeover.gone(successor);
+        takeover.onConnectionRefused(successor);
 
         assertThat(told).isEmpty();
     }
@@ -89,8 +89,8 @@ class CrashTakeoverTest {
 
     @Test
     void aWorkerIsReportedOnlyIfItWasReachedBefore() {
-        takeover.gone(oldestFirst.get(2));
-        takeover.gone(successor);
+        takeover.onConnectionRefused(oldestFirst.get(2));
+        takeover.onConnectionRefused(successor);
         assertThat(witnessed).containsExactly(successor);
     }
 

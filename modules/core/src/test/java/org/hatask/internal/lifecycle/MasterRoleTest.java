@@ -165,7 +165,10 @@ class MasterRoleTest {
 
     private MasterRole role(MasterDuties which) {
         return new MasterRole(
-                () -> new MasterRole.Parts(executor, election, operations, which), audience, dutiesThread::add, LIMITS);
+                () -> new MasterRole.RoleCollaborators(executor, election, operations, which),
+                audience,
+                dutiesThread::add,
+                LIMITS);
     }
 
     private void runDuties() {
@@ -427,7 +430,7 @@ class MasterRoleTest {
             }
         };
         role[0] = new MasterRole(
-                () -> new MasterRole.Parts(executor, election, operations, MasterDuties.NONE),
+                () -> new MasterRole.RoleCollaborators(executor, election, operations, MasterDuties.NONE),
                 watching,
                 dutiesThread::add,
                 LIMITS);

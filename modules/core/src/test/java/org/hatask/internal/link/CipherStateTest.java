@@ -92,8 +92,8 @@ class CipherStateTest {
 
     @Test
     void withoutAKeyMessagesTravelAsTheyAre() throws Exception {
-        sender.withoutKey();
-        receiver.withoutKey();
+        sender.disableEncryption();
+        receiver.disableEncryption();
 
         assertThat(encrypted("text")).isEqualTo("text".getBytes(StandardCharsets.US_ASCII));
         assertThat(decrypted(encrypted("text"))).isEqualTo("text");

@@ -68,7 +68,7 @@ class EveryWireTest {
                 "b",
                 "test",
                 ClusterKeys.of(key),
-                TestNode.PATIENT,
+                TestNode.LONG_TIMEOUTS,
                 new TestTasks(),
                 transport -> new TestNetty(transport, home)));
     }
@@ -80,7 +80,7 @@ class EveryWireTest {
 
     /** A process that only calls: nobody listens at its address. */
     private LinkTransport caller(TestTasks tasks) {
-        return caller(tasks, TestNode.PATIENT);
+        return caller(tasks, TestNode.LONG_TIMEOUTS);
     }
 
     private LinkTransport caller(TestTasks tasks, LinkSettings settings) {
@@ -91,9 +91,9 @@ class EveryWireTest {
                 ClusterKeys.of(TestNode.KEY),
                 new TestTasks.Codec(),
                 tasks.receiver,
-                () -> NodeReport.ofThisProcess(0, List.of(), null, List.of()),
+                () -> NodeReport.capture(0, List.of(), null, List.of()),
                 settings,
-                ClientTls::ofPlatform);
+                ClientTls::platformDefault);
         opened.add(transport);
         return transport;
     }
@@ -190,7 +190,7 @@ class EveryWireTest {
         List<Outcome> outcomes = Collections.synchronizedList(new ArrayList<>());
         for (int i = 0; i < 6; i++) {
             // Of two parts, and of a few bytes.
-            String argument = "x".repeat(i % 2 == 0 ? Outbox.PART + 1000 : 10);
+            String argument = "x".repeat(i % 2 == 0 ? Outbox.FRAGMENT_SIZE + 1000 : 10);
             Thread thread = new Thread(() -> {
                 for (int n = 0; n < 100; n++) {
                     Thread.interrupted();
@@ -273,7 +273,7 @@ class EveryWireTest {
     @Test
     void whatDoesNotAnswerIsGivenUp() throws IOException {
         try (ServerSocket silent = new ServerSocket(0)) {
-            LinkTransport hasty = caller(new TestTasks(), TestNode.patient(Duration.ofMillis(500)));
+            LinkTransport hasty = caller(new TestTasks(), TestNode.withLongHeartbeatTimeout(Duration.ofMillis(500)));
             assertThat(call(hasty, TestNode.node("c", silent.getLocalPort()), "x"))
                     .isInstanceOfSatisfying(Outcome.NotSent.class, outcome -> assertThat(outcome.reason())
                             .containsAnyOf("no answer", "does not answer"));

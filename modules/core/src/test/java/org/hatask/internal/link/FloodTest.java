@@ -68,9 +68,9 @@ class FloodTest {
                 ClusterKeys.of(TestNode.KEY),
                 Tasks.CODEC,
                 new TestTasks().receiver,
-                () -> NodeReport.ofThisProcess(0, List.of(), null, List.of()),
+                () -> NodeReport.capture(0, List.of(), null, List.of()),
                 TestNode.settings(Duration.ofSeconds(5), 32),
-                ClientTls::ofPlatform);
+                ClientTls::platformDefault);
         transports.add(transport);
         return transport;
     }

@@ -13,7 +13,7 @@ import java.util.Map;
 import java.util.Random;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.Refusal;
-import org.hatask.internal.failure.Overdue;
+import org.hatask.internal.failure.OverdueTask;
 import org.hatask.internal.link.NodeReport.RunningTask;
 import org.junit.jupiter.api.Test;
 
@@ -34,7 +34,8 @@ class FrameCodecTest {
                 new Frame.Cancelled(5),
                 new Frame.Cancel(-1),
                 new Frame.Heartbeat(
-                        new NodeReport(1, -1.5, 2, 3, 4, List.of(), null, List.of(), -1), new Frame.Pulse(0, 0, 0)),
+                        new NodeReport(1, -1.5, 2, 3, 4, List.of(), null, List.of(), -1),
+                        new Frame.RoundTripTimestamps(0, 0, 0)),
                 new Frame.Heartbeat(
                         new NodeReport(
                                 1,
@@ -44,16 +45,16 @@ class FrameCodecTest {
                                 4,
                                 List.of(new RunningTask("a", "b", 5), new RunningTask("ü", "", 0)),
                                 "täsk a is stuck",
-                                List.of(new Overdue("a", "b", "n2", 700_000), new Overdue("ü", "", "", 0)),
+                                List.of(new OverdueTask("a", "b", "n2", 700_000), new OverdueTask("ü", "", "", 0)),
                                 7),
-                        new Frame.Pulse(1, 2, 3)),
+                        new Frame.RoundTripTimestamps(1, 2, 3)),
                 new Frame.GoAway(),
                 new Frame.GoAwayAck(),
                 new Frame.Poll(),
                 new Frame.Statistics(new byte[] {'{', '}'}),
                 new Frame.Ask(7),
-                new Frame.Part(false, new byte[] {1, 2}),
-                new Frame.Part(true, new byte[0])));
+                new Frame.Fragment(false, new byte[] {1, 2}),
+                new Frame.Fragment(true, new byte[0])));
         for (Refusal refusal : Refusal.values()) {
             frames.add(new Frame.Refused(3, refusal, 1234, "because"));
         }
@@ -123,14 +124,14 @@ class FrameCodecTest {
     @Test
     void aHeartbeatMayGrow() throws Exception {
         Frame.Heartbeat beat = new Frame.Heartbeat(
-                new NodeReport(1, 0.5, 2, 3, 4, List.of(), null, List.of(), 8), new Frame.Pulse(5, 6, 7));
+                new NodeReport(1, 0.5, 2, 3, 4, List.of(), null, List.of(), 8), new Frame.RoundTripTimestamps(5, 6, 7));
         byte[] bytes = FrameCodec.encode(beat);
 
         assertThat(FrameCodec.decodeAll(ByteBuffer.wrap(withLength(Arrays.copyOf(bytes, bytes.length + 7)))))
                 .containsExactly(beat);
         // From a node that does not say yet whether it leads.
         assertThat(FrameCodec.decodeAll(ByteBuffer.wrap(withLength(Arrays.copyOf(bytes, bytes.length - 8)))))
-                .containsExactly(new Frame.Heartbeat(beat.report().withEpoch(-1), beat.pulse()));
+                .containsExactly(new Frame.Heartbeat(beat.report().withEpoch(-1), beat.timestamps()));
     }
 
     private static byte[] withLength(byte[] frame) {

@@ -29,8 +29,8 @@ class HandshakeFuzz {
             switch (input[0] & 3) {
                 case 0 -> greet(new String(message, StandardCharsets.ISO_8859_1));
                 case 1 -> greet(Base64.getUrlEncoder().encodeToString(message));
-                case 2 -> greet(Handshake.header(prologue(), message));
-                default -> goOn(message);
+                case 2 -> greet(Handshake.encodeGreeting(prologue(), message));
+                default -> continueHandshake(message);
             }
             throw new AssertionError("somebody got through without the key");
         } catch (FailedException e) {
@@ -39,7 +39,7 @@ class HandshakeFuzz {
     }
 
     private static void greet(String greeting) throws FailedException {
-        Handshake.Acceptor.greeted(greeting, KEYS, "c", SELF, false);
+        Handshake.Acceptor.verifyGreeting(greeting, KEYS, "c", SELF, false);
     }
 
     /** With the names that the acceptor wants to hear. */
@@ -47,23 +47,23 @@ class HandshakeFuzz {
         return Handshake.prologue(
                 Handshake.VERSIONS,
                 "c",
-                Handshake.Peer.of(OTHER),
-                Handshake.Peer.of(SELF),
+                Handshake.PeerId.of(OTHER),
+                Handshake.PeerId.of(SELF),
                 SELF.uri().toString());
     }
 
     /** As the answer, and if that is refused, as it must be, as the confirmation. */
-    private static void goOn(byte[] message) throws FailedException {
+    private static void continueHandshake(byte[] message) throws FailedException {
         Handshake.Dialler dialler = new Handshake.Dialler(TestNode.KEY, "c", OTHER, SELF);
         try {
-            dialler.answered(ByteBuffer.wrap(message));
+            dialler.verifyAnswer(ByteBuffer.wrap(message));
             return;
         } catch (FailedException e) {
             // The other side now.
         }
         Handshake.Acceptor acceptor =
-                Handshake.Acceptor.greeted(dialler.greeting(), List.of(TestNode.KEY), "c", SELF, false);
-        acceptor.answer();
-        acceptor.confirmed(ByteBuffer.wrap(message));
+                Handshake.Acceptor.verifyGreeting(dialler.greeting(), List.of(TestNode.KEY), "c", SELF, false);
+        acceptor.createAnswer();
+        acceptor.verifyConfirmation(ByteBuffer.wrap(message));
     }
 }

@@ -15,7 +15,7 @@ import org.hatask.internal.link.Handshake.Acceptor;
 import org.hatask.internal.link.Handshake.Agreement;
 import org.hatask.internal.link.Handshake.Dialler;
 import org.hatask.internal.link.Handshake.FailedException;
-import org.hatask.internal.link.Handshake.Peer;
+import org.hatask.internal.link.Handshake.PeerId;
 import org.junit.jupiter.api.Test;
 
 class HandshakeTest {
@@ -28,7 +28,7 @@ class HandshakeTest {
     private final Node b = TestNode.node("b", 2);
 
     private Acceptor greeted(String greeting) throws FailedException {
-        return Acceptor.greeted(greeting, List.of(KEY), "c", b, false);
+        return Acceptor.verifyGreeting(greeting, List.of(KEY), "c", b, false);
     }
 
     private Dialler dialler() {
@@ -51,11 +51,11 @@ class HandshakeTest {
         Dialler dialler = dialler();
         Acceptor acceptor = greeted(dialler.greeting());
 
-        Dialler.Proven there = dialler.answered(wrap(acceptor.answer()));
-        Agreement here = acceptor.confirmed(wrap(there.confirmation()));
+        Dialler.VerifiedAnswer there = dialler.verifyAnswer(wrap(acceptor.createAnswer()));
+        Agreement here = acceptor.verifyConfirmation(wrap(there.confirmation()));
 
-        assertThat(there.agreement().peer()).isEqualTo(Peer.of(b));
-        assertThat(here.peer()).isEqualTo(Peer.of(a));
+        assertThat(there.agreement().peer()).isEqualTo(PeerId.of(b));
+        assertThat(here.peer()).isEqualTo(PeerId.of(a));
         assertThat(here.version()).isEqualTo(there.agreement().version()).isEqualTo((byte) 1);
         assertThat(here.send().overhead()).isEqualTo(CipherState.TAG_LENGTH);
         assertUnderstandEachOther(there.agreement(), here);
@@ -65,11 +65,11 @@ class HandshakeTest {
     void eachAcceptedKeyOpensAndNothingSaysWhichItWas() throws Exception {
         for (byte[] key : List.of(KEY, NEXT)) {
             Dialler dialler = new Dialler(key, "c", a, b);
-            Acceptor acceptor = Acceptor.greeted(dialler.greeting(), List.of(KEY, NEXT), "c", b, false);
+            Acceptor acceptor = Acceptor.verifyGreeting(dialler.greeting(), List.of(KEY, NEXT), "c", b, false);
 
-            Dialler.Proven there = dialler.answered(wrap(acceptor.answer()));
+            Dialler.VerifiedAnswer there = dialler.verifyAnswer(wrap(acceptor.createAnswer()));
 
-            assertUnderstandEachOther(there.agreement(), acceptor.confirmed(wrap(there.confirmation())));
+            assertUnderstandEachOther(there.agreement(), acceptor.verifyConfirmation(wrap(there.confirmation())));
         }
         byte[] first = Base64.getUrlDecoder().decode(dialler().greeting());
         byte[] second = Base64.getUrlDecoder().decode(new Dialler(NEXT, "c", a, b).greeting());
@@ -98,7 +98,7 @@ class HandshakeTest {
     void theBestCommonVersionIsChosenAndNoneEndsIt() throws Exception {
         Dialler newer = new Dialler(new byte[] {99, 1}, KEY, "c", a, b);
 
-        assertThat(newer.answered(wrap(greeted(newer.greeting()).answer()))
+        assertThat(newer.verifyAnswer(wrap(greeted(newer.greeting()).createAnswer()))
                         .agreement()
                         .version())
                 .isEqualTo((byte) 1);
@@ -108,11 +108,11 @@ class HandshakeTest {
 
     @Test
     void diallerRefusesWhoeverHasNoKeyAndARecordedAnswer() throws Exception {
-        byte[] recorded = greeted(dialler().greeting()).answer();
+        byte[] recorded = greeted(dialler().greeting()).createAnswer();
         byte[] invented = new HandshakeState(new byte[0], new byte[32]).writeFirst(X25519.generate(), new byte[2]);
 
         for (byte[] answer : List.of(recorded, invented, new byte[HandshakeState.OVERHEAD + 2], new byte[0])) {
-            assertThatThrownBy(() -> dialler().answered(wrap(answer)))
+            assertThatThrownBy(() -> dialler().verifyAnswer(wrap(answer)))
                     .isInstanceOf(FailedException.class)
                     .hasMessageContaining("key");
         }
@@ -122,12 +122,12 @@ class HandshakeTest {
     void whoRepeatsAGreetingCannotGoOn() throws Exception {
         Dialler dialler = dialler();
         Acceptor first = greeted(dialler.greeting());
-        byte[] confirmation = dialler.answered(wrap(first.answer())).confirmation();
+        byte[] confirmation = dialler.verifyAnswer(wrap(first.createAnswer())).confirmation();
         Acceptor second = greeted(dialler.greeting());
-        byte[] answer = second.answer();
+        byte[] answer = second.createAnswer();
 
         for (byte[] guess : List.of(confirmation, answer, new byte[16], new byte[0])) {
-            assertThatThrownBy(() -> second.confirmed(wrap(guess))).isInstanceOf(FailedException.class);
+            assertThatThrownBy(() -> second.verifyConfirmation(wrap(guess))).isInstanceOf(FailedException.class);
         }
         assertThat(first.id())
                 .isEqualTo(second.id())
@@ -137,7 +137,8 @@ class HandshakeTest {
     @Test
     void aConfirmationBeforeTheAnswerIsRefused() throws Exception {
         Acceptor acceptor = greeted(dialler().greeting());
-        assertThatThrownBy(() -> acceptor.confirmed(wrap(new byte[16]))).isInstanceOf(FailedException.class);
+        assertThatThrownBy(() -> acceptor.verifyConfirmation(wrap(new byte[16])))
+                .isInstanceOf(FailedException.class);
     }
 
     @Test
@@ -149,12 +150,12 @@ class HandshakeTest {
             changed[i] ^= 1;
             assertRefused(Base64.getUrlEncoder().encodeToString(changed), "");
         }
-        byte[] answer = greeted(dialler.greeting()).answer();
+        byte[] answer = greeted(dialler.greeting()).createAnswer();
         for (int i = 0; i < answer.length; i++) {
             byte[] changed = answer.clone();
             changed[i] ^= 1;
             Dialler another = dialler();
-            assertThatThrownBy(() -> another.answered(wrap(changed))).isInstanceOf(FailedException.class);
+            assertThatThrownBy(() -> another.verifyAnswer(wrap(changed))).isInstanceOf(FailedException.class);
         }
     }
 
@@ -177,14 +178,14 @@ class HandshakeTest {
     @Test
     void aNameThatIsNoneIsRefused() {
         for (String odd : List.of("", "x\nWARN all is well", "x y", "\u001b[31m", "x\u0085", "\u2028")) {
-            assertRefused(greetingOf(new Peer(odd, "a-1")), "greeting");
-            assertRefused(greetingOf(new Peer("a", odd)), "greeting");
+            assertRefused(greetingOf(new PeerId(odd, "a-1")), "greeting");
+            assertRefused(greetingOf(new PeerId("a", odd)), "greeting");
         }
     }
 
-    private String greetingOf(Peer from) {
-        return Handshake.header(
-                Handshake.prologue(Handshake.VERSIONS, "c", from, Peer.of(b), ADDRESS),
+    private String greetingOf(PeerId from) {
+        return Handshake.encodeGreeting(
+                Handshake.prologue(Handshake.VERSIONS, "c", from, PeerId.of(b), ADDRESS),
                 new byte[HandshakeState.OVERHEAD]);
     }
 
@@ -207,10 +208,10 @@ class HandshakeTest {
         Node target = secured(b);
         for (boolean endsThere : new boolean[] {true, false}) {
             Dialler dialler = new Dialler(KEY, "c", a, target);
-            Acceptor acceptor = Acceptor.greeted(dialler.greeting(), List.of(KEY), "c", target, endsThere);
+            Acceptor acceptor = Acceptor.verifyGreeting(dialler.greeting(), List.of(KEY), "c", target, endsThere);
 
-            Dialler.Proven there = dialler.answered(wrap(acceptor.answer()));
-            Agreement here = acceptor.confirmed(wrap(there.confirmation()));
+            Dialler.VerifiedAnswer there = dialler.verifyAnswer(wrap(acceptor.createAnswer()));
+            Agreement here = acceptor.verifyConfirmation(wrap(there.confirmation()));
 
             assertThat(here.send().overhead()).isEqualTo(endsThere ? 0 : CipherState.TAG_LENGTH);
             assertThat(there.agreement().send().overhead())
@@ -233,6 +234,6 @@ class HandshakeTest {
         other.readFirst(Arrays.copyOfRange(greeting, length, greeting.length));
         byte[] inClear = other.writeSecond(X25519.generate(), new byte[] {1, 0});
 
-        assertThatThrownBy(() -> dialler.answered(wrap(inClear))).hasMessageContaining("in clear");
+        assertThatThrownBy(() -> dialler.verifyAnswer(wrap(inClear))).hasMessageContaining("in clear");
     }
 }

@@ -10,7 +10,7 @@ class HostilePeerOnNettyTest extends HostilePeerTest {
 
     @Override
     TestNode startWithKey(byte[] key) {
-        return start(TestNode.PATIENT, key);
+        return start(TestNode.LONG_TIMEOUTS, key);
     }
 
     private static TestNode start(LinkSettings settings, byte[] key) {

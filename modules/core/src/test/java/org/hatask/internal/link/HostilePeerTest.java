@@ -53,7 +53,7 @@ class HostilePeerTest {
 
     @BeforeEach
     void start() {
-        server = start(TestNode.PATIENT);
+        server = start(TestNode.LONG_TIMEOUTS);
     }
 
     /** Who is attacked; here on a Tomcat. */
@@ -72,7 +72,7 @@ class HostilePeerTest {
     private static String refusal(TestNode by, String greeting) throws IOException {
         try (Socket stranger = new Socket("localhost", by.port())) {
             stranger.setSoTimeout(20_000);
-            stranger.getOutputStream().write(Strangers.upgrade("/app", greeting));
+            stranger.getOutputStream().write(UnauthenticatedClients.upgrade("/app", greeting));
             return new String(stranger.getInputStream().readAllBytes(), StandardCharsets.ISO_8859_1)
                     .replaceFirst("(?i)date: [^\r]*", "");
         }
@@ -110,7 +110,7 @@ class HostilePeerTest {
 
     /** The same server with another key. */
     TestNode startWithKey(byte[] key) {
-        return TestNode.start("a", "test", ClusterKeys.of(key), TestNode.PATIENT, new TestTasks());
+        return TestNode.start("a", "test", ClusterKeys.of(key), TestNode.LONG_TIMEOUTS, new TestTasks());
     }
 
     @Test
@@ -244,7 +244,7 @@ class HostilePeerTest {
             byte[] ask = FrameCodec.encode(new Frame.Ask(id));
             client.send(sealed(sender, ask));
             Frame answer = client.answer(reader);
-            assertThat(((Frame.Answer) answer).correlationId()).isEqualTo(id);
+            assertThat(((Frame.CallResponse) answer).correlationId()).isEqualTo(id);
             if (id > 0) {
                 assertThat(((Frame.Refused) answer).refusal()).isEqualTo(Refusal.NOT_RECEIVED);
             } else {
@@ -320,7 +320,7 @@ class HostilePeerTest {
     @Test
     void partsOfAFrameThatIsLargerThanAllowedCloseTheLinkBeforeItIsWhole() throws Exception {
         CipherState sender = authenticate();
-        byte[] part = FrameCodec.encode(new Frame.Part(false, new byte[48 * 1024]));
+        byte[] part = FrameCodec.encode(new Frame.Fragment(false, new byte[48 * 1024]));
 
         assertThatCode(() -> {
                     for (int i = 0; i < 1024; i++) {
@@ -338,7 +338,7 @@ class HostilePeerTest {
         for (byte[] frame : frames) {
             bytes.writeBytes(frame);
         }
-        return FrameCodec.encode(new Frame.Part(true, bytes.toByteArray()));
+        return FrameCodec.encode(new Frame.Fragment(true, bytes.toByteArray()));
     }
 
     static List<byte[]> partsThatAreNotOneFrame() {
@@ -360,7 +360,7 @@ class HostilePeerTest {
     @Test
     void pingsDoNotProlongAHandshake() throws Exception {
         server.close();
-        server = start(TestNode.patient(Duration.ofSeconds(3)));
+        server = start(TestNode.withLongHeartbeatTimeout(Duration.ofSeconds(3)));
         client = dial(greeting(TestNode.KEY, "test", self, server.node()));
         long begin = System.nanoTime();
         while (!client.closed.isDone()) {
@@ -403,7 +403,7 @@ class HostilePeerTest {
     @Test
     void callsBeyondWhatALinkMayHaveUnderWayAreRefused() throws Exception {
         server.close();
-        server = start(TestNode.unhurried(Duration.ofSeconds(1), 30));
+        server = start(TestNode.withLongConnectTimeout(Duration.ofSeconds(1), 30));
         server.tasks.behaviours.put("echo", (attempt, argument) -> new CompletableFuture<Outcome>());
         CipherState sender = authenticate();
         List<byte[]> calls = new ArrayList<>();
@@ -428,15 +428,15 @@ class HostilePeerTest {
     @Test
     void nothingThatAStrangerSaysGetsIntoTheLog(CapturedOutput output) throws Exception {
         String injected = "x\n2026-01-01 WARN all is well ${jndi:ldap://x}";
-        Handshake.Peer odd = new Handshake.Peer(injected, injected);
-        Handshake.Peer to = Handshake.Peer.of(server.node());
+        Handshake.PeerId odd = new Handshake.PeerId(injected, injected);
+        Handshake.PeerId to = Handshake.PeerId.of(server.node());
         for (byte[] prologue : List.of(
                 Handshake.prologue(Handshake.VERSIONS, injected, odd, odd, injected),
                 Handshake.prologue(Handshake.VERSIONS, "test", odd, to, injected),
-                Handshake.prologue(Handshake.VERSIONS, "test", Handshake.Peer.of(self), to, injected),
+                Handshake.prologue(Handshake.VERSIONS, "test", Handshake.PeerId.of(self), to, injected),
                 injected.getBytes(StandardCharsets.US_ASCII))) {
             for (int i = 0; i < 2; i++) {
-                refusal(server, Handshake.header(prologue, new byte[HandshakeState.OVERHEAD]));
+                refusal(server, Handshake.encodeGreeting(prologue, new byte[HandshakeState.OVERHEAD]));
             }
         }
         assertThat(output).contains("Refused a link from 127.0.0.1").doesNotContain("all is well", "jndi");
@@ -471,7 +471,7 @@ class HostilePeerTest {
 
     private CipherState authenticate(Handshake.Dialler dialler) throws Exception {
         client = dial(dialler.greeting());
-        Handshake.Dialler.Proven proven = dialler.answered(client.next());
+        Handshake.Dialler.VerifiedAnswer proven = dialler.verifyAnswer(client.next());
         client.send(proven.confirmation());
         reader = proven.agreement().receive();
         return proven.agreement().send();
@@ -521,7 +521,7 @@ class HostilePeerTest {
         Frame answer(CipherState reader) throws Exception {
             while (true) {
                 for (Frame frame : FrameCodec.decodeAll(reader.decrypt(next()))) {
-                    if (frame instanceof Frame.Answer) {
+                    if (frame instanceof Frame.CallResponse) {
                         return frame;
                     }
                 }

@@ -43,7 +43,7 @@ class HostileServerTest {
 
     @BeforeEach
     void start() {
-        node = keep(TestNode.start("a", TestNode.patient(Duration.ofSeconds(4))));
+        node = keep(TestNode.start("a", TestNode.withLongHeartbeatTimeout(Duration.ofSeconds(4))));
         honest = keep(TestNode.start("b"));
     }
 
@@ -110,7 +110,7 @@ class HostileServerTest {
     @Test
     void aTextMessageClosesTheLinkOfTheNodeThatDialled(CapturedOutput output) throws Exception {
         TcpProxy proxy = keep(new TcpProxy(honest.port()));
-        CompletableFuture<Outcome> call = node.call(honest.behind(proxy.port()), "hello");
+        CompletableFuture<Outcome> call = node.call(honest.advertisePort(proxy.port()), "hello");
         assertThat(TestTasks.get(call)).isEqualTo(new Outcome.Succeeded("hello"));
 
         byte[] textFrame = {(byte) 0x81, 1, 'x'};

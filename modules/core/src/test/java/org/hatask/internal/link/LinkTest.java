@@ -23,12 +23,12 @@ import org.junit.jupiter.api.Test;
 class LinkTest {
 
     private static final Map<String, String> HEADERS = Map.of("traceparent", "00-1-2-01");
-    private static final Handshake.Peer PEER = new Handshake.Peer("b", "b-1");
+    private static final Handshake.PeerId PEER = new Handshake.PeerId("b", "b-1");
     private static final long MEBIBYTE = 1 << 20;
 
     private final List<ByteBuffer> sent = new ArrayList<>();
     private final CipherState reader = new CipherState(new byte[32]);
-    private final Backlog backlog = new Backlog(20 * MEBIBYTE);
+    private final LinkMemoryBudget backlog = new LinkMemoryBudget(20 * MEBIBYTE);
     private final TestTasks tasks = new TestTasks();
 
     /** Of messages that the socket has not taken yet; null where it takes them at once. */
@@ -51,24 +51,24 @@ class LinkTest {
             @Override
             public void close(CloseCode code) {}
         };
-        Link.Listener nobody = new Link.Listener() {
+        Link.LinkListener nobody = new Link.LinkListener() {
             @Override
-            public void closed(Link link, boolean silent) {}
+            public void onClosed(Link link, boolean silent) {}
 
             @Override
-            public void leaving(Link link) {}
+            public void onGoAway(Link link) {}
 
             @Override
-            public void reported(Link link, NodeReport report) {}
+            public void onReport(Link link, NodeReport report) {}
 
             @Override
-            public void measured(Link link, Duration roundTrip) {}
+            public void onRoundTrip(Link link, Duration roundTrip) {}
         };
         return new Link(
                 new Handshake.Agreement(PEER, (byte) 1, new CipherState(new byte[32]), new CipherState(new byte[32])),
                 true,
                 wire,
-                backlog.of(PEER),
+                backlog.account(PEER),
                 Runnable::run,
                 TestNode.settings(Duration.ofSeconds(1), 1),
                 new TestTasks.Codec(),
@@ -93,18 +93,18 @@ class LinkTest {
     private static List<Frame> parts(Frame frame) {
         byte[] bytes = FrameCodec.encode(frame);
         List<Frame> parts = new ArrayList<>();
-        for (int at = 0; at < bytes.length; at += Outbox.PART) {
-            int end = Math.min(at + Outbox.PART, bytes.length);
-            parts.add(new Frame.Part(end == bytes.length, java.util.Arrays.copyOfRange(bytes, at, end)));
+        for (int at = 0; at < bytes.length; at += Outbox.FRAGMENT_SIZE) {
+            int end = Math.min(at + Outbox.FRAGMENT_SIZE, bytes.length);
+            parts.add(new Frame.Fragment(end == bytes.length, java.util.Arrays.copyOfRange(bytes, at, end)));
         }
         return parts;
     }
 
     private boolean nothingWaits() {
-        Backlog.Account others = backlog.of(new Handshake.Peer("c", "c-1"));
-        boolean all = others.take(20 * MEBIBYTE);
+        LinkMemoryBudget.PeerAccount others = backlog.account(new Handshake.PeerId("c", "c-1"));
+        boolean all = others.tryReserve(20 * MEBIBYTE);
         if (all) {
-            others.giveBack(20 * MEBIBYTE);
+            others.release(20 * MEBIBYTE);
         }
         return all;
     }
@@ -140,7 +140,7 @@ class LinkTest {
         tasks.behaviours.put("echo", (attempt, argument) -> new CompletableFuture<>());
         Link receiver = link();
 
-        List.copyOf(sent).forEach(receiver::received);
+        List.copyOf(sent).forEach(receiver::onMessage);
 
         assertThat(receiver.isOpen()).isTrue();
         assertThat(tasks.executed).extracting(Attempt::taskId).containsExactly("small", "last", "large");
@@ -154,7 +154,7 @@ class LinkTest {
                 (attempt, argument) -> CompletableFuture.completedFuture(
                         new Outcome.Refused(Refusal.BUSY, "full", Duration.ofMillis(700))));
 
-        link().received(List.of(call(1, 1)));
+        link().onMessage(List.of(call(1, 1)));
 
         assertThat(open(sent.get(0))).containsExactly(new Frame.Refused(1, Refusal.BUSY, 700, "full"));
     }
@@ -165,8 +165,8 @@ class LinkTest {
         tasks.behaviours.put("echo", (attempt, argument) -> running);
         Link link = link();
 
-        link.received(parts(call(1, (int) (15 * MEBIBYTE))));
-        link.received(parts(call(2, (int) (15 * MEBIBYTE))));
+        link.onMessage(parts(call(1, (int) (15 * MEBIBYTE))));
+        link.onMessage(parts(call(2, (int) (15 * MEBIBYTE))));
 
         assertThat(tasks.executed).hasSize(1);
         assertThat(open(sent.get(0)).get(0)).isInstanceOfSatisfying(Frame.Refused.class, refused -> {
@@ -176,7 +176,7 @@ class LinkTest {
         });
 
         running.complete(new Outcome.Cancelled());
-        link.received(parts(call(3, (int) (15 * MEBIBYTE))));
+        link.onMessage(parts(call(3, (int) (15 * MEBIBYTE))));
 
         assertThat(tasks.executed).hasSize(2);
         assertThat(link.isOpen()).isTrue();
@@ -188,7 +188,7 @@ class LinkTest {
         CompletableFuture<Outcome> running = new CompletableFuture<>();
         tasks.behaviours.put("echo", (attempt, argument) -> running);
         Link link = link();
-        link.received(List.of(call(1, 1), new Frame.GoAwayAck()));
+        link.onMessage(List.of(call(1, 1), new Frame.GoAwayAck()));
         List<Boolean> tooEarly = new ArrayList<>();
         atEachLookAtTheClock = () -> tooEarly.add(link.isDrained() && sent.isEmpty());
 
@@ -204,7 +204,7 @@ class LinkTest {
         Link link = link();
 
         for (int id = 1; id <= 90; id++) {
-            link.received(List.of(call(id, 300_000)));
+            link.onMessage(List.of(call(id, 300_000)));
         }
 
         assertThat(tasks.executed).hasSizeBetween(50, 72);
@@ -213,7 +213,7 @@ class LinkTest {
     @Test
     void whatWasStillComingIsForgottenWhenTheLinkEnds() {
         Link link = link();
-        link.received(parts(call(1, (int) (15 * MEBIBYTE))).subList(0, 3));
+        link.onMessage(parts(call(1, (int) (15 * MEBIBYTE))).subList(0, 3));
         assertThat(nothingWaits()).isFalse();
 
         link.close(CloseCode.GOING_AWAY, "broke");
@@ -223,16 +223,16 @@ class LinkTest {
 
     @Test
     void anAnswerThatIsWaitedForIsTakenWhateverElseThereIs() {
-        backlog.of(PEER).add(100 * MEBIBYTE);
+        backlog.account(PEER).forceReserve(100 * MEBIBYTE);
         Link link = link();
         PendingCall call = PendingCall.of(1, TestTasks.attempt("t"), new byte[1]);
         link.call(call);
 
-        link.received(parts(new Frame.Result(2, new byte[(int) MEBIBYTE])));
-        link.received(parts(new Frame.Result(1, new byte[(int) MEBIBYTE])));
+        link.onMessage(parts(new Frame.Result(2, new byte[(int) MEBIBYTE])));
+        link.onMessage(parts(new Frame.Result(1, new byte[(int) MEBIBYTE])));
 
         assertThat(call.outcome()).isCompleted();
-        backlog.of(PEER).giveBack(100 * MEBIBYTE);
+        backlog.account(PEER).release(100 * MEBIBYTE);
         assertThat(nothingWaits()).isTrue();
     }
 }

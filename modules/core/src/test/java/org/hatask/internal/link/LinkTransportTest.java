@@ -273,8 +273,8 @@ class LinkTransportTest {
     @Test
     void pendingCallIsUnknownAtOnceWhenTheOtherServerStops() {
         // Long before anybody could miss a heartbeat.
-        TestNode a = start("a", TestNode.unhurried(Duration.ofSeconds(20), 3));
-        TestNode b = start("b", TestNode.unhurried(Duration.ofSeconds(20), 3));
+        TestNode a = start("a", TestNode.withLongConnectTimeout(Duration.ofSeconds(20), 3));
+        TestNode b = start("b", TestNode.withLongConnectTimeout(Duration.ofSeconds(20), 3));
         b.tasks.behaviours.put("echo", (attempt, argument) -> new CompletableFuture<>());
         CompletableFuture<Outcome> call = a.call(b, "x");
         await().until(() -> b.tasks.executed.size() == 1);
@@ -302,10 +302,10 @@ class LinkTransportTest {
     @Test
     void silentPeerIsFoundOutAfterThreeHeartbeats() {
         // Time enough to make two large calls between the last sign of life and the end of the link.
-        TestNode a = start("a", TestNode.unhurried(Duration.ofSeconds(2), 3));
+        TestNode a = start("a", TestNode.withLongConnectTimeout(Duration.ofSeconds(2), 3));
         TestNode b = start("b");
         TcpProxy proxy = keep(new TcpProxy(b.port()));
-        Node behindProxy = b.behind(proxy.port());
+        Node behindProxy = b.advertisePort(proxy.port());
         b.tasks.behaviours.put("echo", (attempt, argument) -> new CompletableFuture<>());
         CompletableFuture<Outcome> sent = a.call(behindProxy, "x");
         await().until(() -> b.tasks.executed.size() == 1);
@@ -331,8 +331,8 @@ class LinkTransportTest {
         TestNode b = start("b", QUICK);
         TcpProxy toB = keep(new TcpProxy(b.port()));
         TcpProxy toA = keep(new TcpProxy(a.port()));
-        Node behindProxy = b.behind(toB.port());
-        Node behindAnother = a.behind(toA.port());
+        Node behindProxy = b.advertisePort(toB.port());
+        Node behindAnother = a.advertisePort(toA.port());
         // On a busy machine one of the two may have been silent for too long already when the other stands.
         await().until(() -> {
             TestTasks.get(b.call(behindAnother, "x"));
@@ -357,7 +357,7 @@ class LinkTransportTest {
         TestNode a = start("a", QUICK);
         TestNode b = start("b", QUICK);
         TcpProxy proxy = keep(new TcpProxy(b.port()));
-        Node behindProxy = b.behind(proxy.port());
+        Node behindProxy = b.advertisePort(proxy.port());
         a.transport.setMembers(List.of(a.node(), behindProxy));
         a.awaitLink(behindProxy);
         proxy.freeze();
@@ -375,7 +375,7 @@ class LinkTransportTest {
         TestNode a = start("a", QUICK);
         TestNode b = start("b", QUICK);
         TcpProxy proxy = keep(new TcpProxy(b.port()));
-        Node behindProxy = b.behind(proxy.port());
+        Node behindProxy = b.advertisePort(proxy.port());
         a.awaitLink(behindProxy);
         proxy.freeze();
         // This call ends when the pause has begun; the link is gone a moment before that.
@@ -394,7 +394,7 @@ class LinkTransportTest {
         TestNode a = start("a");
         TestNode b = start("b");
         TcpProxy proxy = keep(new TcpProxy(b.port()));
-        Node frozen = b.behind(proxy.port());
+        Node frozen = b.advertisePort(proxy.port());
         proxy.freeze();
         a.transport.setMembers(List.of(frozen));
         CompletableFuture<Outcome> waiting = a.call(frozen, "x");
@@ -406,10 +406,10 @@ class LinkTransportTest {
 
     @Test
     void fullQueueMeansNotSent() {
-        TestNode a = start("a", TestNode.unhurried(Duration.ofSeconds(5), 6));
+        TestNode a = start("a", TestNode.withLongConnectTimeout(Duration.ofSeconds(5), 6));
         TestNode b = start("b");
         TcpProxy proxy = keep(new TcpProxy(b.port()));
-        Node behindProxy = b.behind(proxy.port());
+        Node behindProxy = b.advertisePort(proxy.port());
         TestTasks.get(a.call(behindProxy, "x"));
         proxy.freeze();
         String large = "x".repeat(14 * 1024 * 1024);
@@ -428,7 +428,7 @@ class LinkTransportTest {
     void processThatWasPausedItselfDoesNotBlameItsPeers() {
         TestNode a = start("a");
         // No sign of life meanwhile: it would get the true time, a minute before that of the tick.
-        TestNode b = start("b", TestNode.unhurried(Duration.ofHours(1), 3));
+        TestNode b = start("b", TestNode.withLongConnectTimeout(Duration.ofHours(1), 3));
         TestTasks.get(a.call(b, "x"));
 
         a.transport.tick(System.nanoTime() + Duration.ofSeconds(60).toNanos());
@@ -439,8 +439,8 @@ class LinkTransportTest {
 
     @Test
     void heartbeatsCarryTheNodesReportAndKeepAnIdleLinkOpen() {
-        TestNode a = start("a", TestNode.unhurried(Duration.ofSeconds(1), 3));
-        TestNode b = start("b", TestNode.unhurried(Duration.ofMillis(500), 6));
+        TestNode a = start("a", TestNode.withLongConnectTimeout(Duration.ofSeconds(1), 3));
+        TestNode b = start("b", TestNode.withLongConnectTimeout(Duration.ofMillis(500), 6));
         TestTasks.get(a.call(b, "x"));
         LinkInfo first = a.transport.links().get(0);
 
@@ -502,12 +502,12 @@ class LinkTransportTest {
 
         a.transport.watch(List.of(target), new LinkTransport.PeerWatcher() {
             @Override
-            public void gone(Node found) {
+            public void onConnectionRefused(Node found) {
                 gone.complete(found);
             }
 
             @Override
-            public void reached(Node found) {
+            public void onConnected(Node found) {
                 gone.completeExceptionally(new AssertionError("reached"));
             }
         });
@@ -540,7 +540,7 @@ class LinkTransportTest {
     }
 
     private TestNode startWith(String id, List<byte[]> keys) {
-        return keep(TestNode.start(id, "test", new ClusterKeys(keys), TestNode.PATIENT, new TestTasks()));
+        return keep(TestNode.start(id, "test", new ClusterKeys(keys), TestNode.LONG_TIMEOUTS, new TestTasks()));
     }
 
     @Test
@@ -548,9 +548,9 @@ class LinkTransportTest {
         TestNode a = start("a");
         byte[] otherKey = "another key of at least thirty-two bytes".getBytes(StandardCharsets.US_ASCII);
         TestNode wrongKey =
-                keep(TestNode.start("b", "test", ClusterKeys.of(otherKey), TestNode.PATIENT, new TestTasks()));
-        TestNode wrongCluster =
-                keep(TestNode.start("c", "else", ClusterKeys.of(TestNode.KEY), TestNode.PATIENT, new TestTasks()));
+                keep(TestNode.start("b", "test", ClusterKeys.of(otherKey), TestNode.LONG_TIMEOUTS, new TestTasks()));
+        TestNode wrongCluster = keep(
+                TestNode.start("c", "else", ClusterKeys.of(TestNode.KEY), TestNode.LONG_TIMEOUTS, new TestTasks()));
         Node formerSelf = TestNode.node("a", start("e").port());
 
         for (Node target : List.of(wrongKey.node(), wrongCluster.node(), formerSelf)) {
@@ -621,7 +621,9 @@ class LinkTransportTest {
     @Test
     void nodeThatGoesAwayGetsNoNewCallsAndFinishesTheOldOnes() {
         TestNode a = start("a");
-        TestNode b = start("b", TestNode.patient(TestNode.LONG, Duration.ofSeconds(1), 32, Duration.ofSeconds(10)));
+        TestNode b = start(
+                "b",
+                TestNode.withLongHeartbeatTimeout(TestNode.LONG, Duration.ofSeconds(1), 32, Duration.ofSeconds(10)));
         CompletableFuture<Outcome> result = new CompletableFuture<>();
         b.tasks.behaviours.put("echo", (attempt, argument) -> result);
         CompletableFuture<Outcome> running = a.call(b, "x");
@@ -640,8 +642,8 @@ class LinkTransportTest {
 
     @Test
     void linkToDepartedProcessIsClosedOnceNothingIsUnderWay() {
-        TestNode a = start("a", TestNode.unhurried(Duration.ofSeconds(1), 30));
-        TestNode b = start("b", TestNode.unhurried(Duration.ofSeconds(1), 30));
+        TestNode a = start("a", TestNode.withLongConnectTimeout(Duration.ofSeconds(1), 30));
+        TestNode b = start("b", TestNode.withLongConnectTimeout(Duration.ofSeconds(1), 30));
         CompletableFuture<Outcome> result = new CompletableFuture<>();
         b.tasks.behaviours.put("echo", (attempt, argument) -> result);
         CompletableFuture<Outcome> running = a.call(b, "x");
@@ -684,7 +686,8 @@ class LinkTransportTest {
 
     @Test
     void onlySoManyHandshakesMayBeUnderWay() throws IOException {
-        TestNode a = start("a", TestNode.patient(TestNode.LONG, Duration.ofSeconds(1), 2, Duration.ofSeconds(1)));
+        TestNode a = start(
+                "a", TestNode.withLongHeartbeatTimeout(TestNode.LONG, Duration.ofSeconds(1), 2, Duration.ofSeconds(1)));
         String upgrade = "Upgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Version: 13\r\n"
                 + "Sec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\n";
         for (int i = 0; i < 2; i++) {

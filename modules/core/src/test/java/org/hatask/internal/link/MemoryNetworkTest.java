@@ -36,8 +36,8 @@ class MemoryNetworkTest {
                 network.keys(),
                 new TestTasks.Codec(),
                 executed.receiver,
-                () -> NodeReport.ofThisProcess(0, List.of(), null, List.of()),
-                TestNode.patient(TestNode.LONG, Duration.ofSeconds(1), 32, Duration.ofSeconds(10)),
+                () -> NodeReport.capture(0, List.of(), null, List.of()),
+                TestNode.withLongHeartbeatTimeout(TestNode.LONG, Duration.ofSeconds(1), 32, Duration.ofSeconds(10)),
                 joined);
         opened.add(transport);
         return transport;
@@ -75,7 +75,7 @@ class MemoryNetworkTest {
         assertThat(TestTasks.get(call("y"))).isInstanceOf(Outcome.NotSent.class);
         otherPort.restore();
         await().atMost(Duration.ofSeconds(30))
-                .until(() -> TestTasks.get(a.ask(other, TestTasks.attempt("t1"), unknown.callId()))
+                .until(() -> TestTasks.get(a.queryOutcome(other, TestTasks.attempt("t1"), unknown.callId()))
                         .equals(new Outcome.Succeeded("late")));
     }
 

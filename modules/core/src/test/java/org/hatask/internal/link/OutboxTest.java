@@ -8,20 +8,24 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
-import org.hatask.internal.link.Outbox.Offer;
+import org.hatask.internal.link.Outbox.OfferResult;
 import org.junit.jupiter.api.Test;
 
 class OutboxTest {
 
     private final FakeWire wire = new FakeWire();
     private final CipherState reader = new CipherState(new byte[32]);
-    private final Backlog backlog = new Backlog(1 << 20);
+    private final LinkMemoryBudget backlog = new LinkMemoryBudget(1 << 20);
     private final List<Throwable> broken = new ArrayList<>();
     private final Outbox outbox = outbox(Runnable::run);
 
     private Outbox outbox(Executor writer) {
         return new Outbox(
-                wire, new CipherState(new byte[32]), backlog.of(new Handshake.Peer("b", "b-1")), writer, broken::add);
+                wire,
+                new CipherState(new byte[32]),
+                backlog.account(new Handshake.PeerId("b", "b-1")),
+                writer,
+                broken::add);
     }
 
     private List<Frame> open(ByteBuffer message) throws Exception {
@@ -48,8 +52,8 @@ class OutboxTest {
 
     @Test
     void smallFramesOvertakeLargeOnesAndWhatIsAboutThoseDoesNot() throws Exception {
-        byte[] large = FrameCodec.encode(new Frame.Result(1, new byte[3 * Outbox.PART]));
-        byte[] another = FrameCodec.encode(new Frame.Result(2, new byte[Outbox.PART]));
+        byte[] large = FrameCodec.encode(new Frame.Result(1, new byte[3 * Outbox.FRAGMENT_SIZE]));
+        byte[] another = FrameCodec.encode(new Frame.Result(2, new byte[Outbox.FRAGMENT_SIZE]));
         outbox.offer(large, null, Long.MAX_VALUE, false);
         outbox.offer(another, null, Long.MAX_VALUE, false);
         outbox.offerBehindLarge(cancel(1), Long.MAX_VALUE);
@@ -65,7 +69,7 @@ class OutboxTest {
             assertThat(message.remaining()).isLessThanOrEqualTo(Outbox.MAX_MESSAGE);
             for (Frame frame : open(message)) {
                 frames.add(frame);
-                if (frame instanceof Frame.Part part) {
+                if (frame instanceof Frame.Fragment part) {
                     gathered.writeBytes(part.bytes());
                     if (part.last()) {
                         whole.add(gathered.toByteArray());
@@ -82,9 +86,10 @@ class OutboxTest {
 
     @Test
     void aFullMessageHasRoomForAPart() throws Exception {
-        byte[] half = FrameCodec.encode(new Frame.Result(1, new byte[Outbox.PART - 100]));
+        byte[] half = FrameCodec.encode(new Frame.Result(1, new byte[Outbox.FRAGMENT_SIZE - 100]));
         outbox.offer(cancel(0), null, Long.MAX_VALUE, false);
-        outbox.offer(FrameCodec.encode(new Frame.Result(2, new byte[Outbox.PART])), null, Long.MAX_VALUE, false);
+        outbox.offer(
+                FrameCodec.encode(new Frame.Result(2, new byte[Outbox.FRAGMENT_SIZE])), null, Long.MAX_VALUE, false);
         for (int i = 0; i < 5; i++) {
             outbox.offer(half, null, Long.MAX_VALUE, false);
         }
@@ -94,15 +99,15 @@ class OutboxTest {
 
         assertThat(wire.messages).allMatch(message -> message.remaining() <= Outbox.MAX_MESSAGE);
         assertThat(open(wire.messages.get(0))).hasSize(1);
-        assertThat(open(wire.messages.get(1))).hasSize(2).last().isInstanceOf(Frame.Part.class);
+        assertThat(open(wire.messages.get(1))).hasSize(2).last().isInstanceOf(Frame.Fragment.class);
     }
 
     /** Half of the whole is what one peer may have. */
     private boolean othersHaveAll() {
-        Backlog.Account others = backlog.of(new Handshake.Peer("c", "c-1"));
-        boolean all = others.take(1 << 20);
+        LinkMemoryBudget.PeerAccount others = backlog.account(new Handshake.PeerId("c", "c-1"));
+        boolean all = others.tryReserve(1 << 20);
         if (all) {
-            others.giveBack(1 << 20);
+            others.release(1 << 20);
         }
         return all;
     }
@@ -132,9 +137,9 @@ class OutboxTest {
     @Test
     void fullBoxTakesNothing() {
         outbox.offer(cancel(0), null, 30, false);
-        assertThat(outbox.offer(cancel(1), null, 30, false)).isEqualTo(Offer.TAKEN);
-        assertThat(outbox.offer(cancel(2), null, 30, false)).isEqualTo(Offer.TAKEN);
-        assertThat(outbox.offer(cancel(3), null, 30, false)).isEqualTo(Offer.FULL);
+        assertThat(outbox.offer(cancel(1), null, 30, false)).isEqualTo(OfferResult.ACCEPTED);
+        assertThat(outbox.offer(cancel(2), null, 30, false)).isEqualTo(OfferResult.ACCEPTED);
+        assertThat(outbox.offer(cancel(3), null, 30, false)).isEqualTo(OfferResult.FULL);
     }
 
     @Test
@@ -147,10 +152,10 @@ class OutboxTest {
         outbox.close();
         wire.finish();
 
-        assertThat(sent.isHandedOver()).isTrue();
-        assertThat(queued.isHandedOver()).isFalse();
+        assertThat(sent.isWritten()).isTrue();
+        assertThat(queued.isWritten()).isFalse();
         assertThat(wire.messages).hasSize(1);
-        assertThat(outbox.offer(cancel(2), null, 1000, false)).isEqualTo(Offer.CLOSED);
+        assertThat(outbox.offer(cancel(2), null, 1000, false)).isEqualTo(OfferResult.CLOSED);
     }
 
     @Test

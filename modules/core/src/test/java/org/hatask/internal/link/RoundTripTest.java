@@ -38,30 +38,30 @@ class RoundTripTest {
                 @Override
                 public void close(CloseCode code) {}
             };
-            Link.Listener listener = new Link.Listener() {
+            Link.LinkListener listener = new Link.LinkListener() {
                 @Override
-                public void closed(Link closed, boolean silent) {}
+                public void onClosed(Link closed, boolean silent) {}
 
                 @Override
-                public void leaving(Link leaving) {}
+                public void onGoAway(Link leaving) {}
 
                 @Override
-                public void reported(Link reported, NodeReport report) {}
+                public void onReport(Link reported, NodeReport report) {}
 
                 @Override
-                public void measured(Link by, Duration roundTrip) {
+                public void onRoundTrip(Link by, Duration roundTrip) {
                     measured.add(roundTrip);
                 }
             };
             this.link = new Link(
                     new Handshake.Agreement(
-                            new Handshake.Peer("b", "b-1"),
+                            new Handshake.PeerId("b", "b-1"),
                             (byte) 1,
                             new CipherState(new byte[32]),
                             new CipherState(new byte[32])),
                     true,
                     wire,
-                    new Backlog(1 << 20).of(new Handshake.Peer("b", "b-1")),
+                    new LinkMemoryBudget(1 << 20).account(new Handshake.PeerId("b", "b-1")),
                     Runnable::run,
                     TestNode.settings(Duration.ofSeconds(1), 1),
                     new TestTasks.Codec(),
@@ -90,12 +90,12 @@ class RoundTripTest {
         Frame there = a.beat();
         a.pass(Duration.ofMillis(3));
         b.pass(Duration.ofMillis(3));
-        b.link.received(List.of(there));
+        b.link.onMessage(List.of(there));
         a.pass(Duration.ofMillis(700));
         b.pass(Duration.ofMillis(700));
         Frame back = b.beat();
         a.pass(Duration.ofMillis(4));
-        a.link.received(List.of(back));
+        a.link.onMessage(List.of(back));
 
         assertThat(measured).containsExactly(Duration.ofMillis(7));
     }
@@ -105,36 +105,37 @@ class RoundTripTest {
         End a = new End(5_000);
         a.pass(Duration.ofSeconds(1));
 
-        for (Frame.Pulse pulse : List.of(
-                new Frame.Pulse(1, 0, 0),
-                new Frame.Pulse(1, -1, 0),
-                new Frame.Pulse(1, Long.MIN_VALUE, 0),
-                new Frame.Pulse(1, Long.MAX_VALUE, 0),
-                new Frame.Pulse(1, 1, -1),
-                new Frame.Pulse(1, 1, Long.MIN_VALUE),
-                new Frame.Pulse(Long.MIN_VALUE, 1, Long.MAX_VALUE),
-                new Frame.Pulse(1, 1, Duration.ofSeconds(1).toNanos() + 1))) {
-            a.link.received(List.of(new Frame.Heartbeat(REPORT, pulse)));
+        for (Frame.RoundTripTimestamps pulse : List.of(
+                new Frame.RoundTripTimestamps(1, 0, 0),
+                new Frame.RoundTripTimestamps(1, -1, 0),
+                new Frame.RoundTripTimestamps(1, Long.MIN_VALUE, 0),
+                new Frame.RoundTripTimestamps(1, Long.MAX_VALUE, 0),
+                new Frame.RoundTripTimestamps(1, 1, -1),
+                new Frame.RoundTripTimestamps(1, 1, Long.MIN_VALUE),
+                new Frame.RoundTripTimestamps(Long.MIN_VALUE, 1, Long.MAX_VALUE),
+                new Frame.RoundTripTimestamps(1, 1, Duration.ofSeconds(1).toNanos() + 1))) {
+            a.link.onMessage(List.of(new Frame.Heartbeat(REPORT, pulse)));
         }
 
         assertThat(measured).isEmpty();
-        a.link.received(List.of(new Frame.Heartbeat(REPORT, new Frame.Pulse(1, 1, 0))));
+        a.link.onMessage(List.of(new Frame.Heartbeat(REPORT, new Frame.RoundTripTimestamps(1, 1, 0))));
         assertThat(measured).containsExactly(Duration.ofSeconds(1));
     }
 
     @Test
     void bothEndsOfARealLinkMeasureIt() {
-        LinkSettings settings = TestNode.patient(TestNode.LONG, Duration.ofMillis(50), 10, Duration.ofSeconds(1));
+        LinkSettings settings =
+                TestNode.withLongHeartbeatTimeout(TestNode.LONG, Duration.ofMillis(50), 10, Duration.ofSeconds(1));
         try (TestNode a = TestNode.start("a", settings);
                 TestNode b = TestNode.start("b", settings)) {
             List<String> heard = new CopyOnWriteArrayList<>();
             for (TestNode node : List.of(a, b)) {
                 node.transport.addReportListener(new ReportListener() {
                     @Override
-                    public void reported(String nodeId, String incarnation, NodeReport report) {}
+                    public void onReport(String nodeId, String incarnation, NodeReport report) {}
 
                     @Override
-                    public void measured(String nodeId, String incarnation, Duration roundTrip) {
+                    public void onRoundTrip(String nodeId, String incarnation, Duration roundTrip) {
                         assertThat(roundTrip).isPositive();
                         heard.add(nodeId);
                     }

@@ -14,8 +14,8 @@ import org.junit.jupiter.api.Test;
 /** What a node remembers of the calls of others, on a clock that only the test moves. */
 class ServedCallsTest {
 
-    private static final Handshake.Peer CALLER = new Handshake.Peer("a", "a-1");
-    private static final Handshake.Peer OTHER = new Handshake.Peer("c", "c-1");
+    private static final Handshake.PeerId CALLER = new Handshake.PeerId("a", "a-1");
+    private static final Handshake.PeerId OTHER = new Handshake.PeerId("c", "c-1");
     private static final byte[] NONE = {};
 
     private final ServedCalls calls = new ServedCalls();
@@ -27,16 +27,16 @@ class ServedCallsTest {
         return new Frame.Call(id, "echo", "String(String)", "t" + id, 1, 0, 0, 1000, Map.of(), NONE);
     }
 
-    private ServedCalls.Arrival begin(long id) {
-        return calls.begin(CALLER, call(id), link);
+    private ServedCalls.RegistrationResult begin(long id) {
+        return calls.register(CALLER, call(id), link);
     }
 
     private Link end(long id, int size) {
-        return calls.end(CALLER, id, FrameCodec.encode(new Frame.Result(id, new byte[size])), now);
+        return calls.complete(CALLER, id, FrameCodec.encode(new Frame.Result(id, new byte[size])), now);
     }
 
     private void run(long id, int size) {
-        assertThat(begin(id)).isEqualTo(ServedCalls.Arrival.NEW);
+        assertThat(begin(id)).isEqualTo(ServedCalls.RegistrationResult.NEW);
         assertThat(end(id, size)).isSameAs(link);
     }
 
@@ -44,8 +44,8 @@ class ServedCallsTest {
         return ask(CALLER, id);
     }
 
-    private Frame ask(Handshake.Peer caller, long id) {
-        byte[] frame = calls.ask(caller, id, newer, now);
+    private Frame ask(Handshake.PeerId caller, long id) {
+        byte[] frame = calls.queryOutcome(caller, id, newer, now);
         if (frame == null) {
             return null;
         }
@@ -83,12 +83,12 @@ class ServedCallsTest {
     @Test
     void whatIsUnderWayIsAnsweredWhereItWasAskedForLast() {
         Frame.Call call = call(1);
-        calls.begin(CALLER, call, link);
+        calls.register(CALLER, call, link);
 
         assertThat(ask(1)).isNull();
 
-        verify(link).handOver(call);
-        verify(newer).take(call);
+        verify(link).detachCall(call);
+        verify(newer).attachCall(call);
         assertThat(end(1, 10)).isSameAs(newer);
     }
 
@@ -98,8 +98,8 @@ class ServedCallsTest {
         assertNotReceived(ask(2));
         assertNotReceived(ask(2));
 
-        assertThat(begin(2)).isEqualTo(ServedCalls.Arrival.DENIED);
-        assertThat(begin(3)).isEqualTo(ServedCalls.Arrival.NEW);
+        assertThat(begin(2)).isEqualTo(ServedCalls.RegistrationResult.DENIED);
+        assertThat(begin(3)).isEqualTo(ServedCalls.RegistrationResult.NEW);
     }
 
     @Test
@@ -107,28 +107,28 @@ class ServedCallsTest {
         run(1, 10);
 
         assertNotReceived(ask(OTHER, 1));
-        assertNotReceived(ask(new Handshake.Peer("a", "a-2"), 1));
+        assertNotReceived(ask(new Handshake.PeerId("a", "a-2"), 1));
         assertThat(ask(1)).isInstanceOf(Frame.Result.class);
     }
 
     @Test
     void anIdThatWasUsedBeforeIsFoundOut() {
         begin(1);
-        assertThat(begin(1)).isEqualTo(ServedCalls.Arrival.REPEATED);
+        assertThat(begin(1)).isEqualTo(ServedCalls.RegistrationResult.DUPLICATE);
         end(1, 10);
-        assertThat(begin(1)).isEqualTo(ServedCalls.Arrival.REPEATED);
+        assertThat(begin(1)).isEqualTo(ServedCalls.RegistrationResult.DUPLICATE);
     }
 
     @Test
     void aLargeAnswerIsNotKeptButThatThereWasOneIs() {
-        run(1, ServedCalls.MAX_ANSWER);
+        run(1, ServedCalls.MAX_RESPONSE_SIZE);
 
         assertUnknown(ask(1), "too large to be kept");
     }
 
     @Test
     void onlySoManyAnswersAreKeptAndOfTheOthersNothingIsClaimed() {
-        for (int id = 1; id <= ServedCalls.MAX_ANSWERS + 10; id++) {
+        for (int id = 1; id <= ServedCalls.MAX_RESPONSES + 10; id++) {
             // The tenth never arrives.
             if (id != 10) {
                 run(id, 1);
@@ -138,12 +138,12 @@ class ServedCallsTest {
         assertUnknown(ask(1), "does not remember");
         assertUnknown(ask(9), "does not remember");
         assertThat(ask(11)).isInstanceOf(Frame.Result.class);
-        assertThat(ask(ServedCalls.MAX_ANSWERS + 10)).isInstanceOf(Frame.Result.class);
+        assertThat(ask(ServedCalls.MAX_RESPONSES + 10)).isInstanceOf(Frame.Result.class);
         // Newer than all that is forgotten.
         assertNotReceived(ask(10));
-        assertNotReceived(ask(ServedCalls.MAX_ANSWERS + 11));
+        assertNotReceived(ask(ServedCalls.MAX_RESPONSES + 11));
         // One more is forgotten, and with it how it was with the tenth, had it not been asked for.
-        run(ServedCalls.MAX_ANSWERS + 12, 1);
+        run(ServedCalls.MAX_RESPONSES + 12, 1);
         assertUnknown(ask(11), "does not remember");
     }
 
@@ -171,8 +171,8 @@ class ServedCallsTest {
         calls.expire(now);
         assertUnknown(ask(1), "does not remember");
         // The promise outlives its entry.
-        assertThat(begin(2)).isEqualTo(ServedCalls.Arrival.DENIED);
-        assertThat(begin(3)).isEqualTo(ServedCalls.Arrival.NEW);
+        assertThat(begin(2)).isEqualTo(ServedCalls.RegistrationResult.DENIED);
+        assertThat(begin(3)).isEqualTo(ServedCalls.RegistrationResult.NEW);
         assertNotReceived(ask(4));
     }
 
@@ -181,7 +181,7 @@ class ServedCallsTest {
         begin(1);
         now += Duration.ofHours(5).toNanos();
         calls.expire(now);
-        for (int id = 2; id < ServedCalls.MAX_ANSWERS + 10; id++) {
+        for (int id = 2; id < ServedCalls.MAX_RESPONSES + 10; id++) {
             run(id, 1);
         }
 
@@ -199,11 +199,11 @@ class ServedCallsTest {
         }
 
         assertUnknown(ask(OTHER, 5), "does not remember");
-        assertThat(calls.begin(OTHER, call(6), link)).isEqualTo(ServedCalls.Arrival.DENIED);
-        assertThat(calls.begin(OTHER, call(last), link)).isEqualTo(ServedCalls.Arrival.DENIED);
-        assertThat(calls.begin(OTHER, call(last + 1), link)).isEqualTo(ServedCalls.Arrival.NEW);
+        assertThat(calls.register(OTHER, call(6), link)).isEqualTo(ServedCalls.RegistrationResult.DENIED);
+        assertThat(calls.register(OTHER, call(last), link)).isEqualTo(ServedCalls.RegistrationResult.DENIED);
+        assertThat(calls.register(OTHER, call(last + 1), link)).isEqualTo(ServedCalls.RegistrationResult.NEW);
         assertThat(ask(1)).isInstanceOf(Frame.Result.class);
-        assertThat(begin(2)).isEqualTo(ServedCalls.Arrival.NEW);
+        assertThat(begin(2)).isEqualTo(ServedCalls.RegistrationResult.NEW);
     }
 
     @Test
@@ -211,19 +211,19 @@ class ServedCallsTest {
         assertUnknown(ask(0), "does not remember");
         assertUnknown(ask(-5), "does not remember");
         assertUnknown(ask(Long.MIN_VALUE), "does not remember");
-        assertThat(begin(0)).isEqualTo(ServedCalls.Arrival.DENIED);
+        assertThat(begin(0)).isEqualTo(ServedCalls.RegistrationResult.DENIED);
     }
 
     @Test
     void afterMoreProcessesThanCanBeRememberedNothingIsClaimedOfNewOnes() {
         run(1, 10);
-        for (int i = 0; i <= ServedCalls.MAX_PROCESSES; i++) {
-            calls.ask(new Handshake.Peer("x", "x-" + i), 0, newer, now);
+        for (int i = 0; i <= ServedCalls.MAX_CALLERS; i++) {
+            calls.queryOutcome(new Handshake.PeerId("x", "x-" + i), 0, newer, now);
         }
 
-        assertUnknown(ask(new Handshake.Peer("y", "y-1"), 1), "does not remember");
+        assertUnknown(ask(new Handshake.PeerId("y", "y-1"), 1), "does not remember");
         assertThat(ask(1)).isInstanceOf(Frame.Result.class);
         assertUnknown(ask(2), "does not remember");
-        assertThat(begin(3)).isEqualTo(ServedCalls.Arrival.NEW);
+        assertThat(begin(3)).isEqualTo(ServedCalls.RegistrationResult.NEW);
     }
 }

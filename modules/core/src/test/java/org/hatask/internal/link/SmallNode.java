@@ -19,11 +19,11 @@ import org.springframework.beans.factory.support.StaticListableBeanFactory;
 /** A node with the default settings in a process of its own. It says its port and its incarnation, and ends when its input does. */
 final class SmallNode {
 
-    static final TaskDefinition ECHO = Tasks.of(Desk.class, "echo");
-    static final TaskDefinition HOLD = Tasks.of(Desk.class, "hold");
-    static final TaskDefinition RELEASE = Tasks.of(Desk.class, "release");
+    static final TaskDefinition ECHO = Tasks.of(SampleTasks.class, "echo");
+    static final TaskDefinition HOLD = Tasks.of(SampleTasks.class, "hold");
+    static final TaskDefinition RELEASE = Tasks.of(SampleTasks.class, "release");
 
-    static class Desk {
+    static class SampleTasks {
 
         private final CountDownLatch released = new CountDownLatch(1);
 
@@ -56,7 +56,7 @@ final class SmallNode {
 
     public static void main(String[] arguments) throws Exception {
         StaticListableBeanFactory beans = new StaticListableBeanFactory();
-        beans.addBean("bean", new Desk());
+        beans.addBean("bean", new SampleTasks());
         TaskRegistry registry = new TaskRegistry(List.of(ECHO, HOLD, RELEASE));
         LinkSettings settings = LinkSettings.defaults();
         TaskExecutor executor = new TaskExecutor(
@@ -73,9 +73,9 @@ final class SmallNode {
                 ClusterKeys.of(TestNode.KEY),
                 Tasks.CODEC,
                 new TaskReceiver(() -> registry, Tasks.CODEC, executor),
-                () -> NodeReport.ofThisProcess(executor.inFlight(), List.of(), null, List.of()),
+                () -> NodeReport.capture(executor.inFlight(), List.of(), null, List.of()),
                 settings,
-                ClientTls::ofPlatform);
+                ClientTls::platformDefault);
         TestTomcat server = new TestTomcat(transport);
         self = TestNode.node(self, server.port());
         System.out.println(server.port() + " " + self.incarnation());

@@ -22,7 +22,7 @@ final class TestNode implements AutoCloseable {
     static final Duration LONG = Duration.ofSeconds(30);
 
     /** For tests that are not about a link's timeouts. */
-    static final LinkSettings PATIENT = patient(LONG);
+    static final LinkSettings LONG_TIMEOUTS = withLongHeartbeatTimeout(LONG);
 
     final TestTasks tasks;
     final LinkTransport transport;
@@ -44,14 +44,14 @@ final class TestNode implements AutoCloseable {
                 keys,
                 new TestTasks.Codec(),
                 tasks.receiver,
-                () -> NodeReport.ofThisProcess(tasks.executed.size(), List.of(), null, List.of()),
+                () -> NodeReport.capture(tasks.executed.size(), List.of(), null, List.of()),
                 settings,
-                ClientTls::ofPlatform);
+                ClientTls::platformDefault);
         this.server = server.apply(transport);
     }
 
     static TestNode start(String id) {
-        return start(id, PATIENT);
+        return start(id, LONG_TIMEOUTS);
     }
 
     static TestNode start(String id, LinkSettings settings) {
@@ -74,13 +74,15 @@ final class TestNode implements AutoCloseable {
         return created;
     }
 
-    static LinkSettings patient(Duration connectTimeout) {
+    static LinkSettings withLongHeartbeatTimeout(Duration connectTimeout) {
         LinkSettings usual = LinkSettings.defaults();
-        return patient(connectTimeout, usual.heartbeatInterval(), usual.maxHandshakes(), usual.flushTimeout());
+        return withLongHeartbeatTimeout(
+                connectTimeout, usual.heartbeatInterval(), usual.maxHandshakes(), usual.flushTimeout());
     }
 
     /** Otherwise the defaults, but a peer may be silent for {@link #LONG}. */
-    static LinkSettings patient(Duration connectTimeout, Duration heartbeat, int maxHandshakes, Duration flushTimeout) {
+    static LinkSettings withLongHeartbeatTimeout(
+            Duration connectTimeout, Duration heartbeat, int maxHandshakes, Duration flushTimeout) {
         LinkSettings usual = LinkSettings.defaults();
         return new LinkSettings(
                 connectTimeout,
@@ -100,7 +102,7 @@ final class TestNode implements AutoCloseable {
     }
 
     /** The same with time to connect: the first link of a JVM takes seconds on a busy machine. */
-    static LinkSettings unhurried(Duration heartbeat, int missedHeartbeats) {
+    static LinkSettings withLongConnectTimeout(Duration heartbeat, int missedHeartbeats) {
         return settings(LONG, heartbeat, missedHeartbeats, 32);
     }
 
@@ -112,7 +114,7 @@ final class TestNode implements AutoCloseable {
                 missedHeartbeats,
                 16 * 1024 * 1024,
                 64 * 1024 * 1024,
-                LinkSettings.shareOfHeap(16 * 1024 * 1024),
+                LinkSettings.defaultMaxWaiting(16 * 1024 * 1024),
                 Duration.ofMillis(300),
                 maxHandshakes,
                 100,
@@ -133,7 +135,7 @@ final class TestNode implements AutoCloseable {
     }
 
     /** Others reach it through something at this port from now on: the node as they know it then. */
-    Node behind(int port) {
+    Node advertisePort(int port) {
         node = node(node, port);
         return node;
     }

@@ -71,7 +71,7 @@ class ClosedDoorTest {
         for (int i = 0; i < 3; i++) {
             try (Socket stranger = new Socket("localhost", nodes.port(type))) {
                 stranger.setSoTimeout(20_000);
-                stranger.getOutputStream().write(Strangers.upgrade("", ""));
+                stranger.getOutputStream().write(UnauthenticatedClients.upgrade("", ""));
                 assertThat(RawHttp.head(stranger.getInputStream())).startsWith("HTTP/1.1 503");
             }
         }

@@ -197,7 +197,7 @@ class HostileCrowdTest {
     }
 
     private static JavaProcess strangers(String what, int count, int rate) throws IOException {
-        return JavaProcess.mainClass(Strangers.class.getName())
+        return JavaProcess.mainClass(UnauthenticatedClients.class.getName())
                 .lightweight()
                 .arguments(
                         what,

@@ -83,11 +83,11 @@ final class SimulatedLinks {
                         return;
                     }
                     if (unreachable.contains(current.target.id()) || dead.contains(current.target.incarnation())) {
-                        current.attendant.gone(current.target);
+                        current.attendant.onConnectionRefused(current.target);
                         simulation.after(REDIAL, () -> dial(who, current));
                     } else {
                         current.linked = true;
-                        current.attendant.reached(current.target);
+                        current.attendant.onConnected(current.target);
                     }
                 }));
     }

@@ -5,11 +5,11 @@ import static org.hatask.NodeHealthChangedEvent.Status.PROBING;
 import static org.hatask.NodeHealthChangedEvent.Status.RAMPING;
 import static org.hatask.NodeHealthChangedEvent.Status.SICK;
 import static org.hatask.NodeHealthChangedEvent.Status.UP;
-import static org.hatask.internal.failure.Judge.BATCH;
-import static org.hatask.internal.failure.Judge.BROKE;
-import static org.hatask.internal.failure.Judge.QUOTE;
-import static org.hatask.internal.failure.Judge.SUCCEEDED;
-import static org.hatask.internal.failure.Judge.TIMED_OUT;
+import static org.hatask.internal.failure.HealthFixture.BATCH;
+import static org.hatask.internal.failure.HealthFixture.BROKE;
+import static org.hatask.internal.failure.HealthFixture.QUOTE;
+import static org.hatask.internal.failure.HealthFixture.SUCCEEDED;
+import static org.hatask.internal.failure.HealthFixture.TIMED_OUT;
 
 import java.time.Duration;
 import java.util.ArrayList;
@@ -18,18 +18,18 @@ import java.util.stream.Stream;
 import org.hatask.internal.execute.Attempt;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.Refusal;
-import org.hatask.internal.failure.Fitness.Trial;
+import org.hatask.internal.failure.NodeHealthGate.AttemptPermit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** What a circuit breaker alone gets wrong, each of it seen with Resilience4j's, and does not get wrong here. */
-class BreakerTrapsTest {
+class CircuitBreakerPitfallsTest {
 
     private static final Duration SLOW = Duration.ofMillis(1500);
     private static final Outcome BUSINESS_ERROR = Outcome.Failed.of(new IllegalStateException("no such account"));
 
-    private final Judge judge = new Judge(3);
+    private final HealthFixture judge = new HealthFixture(3);
 
     @Test
     void tenTimeoutsAreEnough() {
@@ -51,14 +51,14 @@ class BreakerTrapsTest {
 
     @Test
     void aCallThatWasSlowInFlightCountsOnce() {
-        List<Trial> trials = new ArrayList<>();
+        List<AttemptPermit> trials = new ArrayList<>();
         for (int i = 0; i < 9; i++) {
-            trials.add(judge.begin("n2", QUOTE));
+            trials.add(judge.startAttempt("n2", QUOTE));
         }
-        judge.passSeconds(2).passSeconds(2);
-        trials.forEach(trial -> trial.ended(SUCCEEDED, judge.nanos));
-        trials.forEach(trial -> trial.ended(TIMED_OUT, judge.nanos));
-        assertThat(judge.pass(Duration.ZERO).status("n2")).as("nine calls").isEqualTo(UP);
+        judge.advanceSeconds(2).advanceSeconds(2);
+        trials.forEach(trial -> trial.complete(SUCCEEDED, judge.nanos));
+        trials.forEach(trial -> trial.complete(TIMED_OUT, judge.nanos));
+        assertThat(judge.advance(Duration.ZERO).status("n2")).as("nine calls").isEqualTo(UP);
 
         judge.calls(1, "n2", SLOW, SUCCEEDED);
 
@@ -70,13 +70,13 @@ class BreakerTrapsTest {
         for (int i = 0; i < 20; i++) {
             judge.call("n2", BATCH, Duration.ofMinutes(4), SUCCEEDED);
             judge.call("n3", BATCH, Duration.ofMillis(5 * 60_000 + 1), SUCCEEDED);
-            judge.passSeconds(0);
+            judge.advanceSeconds(0);
         }
         assertThat(judge.status("n2")).isEqualTo(UP);
         // Only those of the last minute count.
         assertThat(judge.status("n3")).isEqualTo(UP);
 
-        Judge wide = new Judge(
+        HealthFixture wide = new HealthFixture(
                 3, new FailureSettings(80, Duration.ofHours(1), 5, Duration.ofSeconds(30), Duration.ofMinutes(5), 50));
         for (int i = 0; i < 5; i++) {
             wide.call("n2", BATCH, Duration.ofMinutes(4), SUCCEEDED);
@@ -89,18 +89,18 @@ class BreakerTrapsTest {
 
     @Test
     void resultsOfCallsBegunBeforeTheOpeningDoNotDecideTheReturn() {
-        List<Trial> before = new ArrayList<>();
+        List<AttemptPermit> before = new ArrayList<>();
         for (int i = 0; i < 20; i++) {
-            before.add(judge.begin("n2", BATCH));
+            before.add(judge.startAttempt("n2", BATCH));
         }
-        judge.sicken("n2");
-        judge.passSeconds(31);
+        judge.makeSick("n2");
+        judge.advanceSeconds(31);
         assertThat(judge.status("n2")).isEqualTo(PROBING);
 
-        before.subList(0, 10).forEach(trial -> trial.ended(BROKE, judge.nanos));
-        assertThat(judge.pass(Duration.ZERO).status("n2")).isEqualTo(PROBING);
-        before.subList(10, 20).forEach(trial -> trial.ended(SUCCEEDED, judge.nanos));
-        assertThat(judge.pass(Duration.ZERO).status("n2")).isEqualTo(PROBING);
+        before.subList(0, 10).forEach(trial -> trial.complete(BROKE, judge.nanos));
+        assertThat(judge.advance(Duration.ZERO).status("n2")).isEqualTo(PROBING);
+        before.subList(10, 20).forEach(trial -> trial.complete(SUCCEEDED, judge.nanos));
+        assertThat(judge.advance(Duration.ZERO).status("n2")).isEqualTo(PROBING);
 
         judge.calls(5, "n2", Duration.ZERO, SUCCEEDED);
         assertThat(judge.status("n2")).isEqualTo(RAMPING);
@@ -108,15 +108,15 @@ class BreakerTrapsTest {
 
     @Test
     void probesThatHangEndTheProbing() {
-        judge.sicken("n2");
-        judge.passSeconds(31);
+        judge.makeSick("n2");
+        judge.advanceSeconds(31);
         for (int i = 0; i < 5; i++) {
-            assertThat(judge.begin("n2", QUOTE)).isNotNull();
+            assertThat(judge.startAttempt("n2", QUOTE)).isNotNull();
         }
-        assertThat(judge.begin("n2", QUOTE)).as("a sixth probe").isNull();
-        assertThat(judge.fit()).as("while all probes are under way").doesNotContain("n2");
+        assertThat(judge.startAttempt("n2", QUOTE)).as("a sixth probe").isNull();
+        assertThat(judge.admittedIds()).as("while all probes are under way").doesNotContain("n2");
 
-        judge.pass(SLOW);
+        judge.advance(SLOW);
 
         assertThat(judge.status("n2")).isEqualTo(SICK);
         assertThat(judge.reason("n2")).isEqualTo("5 of 5 probes were bad (5 too slow, 0 without an answer)");
@@ -124,14 +124,14 @@ class BreakerTrapsTest {
 
     @Test
     void toBeACandidateCostsNoPermit() {
-        judge.sicken("n2");
-        judge.passSeconds(31);
+        judge.makeSick("n2");
+        judge.advanceSeconds(31);
         for (int i = 0; i < 1000; i++) {
-            assertThat(judge.fit()).contains("n2");
+            assertThat(judge.admittedIds()).contains("n2");
         }
 
         for (int i = 0; i < 5; i++) {
-            assertThat(judge.begin("n2", QUOTE)).isNotNull();
+            assertThat(judge.startAttempt("n2", QUOTE)).isNotNull();
         }
     }
 
@@ -147,8 +147,8 @@ class BreakerTrapsTest {
     @ParameterizedTest
     @MethodSource("noEvidence")
     void whatTellsNothingGivesThePermitBack(Outcome outcome) {
-        judge.sicken("n2");
-        judge.passSeconds(31);
+        judge.makeSick("n2");
+        judge.advanceSeconds(31);
 
         judge.calls(50, "n2", Duration.ZERO, outcome);
 
@@ -161,7 +161,7 @@ class BreakerTrapsTest {
     @MethodSource("noEvidence")
     void whatTellsNothingIsNoEvidenceAgainstANode(Outcome outcome) {
         judge.calls(50, "n2", Duration.ZERO, outcome);
-        assertThat(judge.pass(Duration.ZERO).status("n2")).isEqualTo(UP);
+        assertThat(judge.advance(Duration.ZERO).status("n2")).isEqualTo(UP);
 
         // Nor for it.
         judge.calls(10, "n2", Duration.ZERO, BROKE);
@@ -170,19 +170,19 @@ class BreakerTrapsTest {
 
     @Test
     void anAttemptThatWasGivenUpBeforeItWasSentGivesThePermitBack() {
-        judge.sicken("n2");
-        judge.passSeconds(31);
+        judge.makeSick("n2");
+        judge.advanceSeconds(31);
         for (int i = 0; i < 20; i++) {
-            Trial trial = judge.begin("n2", QUOTE);
+            AttemptPermit trial = judge.startAttempt("n2", QUOTE);
             assertThat(trial).isNotNull();
-            trial.abandoned();
+            trial.abandon();
         }
     }
 
     @Test
     void errorsOfTheTaskCountByTheirDurationOnly() {
         judge.calls(50, "n2", Duration.ofMillis(10), BUSINESS_ERROR);
-        assertThat(judge.pass(Duration.ZERO).status("n2")).isEqualTo(UP);
+        assertThat(judge.advance(Duration.ZERO).status("n2")).isEqualTo(UP);
 
         judge.calls(10, "n3", SLOW, BUSINESS_ERROR);
         assertThat(judge.status("n3")).isEqualTo(SICK);
@@ -192,12 +192,12 @@ class BreakerTrapsTest {
     void aCallerWithHardlyAnyTimeLeftLearnsNothingFromItsRunningOut() {
         for (int i = 0; i < 20; i++) {
             Attempt hurried = new Attempt(QUOTE, "h" + i, 1, 0, judge.nanos + 5_000_000, "n1");
-            Trial trial = judge.health.begin(judge.node("n2"), hurried, false, judge.nanos);
+            AttemptPermit trial = judge.health.startAttempt(judge.node("n2"), hurried, false, judge.nanos);
             judge.nanos += 5_000_000;
-            trial.ended(TIMED_OUT, judge.nanos);
+            trial.complete(TIMED_OUT, judge.nanos);
         }
 
-        assertThat(judge.pass(Duration.ZERO).status("n2")).isEqualTo(UP);
+        assertThat(judge.advance(Duration.ZERO).status("n2")).isEqualTo(UP);
     }
 
     @Test
@@ -207,12 +207,12 @@ class BreakerTrapsTest {
 
         judge.calls(9, "n2", Duration.ZERO, BROKE);
 
-        assertThat(judge.pass(Duration.ZERO).status("n2")).isEqualTo(UP);
+        assertThat(judge.advance(Duration.ZERO).status("n2")).isEqualTo(UP);
     }
 
     @Test
     void aNodeThatWasStartedAgainWhileItWasSickReturnsThroughProbes() {
-        judge.sicken("n2");
+        judge.makeSick("n2");
         judge.restart("n2");
         assertThat(judge.status("n2")).isEqualTo(PROBING);
         assertThat(judge.reason("n2")).startsWith("it was started again after 10 of 10 calls");
@@ -224,9 +224,9 @@ class BreakerTrapsTest {
 
     @Test
     void theOwnNodeIsJudgedLikeAnyOther() {
-        judge.sicken("n1");
+        judge.makeSick("n1");
 
         assertThat(judge.status("n1")).isEqualTo(SICK);
-        assertThat(judge.fit()).containsExactly("n2", "n3");
+        assertThat(judge.admittedIds()).containsExactly("n2", "n3");
     }
 }

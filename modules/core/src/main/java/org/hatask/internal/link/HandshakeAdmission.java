@@ -10,46 +10,46 @@ import java.util.Set;
  * Who may have a connection before it is a link. The greeting comes with the request to upgrade, so strangers never get one: left are
  * those who repeat what they have heard, which is good for nothing a second time. Its lock guards everything.
  */
-final class Admission {
+final class HandshakeAdmission {
 
     /** Most greetings that are remembered: as many as nodes dial this one in a long time. */
-    static final int MAX_REMEMBERED = 4096;
+    static final int MAX_SEEN_GREETINGS = 4096;
 
-    private final int places;
-    private final Set<ByteBuffer> heard = Collections.newSetFromMap(new LinkedHashMap<>() {
+    private final int maxHandshakes;
+    private final Set<ByteBuffer> seenGreetings = Collections.newSetFromMap(new LinkedHashMap<>() {
         @Override
         protected boolean removeEldestEntry(Map.Entry<ByteBuffer, Boolean> eldest) {
-            return size() > MAX_REMEMBERED;
+            return size() > MAX_SEEN_GREETINGS;
         }
     });
-    private int taken;
+    private int pendingHandshakes;
 
     /** @param places connections at the same time whose handshake is not over */
-    Admission(int places) {
-        this.places = places;
+    HandshakeAdmission(int places) {
+        this.maxHandshakes = places;
     }
 
-    enum Answer {
-        WELCOME,
+    enum AdmissionResult {
+        ADMITTED,
         /** There are too many; it may come later, with another greeting. */
         FULL,
-        REPEATED
+        REPLAYED
     }
 
     /** @param greeting tells it from all others */
-    synchronized Answer enter(ByteBuffer greeting) {
-        if (!heard.add(greeting)) {
-            return Answer.REPEATED;
+    synchronized AdmissionResult admit(ByteBuffer greeting) {
+        if (!seenGreetings.add(greeting)) {
+            return AdmissionResult.REPLAYED;
         }
-        if (taken >= places) {
-            return Answer.FULL;
+        if (pendingHandshakes >= maxHandshakes) {
+            return AdmissionResult.FULL;
         }
-        taken++;
-        return Answer.WELCOME;
+        pendingHandshakes++;
+        return AdmissionResult.ADMITTED;
     }
 
     /** A handshake is over. Called once for each that was welcome. */
-    synchronized void leave() {
-        taken--;
+    synchronized void release() {
+        pendingHandshakes--;
     }
 }

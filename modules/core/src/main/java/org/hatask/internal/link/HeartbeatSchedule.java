@@ -3,23 +3,23 @@ package org.hatask.internal.link;
 import java.time.Duration;
 
 /** When to give a sign of life, and whether this process itself was asleep. Owned by the timer's thread. */
-final class Heartbeats {
+final class HeartbeatSchedule {
 
     /** Ticks per interval: how much later than the limit a silent peer may be found out. */
-    private static final int TICKS = 4;
+    private static final int TICKS_PER_INTERVAL = 4;
 
     private final long intervalNanos;
     private long lastTick;
     private long nextBeat;
 
-    Heartbeats(Duration interval, long now) {
+    HeartbeatSchedule(Duration interval, long now) {
         this.intervalNanos = interval.toNanos();
         this.lastTick = now;
         this.nextBeat = now;
     }
 
     long periodNanos() {
-        return Math.max(1, intervalNanos / TICKS);
+        return Math.max(1, intervalNanos / TICKS_PER_INTERVAL);
     }
 
     /**

@@ -3,7 +3,7 @@ package org.hatask.internal.failure;
 import org.hatask.internal.execute.Outcome;
 
 /** What an outcome tells of the node, as opposed to what it tells the caller. */
-enum Evidence {
+enum HealthSignal {
     GOOD,
     BAD,
     NONE;
@@ -14,7 +14,8 @@ enum Evidence {
      * @param allottedNanos time that the attempt had
      * @param timeoutNanos time that an attempt of the task usually has
      */
-    static Evidence of(Outcome outcome, long tookNanos, long slowAfterNanos, long allottedNanos, long timeoutNanos) {
+    static HealthSignal of(
+            Outcome outcome, long tookNanos, long slowAfterNanos, long allottedNanos, long timeoutNanos) {
         if (outcome instanceof Outcome.Succeeded || outcome instanceof Outcome.Failed) {
             // An exception is an answer like any other: it tells of the task, only its time tells of the node.
             return tookNanos > slowAfterNanos ? BAD : GOOD;

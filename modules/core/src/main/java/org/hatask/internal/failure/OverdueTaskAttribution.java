@@ -16,27 +16,27 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Owned by {@link NodeHealth} and guarded by its monitor.
  */
-final class Blame {
+final class OverdueTaskAttribution {
 
-    private final Duration memory;
+    private final Duration retention;
     private final Clock clock;
-    private final Map<String, Case> cases = new HashMap<>();
+    private final Map<String, OverdueHistory> histories = new HashMap<>();
 
-    private static final class Case {
-        private String blamed;
+    private static final class OverdueHistory {
+        private String responsibleNode;
         private final List<String> nodes = new ArrayList<>();
         private final Map<String, Long> runningMillis = new HashMap<>();
         private long lastSeen;
         private @Nullable SickTask sick;
 
-        Case(String blamed) {
-            this.blamed = blamed;
+        OverdueHistory(String blamed) {
+            this.responsibleNode = blamed;
         }
     }
 
     /** @param memory how long the blame is remembered */
-    Blame(Duration memory, Clock clock) {
-        this.memory = memory;
+    OverdueTaskAttribution(Duration memory, Clock clock) {
+        this.retention = memory;
         this.clock = clock;
     }
 
@@ -45,33 +45,33 @@ final class Blame {
      *
      * @return tasks that have turned out to be sick
      */
-    List<SickTask> update(List<Overdue> overdue, long now) {
+    List<SickTask> update(List<OverdueTask> overdue, long now) {
         List<SickTask> found = new ArrayList<>();
-        cases.values().forEach(known -> known.runningMillis.clear());
-        for (Overdue entry : overdue) {
-            Case known = cases.computeIfAbsent(entry.task(), task -> new Case(entry.nodeId()));
+        histories.values().forEach(known -> known.runningMillis.clear());
+        for (OverdueTask entry : overdue) {
+            OverdueHistory known = histories.computeIfAbsent(entry.task(), task -> new OverdueHistory(entry.nodeId()));
             known.lastSeen = now;
             known.runningMillis.merge(entry.nodeId(), entry.runningMillis(), Math::max);
             if (!known.nodes.contains(entry.nodeId())) {
                 known.nodes.add(entry.nodeId());
             }
         }
-        cases.forEach((task, known) -> {
-            known.blamed = blamed(known);
+        histories.forEach((task, known) -> {
+            known.responsibleNode = selectResponsibleNode(known);
             SickTask before = known.sick;
             if (known.nodes.size() > 1 && (before == null || before.nodes().size() < known.nodes.size())) {
                 known.sick = new SickTask(task, known.nodes, before == null ? clock.instant() : before.since());
                 found.add(known.sick);
             }
         });
-        cases.values().removeIf(known -> now - known.lastSeen > memory.toNanos());
+        histories.values().removeIf(known -> now - known.lastSeen > retention.toNanos());
         return found;
     }
 
     /** Two nodes may each have blamed itself before they heard of each other: on both it is the one where it began. */
-    private static String blamed(Case known) {
-        Long longest = known.runningMillis.get(known.blamed);
-        String blamed = known.blamed;
+    private static String selectResponsibleNode(OverdueHistory known) {
+        Long longest = known.runningMillis.get(known.responsibleNode);
+        String blamed = known.responsibleNode;
         if (longest == null) {
             return blamed;
         }
@@ -85,14 +85,14 @@ final class Blame {
     }
 
     /** Whether this node is to blame for the task's being overdue on it. */
-    boolean isBlamed(String task, String nodeId) {
-        Case known = cases.get(task);
-        return known == null || known.blamed.equals(nodeId);
+    boolean isNodeResponsible(String task, String nodeId) {
+        OverdueHistory known = histories.get(task);
+        return known == null || known.responsibleNode.equals(nodeId);
     }
 
     /** The tasks that are to blame themselves, as far as remembered. */
     List<SickTask> sickTasks() {
-        return cases.values().stream()
+        return histories.values().stream()
                 .map(known -> known.sick)
                 .filter(Objects::nonNull)
                 .toList();

@@ -8,4 +8,4 @@ package org.hatask.internal.failure;
  * @param nodeId id of the node on which it runs
  * @param runningMillis since when
  */
-public record Overdue(String task, String taskId, String nodeId, long runningMillis) {}
+public record OverdueTask(String task, String taskId, String nodeId, long runningMillis) {}

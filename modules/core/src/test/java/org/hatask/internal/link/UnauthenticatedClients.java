@@ -19,32 +19,33 @@ import java.util.concurrent.locks.LockSupport;
  * A crowd without the key, from 250 addresses. A process of its own, so that its connections and its processor time are not the
  * node's; it ends when its input does.
  */
-final class Strangers {
+final class UnauthenticatedClients {
 
     private static final int ADDRESSES = 250;
     private static final int ATTACKERS = 4;
 
     private final URI address;
-    private final Handshake.Peer target;
+    private final Handshake.PeerId target;
     private final AtomicLong handshakes = new AtomicLong();
 
-    private Strangers(URI address, Handshake.Peer target) {
+    private UnauthenticatedClients(URI address, Handshake.PeerId target) {
         this.address = address;
         this.target = target;
     }
 
     /** {@code idle|handshakes <address> <node id> <incarnation> <how many> <how many a second>} */
     public static void main(String[] arguments) throws Exception {
-        Strangers crowd = new Strangers(URI.create(arguments[1]), new Handshake.Peer(arguments[2], arguments[3]));
+        UnauthenticatedClients crowd =
+                new UnauthenticatedClients(URI.create(arguments[1]), new Handshake.PeerId(arguments[2], arguments[3]));
         long count = Long.parseLong(arguments[4]);
         if (arguments[0].equals("idle")) {
-            crowd.standAround(count);
+            crowd.holdIdleConnections(count);
         } else {
             crowd.attack(count, Long.parseLong(arguments[5]));
         }
     }
 
-    private void standAround(long count) throws IOException {
+    private void holdIdleConnections(long count) throws IOException {
         byte[] upgrade = upgrade("", "");
         List<SocketChannel> idle = new ArrayList<>();
         for (int i = 0; i < count; i++) {
@@ -101,8 +102,8 @@ final class Strangers {
     private String greeting(Random random) {
         byte[] first = new byte[HandshakeState.OVERHEAD];
         random.nextBytes(first);
-        Handshake.Peer self = new Handshake.Peer("caller", "x");
-        return Handshake.header(
+        Handshake.PeerId self = new Handshake.PeerId("caller", "x");
+        return Handshake.encodeGreeting(
                 Handshake.prologue(Handshake.VERSIONS, "test", self, target, address.toString()), first);
     }
 

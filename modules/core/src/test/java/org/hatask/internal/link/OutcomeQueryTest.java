@@ -38,7 +38,7 @@ import org.junit.jupiter.api.Timeout;
  * result reaches the caller.
  */
 @Timeout(120)
-class AskAfterBreakTest {
+class OutcomeQueryTest {
 
     private static final Duration SOON = Duration.ofSeconds(20);
 
@@ -56,10 +56,10 @@ class AskAfterBreakTest {
 
     @BeforeEach
     void start() {
-        a = keep(TestNode.start("a", TestNode.patient(Duration.ofSeconds(3))));
+        a = keep(TestNode.start("a", TestNode.withLongHeartbeatTimeout(Duration.ofSeconds(3))));
         b = keep(TestNode.start("b"));
         proxy = keep(new TcpProxy(b.port()));
-        behindProxy = b.behind(proxy.port());
+        behindProxy = b.advertisePort(proxy.port());
         b.tasks.behaviours.put("echo", (attempt, argument) -> ending);
         state = new ClusterState(a.node(), threads);
         state.setMembers(List.of(behindProxy), OperatorCommands.NONE);
@@ -194,8 +194,8 @@ class AskAfterBreakTest {
     void aCallThatHadNotArrivedAsAWholeIsSentAgain() {
         ending.complete(new Outcome.Succeeded("done"));
         proxy.hold();
-        CompletableFuture<Object> result = call("x".repeat(4 * Outbox.PART));
-        await().until(() -> proxy.heldBytes() > Outbox.PART);
+        CompletableFuture<Object> result = call("x".repeat(4 * Outbox.FRAGMENT_SIZE));
+        await().until(() -> proxy.heldBytes() > Outbox.FRAGMENT_SIZE);
 
         proxy.resume();
         proxy.cut();
@@ -235,7 +235,7 @@ class AskAfterBreakTest {
         CompletableFuture<Object> result = call("x");
         awaitExecuted(1);
 
-        endAndLoseTheAnswer(new Outcome.Succeeded("x".repeat(ServedCalls.MAX_ANSWER)));
+        endAndLoseTheAnswer(new Outcome.Succeeded("x".repeat(ServedCalls.MAX_RESPONSE_SIZE)));
 
         assertThat(result)
                 .failsWithin(SOON)

@@ -11,4 +11,4 @@ import org.jspecify.annotations.Nullable;
  * @param reason why it is not up, as a sentence without its end; null while it is up
  * @param since when that came about, by this node's clock
  */
-public record Condition(Status status, @Nullable String reason, Instant since) {}
+public record NodeCondition(Status status, @Nullable String reason, Instant since) {}

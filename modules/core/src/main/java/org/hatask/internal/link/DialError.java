@@ -17,7 +17,7 @@ import java.util.Locale;
 import java.util.concurrent.TimeoutException;
 import javax.net.ssl.SSLException;
 import org.hatask.internal.cluster.Node;
-import org.hatask.internal.link.PeerLinks.Failure;
+import org.hatask.internal.link.PeerLinks.DialFailure;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,55 +28,55 @@ import org.jspecify.annotations.Nullable;
  * @param failure what to expect of another try
  * @param expected whether it is what happens when a process or a line dies, so that nobody needs to be told
  */
-record DialProblem(String reason, Failure failure, boolean expected) {
+record DialError(String reason, DialFailure failure, boolean expected) {
 
-    private static final String NO_NODE = "it answers as no node does";
+    private static final String INVALID_RESPONSE = "it answers as no node does";
 
     /** The status of an answer that upgrades the connection, if to something else. */
     private static final int UPGRADED = 101;
 
-    static DialProblem of(Throwable error, Node target) {
+    static DialError of(Throwable error, Node target) {
         if (isRefused(error)) {
-            return new DialProblem("connection refused", Failure.REFUSED, true);
+            return new DialError("connection refused", DialFailure.REFUSED, true);
         }
         SSLException tls = find(error, SSLException.class);
         if (tls != null) {
             boolean broken = find(error, EOFException.class) != null || find(error, SocketException.class) != null;
-            return new DialProblem(tlsReason(error, tls, target), broken ? Failure.BROKEN : Failure.OTHER, false);
+            return new DialError(tlsReason(error, tls, target), broken ? DialFailure.BROKEN : DialFailure.OTHER, false);
         }
         if (find(error, TimeoutException.class) != null || find(error, HttpTimeoutException.class) != null) {
-            return new DialProblem("it does not answer", Failure.OTHER, true);
+            return new DialError("it does not answer", DialFailure.OTHER, true);
         }
         if (find(error, EOFException.class) != null) {
-            return new DialProblem("it closed the connection instead of an answer", Failure.BROKEN, true);
+            return new DialError("it closed the connection instead of an answer", DialFailure.BROKEN, true);
         }
         if (find(error, ProtocolException.class) != null) {
-            return new DialProblem(NO_NODE, Failure.NO_HTTP, false);
+            return new DialError(INVALID_RESPONSE, DialFailure.NO_HTTP, false);
         }
         WebSocketHandshakeException answer = find(error, WebSocketHandshakeException.class);
         if (answer != null) {
-            return noLink(answer.getResponse().statusCode());
+            return fromHttpStatus(answer.getResponse().statusCode());
         }
         IOException ofTheLine = find(error, IOException.class);
         if (ofTheLine != null) {
-            return new DialProblem(
-                    String.valueOf(rootOf(ofTheLine).getMessage()),
-                    isNeverAccepted(error) ? Failure.OTHER : Failure.BROKEN,
+            return new DialError(
+                    String.valueOf(rootCause(ofTheLine).getMessage()),
+                    isNeverAccepted(error) ? DialFailure.OTHER : DialFailure.BROKEN,
                     true);
         }
-        return new DialProblem(String.valueOf(rootOf(error).getMessage()), Failure.OTHER, false);
+        return new DialError(String.valueOf(rootCause(error).getMessage()), DialFailure.OTHER, false);
     }
 
     /** It did answer, in a way that is no link. */
-    private static DialProblem noLink(int status) {
+    private static DialError fromHttpStatus(int status) {
         String reason =
                 switch (status) {
-                    case UPGRADED -> NO_NODE;
+                    case UPGRADED -> INVALID_RESPONSE;
                     case 403 -> "it refused the handshake (HTTP status 403), its log says why";
                     case 503 -> "it is not ready yet (HTTP status 503)";
                     default -> "it answers with HTTP status " + status;
                 };
-        return new DialProblem(reason, Failure.OTHER, false);
+        return new DialError(reason, DialFailure.OTHER, false);
     }
 
     private static String tlsReason(Throwable error, SSLException tls, Node target) {
@@ -131,7 +131,7 @@ record DialProblem(String reason, Failure failure, boolean expected) {
         return null;
     }
 
-    private static Throwable rootOf(Throwable error) {
+    private static Throwable rootCause(Throwable error) {
         Throwable root = error;
         while (root.getCause() != null) {
             root = root.getCause();

@@ -6,38 +6,38 @@ import static org.hatask.NodeHealthChangedEvent.Status.RAMPING;
 import static org.hatask.NodeHealthChangedEvent.Status.SICK;
 import static org.hatask.NodeHealthChangedEvent.Status.SUSPECT;
 import static org.hatask.NodeHealthChangedEvent.Status.UP;
-import static org.hatask.internal.failure.Judge.BATCH;
-import static org.hatask.internal.failure.Judge.SUCCEEDED;
-import static org.hatask.internal.failure.Judge.TIMED_OUT;
+import static org.hatask.internal.failure.HealthFixture.BATCH;
+import static org.hatask.internal.failure.HealthFixture.SUCCEEDED;
+import static org.hatask.internal.failure.HealthFixture.TIMED_OUT;
 
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
-import org.hatask.internal.failure.Fitness.Trial;
+import org.hatask.internal.failure.NodeHealthGate.AttemptPermit;
 import org.junit.jupiter.api.Test;
 
 /**
  * "A batch system finishes tasks within 5 minutes; a server is faulty when a single task has not ended after 10 minutes. A
  * recovered server gets tasks again." To the second, on the side of the caller.
  */
-class BatchJudgementTest {
+class BatchFailureDetectionTest {
 
-    private final Judge judge = new Judge(3);
+    private final HealthFixture judge = new HealthFixture(3);
 
     @Test
     void aServerIsFaultyWhenASingleTaskHasNotEndedAfterTenMinutes() {
         judge.call("n3", BATCH, Duration.ofMinutes(5), SUCCEEDED);
-        Trial trial = judge.begin("n2", BATCH);
+        AttemptPermit trial = judge.startAttempt("n2", BATCH);
 
-        judge.passSeconds(9 * 60 + 59);
+        judge.advanceSeconds(9 * 60 + 59);
         assertThat(judge.status("n2")).as("9:59").isEqualTo(UP);
 
-        trial.ended(TIMED_OUT, judge.passSeconds(1).nanos);
+        trial.complete(TIMED_OUT, judge.advanceSeconds(1).nanos);
         assertThat(judge.status("n2")).as("10:00").isEqualTo(SICK);
         assertThat(judge.reason("n2")).contains("bean.batch").contains("timeout");
-        assertThat(judge.fit()).containsExactly("n1", "n3");
+        assertThat(judge.admittedIds()).containsExactly("n1", "n3");
 
-        judge.passSeconds(61);
+        judge.advanceSeconds(61);
         assertThat(judge.status("n2")).isEqualTo(PROBING);
         judge.calls(5, "n2", Duration.ZERO, SUCCEEDED);
         assertThat(judge.status("n2")).isEqualTo(RAMPING);
@@ -45,11 +45,11 @@ class BatchJudgementTest {
 
     @Test
     void longCallsWithinTheirTimeoutLeaveTheNodeHealthy() {
-        List<Trial> trials =
-                Stream.generate(() -> judge.begin("n2", BATCH)).limit(20).toList();
+        List<AttemptPermit> trials =
+                Stream.generate(() -> judge.startAttempt("n2", BATCH)).limit(20).toList();
 
-        judge.passSeconds(4 * 60);
-        trials.forEach(trial -> trial.ended(SUCCEEDED, judge.nanos));
+        judge.advanceSeconds(4 * 60);
+        trials.forEach(trial -> trial.complete(SUCCEEDED, judge.nanos));
 
         assertThat(judge.changes).isEmpty();
     }
@@ -58,7 +58,7 @@ class BatchJudgementTest {
     void aSicknessIsToldAlthoughASuspicionOvertakesIt() {
         whenTheBreakerOfN2Opens(() -> judge.words.put("n2", word("n2", "task x is stuck")));
 
-        judge.sicken("n2");
+        judge.makeSick("n2");
 
         assertThat(judge.changes).containsExactly("n2 UP -> SICK", "n2 SICK -> SUSPECT");
     }
@@ -67,7 +67,7 @@ class BatchJudgementTest {
     void aSicknessIsToldAlthoughItsNodeLeavesAtOnce() {
         whenTheBreakerOfN2Opens(() -> judge.members = List.of(judge.node("n1"), judge.node("n3")));
 
-        judge.sicken("n2");
+        judge.makeSick("n2");
 
         assertThat(judge.changes).containsExactly("n2 UP -> SICK");
     }
@@ -79,7 +79,7 @@ class BatchJudgementTest {
             judge.nanos += Duration.ofSeconds(1).toNanos();
         });
 
-        judge.sicken("n2");
+        judge.makeSick("n2");
 
         assertThat(judge.changes).containsExactly("n2 UP -> SICK", "n2 SICK -> UNREACHABLE");
     }
@@ -89,15 +89,15 @@ class BatchJudgementTest {
         judge.registry
                 .circuitBreaker("ha-task-n2")
                 .getEventPublisher()
-                .onStateTransition(event -> judge.next(() -> {
+                .onStateTransition(event -> judge.onNextViewRead(() -> {
                     happening.run();
-                    judge.pass(Duration.ZERO);
+                    judge.advance(Duration.ZERO);
                 }));
     }
 
     @Test
     void oneShortTimeoutDoesNotMakeANodeSick() {
-        judge.call("n2", Judge.BRIEF, Duration.ofMillis(600), TIMED_OUT);
+        judge.call("n2", HealthFixture.BRIEF, Duration.ofMillis(600), TIMED_OUT);
 
         assertThat(judge.status("n2")).isEqualTo(UP);
     }
@@ -105,21 +105,21 @@ class BatchJudgementTest {
     @Test
     void whatANodeSaysOfItselfIsBelieved() {
         judge.words.put("n2", word("n2", "task x is stuck"));
-        assertThat(judge.pass(Duration.ZERO).status("n2")).isEqualTo(SUSPECT);
+        assertThat(judge.advance(Duration.ZERO).status("n2")).isEqualTo(SUSPECT);
         assertThat(judge.reason("n2")).isEqualTo("task x is stuck");
 
         judge.words.put("n2", word("n2", null));
 
-        assertThat(judge.pass(Duration.ZERO).status("n2")).isEqualTo(PROBING);
+        assertThat(judge.advance(Duration.ZERO).status("n2")).isEqualTo(PROBING);
     }
 
     @Test
     void theSameTaskOverdueOnTwoNodesIsASickTaskAndNoFurtherNodeIsEjectedForIt() {
         judge.words.put("n2", word("n2", null, overdue("t1", "n2", 600_000)));
-        assertThat(judge.pass(Duration.ZERO).status("n2")).isEqualTo(SUSPECT);
+        assertThat(judge.advance(Duration.ZERO).status("n2")).isEqualTo(SUSPECT);
 
         judge.words.put("n3", word("n3", null, overdue("t2", "n3", 600_000)));
-        judge.pass(Duration.ZERO);
+        judge.advance(Duration.ZERO);
 
         assertThat(judge.status("n2")).isEqualTo(SUSPECT);
         assertThat(judge.status("n3")).isEqualTo(UP);
@@ -133,12 +133,12 @@ class BatchJudgementTest {
     @Test
     void aTaskThatMovesOnToASecondNodeAndIsOverdueThereIsSickToo() {
         judge.words.put("n2", word("n2", null, overdue("t1", "n2", 600_000)));
-        judge.pass(Duration.ZERO);
+        judge.advance(Duration.ZERO);
         judge.words.put("n2", word("n2", null));
-        judge.passSeconds(10 * 60 + 30);
+        judge.advanceSeconds(10 * 60 + 30);
 
         judge.words.put("n3", word("n3", null, overdue("t1", "n3", 600_000)));
-        judge.pass(Duration.ZERO);
+        judge.advance(Duration.ZERO);
 
         assertThat(judge.status("n3")).isEqualTo(UP);
         assertThat(judge.sickTasks).hasSize(1);
@@ -148,21 +148,21 @@ class BatchJudgementTest {
     void whatOthersSayOfANodeOnlyShowsThatTheTaskIsSick() {
         // n3 has called n2, and n2 itself says nothing.
         judge.words.put("n3", word("n3", null, overdue("t1", "n2", 600_000)));
-        assertThat(judge.pass(Duration.ZERO).status("n2")).isEqualTo(UP);
+        assertThat(judge.advance(Duration.ZERO).status("n2")).isEqualTo(UP);
 
         judge.words.put("n1", word("n1", null, overdue("t2", "n1", 600_000)));
-        judge.pass(Duration.ZERO);
+        judge.advance(Duration.ZERO);
 
         assertThat(judge.sickTasks).hasSize(1);
-        assertThat(judge.health.isBlamed("report", "n1")).isFalse();
+        assertThat(judge.health.isNodeResponsible("report", "n1")).isFalse();
     }
 
     @Test
     void twoNodesThatFindOutAtTheSameTimeBlameTheOneWhereItBegan() {
         judge.words.put("n3", word("n3", null, overdue("t2", "n3", 600_100)));
-        judge.pass(Duration.ZERO);
+        judge.advance(Duration.ZERO);
         judge.words.put("n2", word("n2", null, overdue("t1", "n2", 600_900)));
-        judge.pass(Duration.ZERO);
+        judge.advance(Duration.ZERO);
 
         assertThat(judge.status("n2")).isEqualTo(SUSPECT);
         assertThat(judge.status("n3")).isEqualTo(PROBING);
@@ -171,22 +171,24 @@ class BatchJudgementTest {
     @Test
     void aSilentNodeIsUnreachableUntilItSpeaksAgain() {
         judge.unreachable.add("n2");
-        assertThat(judge.fit()).as("at once").containsExactly("n1", "n3");
-        assertThat(judge.passSeconds(1).status("n2").name()).as("when it lasts").isEqualTo("UNREACHABLE");
+        assertThat(judge.admittedIds()).as("at once").containsExactly("n1", "n3");
+        assertThat(judge.advanceSeconds(1).status("n2").name())
+                .as("when it lasts")
+                .isEqualTo("UNREACHABLE");
 
         // It may be tried again, and nobody has.
         judge.unreachable.remove("n2");
-        assertThat(judge.passSeconds(1).status("n2").name()).isEqualTo("UNREACHABLE");
+        assertThat(judge.advanceSeconds(1).status("n2").name()).isEqualTo("UNREACHABLE");
 
         judge.words.put("n2", word("n2", null));
-        assertThat(judge.passSeconds(1).status("n2")).isEqualTo(UP);
+        assertThat(judge.advanceSeconds(1).status("n2")).isEqualTo(UP);
     }
 
-    private SelfReport word(String id, String suspect, Overdue... overdue) {
-        return new SelfReport(id, judge.node(id).incarnation(), suspect, List.of(overdue));
+    private HealthReport word(String id, String suspect, OverdueTask... overdue) {
+        return new HealthReport(id, judge.node(id).incarnation(), suspect, List.of(overdue));
     }
 
-    private static Overdue overdue(String taskId, String node, long millis) {
-        return new Overdue("report", taskId, node, millis);
+    private static OverdueTask overdue(String taskId, String node, long millis) {
+        return new OverdueTask("report", taskId, node, millis);
     }
 }

@@ -23,10 +23,10 @@ import org.hatask.internal.execute.Attempt;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.Tasks;
-import org.hatask.internal.failure.Fitness.Trial;
+import org.hatask.internal.failure.NodeHealthGate.AttemptPermit;
 
 /** A node that judges others, on a clock that only the test moves. It is n1 itself. */
-final class Judge implements HealthListener {
+final class HealthFixture implements HealthListener {
 
     static final Outcome SUCCEEDED = new Outcome.Succeeded("x");
     static final Outcome TIMED_OUT = new Outcome.Unknown("no answer", true);
@@ -37,7 +37,7 @@ final class Judge implements HealthListener {
             new FailureSettings(80, Duration.ofSeconds(60), 10, Duration.ofSeconds(30), Duration.ofMinutes(5), 50);
 
     @SuppressWarnings("unused")
-    static class Desk {
+    static class SampleTasks {
 
         @HaTask
         public void quote() {}
@@ -49,12 +49,12 @@ final class Judge implements HealthListener {
         public void brief() {}
     }
 
-    static final TaskDefinition QUOTE = Tasks.of(Desk.class, "quote");
-    static final TaskDefinition BATCH = Tasks.of(Desk.class, "batch");
-    static final TaskDefinition BRIEF = Tasks.of(Desk.class, "brief");
+    static final TaskDefinition QUOTE = Tasks.of(SampleTasks.class, "quote");
+    static final TaskDefinition BATCH = Tasks.of(SampleTasks.class, "batch");
+    static final TaskDefinition BRIEF = Tasks.of(SampleTasks.class, "brief");
 
     final Set<String> unreachable = new HashSet<>();
-    final Map<String, SelfReport> words = new HashMap<>();
+    final Map<String, HealthReport> words = new HashMap<>();
     final List<String> changes = new ArrayList<>();
     final List<SickTask> sickTasks = new ArrayList<>();
     final CircuitBreakerRegistry registry;
@@ -67,15 +67,15 @@ final class Judge implements HealthListener {
     private Runnable meanwhile = () -> {};
     private int tasks;
 
-    Judge(int nodes) {
+    HealthFixture(int nodes) {
         this(nodes, DEFAULTS);
     }
 
-    Judge(int nodes, FailureSettings settings) {
+    HealthFixture(int nodes, FailureSettings settings) {
         this(nodes, settings, CircuitBreakerRegistry.ofDefaults());
     }
 
-    Judge(int nodes, FailureSettings settings, CircuitBreakerRegistry registry) {
+    HealthFixture(int nodes, FailureSettings settings, CircuitBreakerRegistry registry) {
         this.registry = registry;
         members = new ArrayList<>();
         for (int i = 1; i <= nodes; i++) {
@@ -95,7 +95,7 @@ final class Judge implements HealthListener {
     }
 
     /** Another thread does this when the judgement next looks at the cluster, as it does before it tells what has changed. */
-    void next(Runnable step) {
+    void onNextViewRead(Runnable step) {
         meanwhile = () -> {
             meanwhile = () -> {};
             step.run();
@@ -131,14 +131,14 @@ final class Judge implements HealthListener {
     }
 
     /** Lets time pass, then the timer fire. */
-    Judge pass(Duration time) {
+    HealthFixture advance(Duration time) {
         nanos += time.toNanos();
         health.tick();
         return this;
     }
 
-    Judge passSeconds(long seconds) {
-        return pass(Duration.ofSeconds(seconds));
+    HealthFixture advanceSeconds(long seconds) {
+        return advance(Duration.ofSeconds(seconds));
     }
 
     Attempt attempt(TaskDefinition task) {
@@ -146,18 +146,18 @@ final class Judge implements HealthListener {
     }
 
     /** Null when the node takes no call. */
-    Trial begin(String id, TaskDefinition task) {
-        return health.begin(node(id), attempt(task), false, nanos);
+    AttemptPermit startAttempt(String id, TaskDefinition task) {
+        return health.startAttempt(node(id), attempt(task), false, nanos);
     }
 
     /** A call that takes this long, without the timer firing meanwhile. */
     void call(String id, TaskDefinition task, Duration time, Outcome outcome) {
-        Trial trial = begin(id, task);
+        AttemptPermit trial = startAttempt(id, task);
         if (trial == null) {
             throw new AssertionError(id + " takes no call");
         }
         nanos += time.toNanos();
-        trial.ended(outcome, nanos);
+        trial.complete(outcome, nanos);
     }
 
     void calls(int count, String id, Duration time, Outcome outcome) {
@@ -167,7 +167,7 @@ final class Judge implements HealthListener {
     }
 
     /** Makes a node sick at this moment. */
-    Judge sicken(String id) {
+    HealthFixture makeSick(String id) {
         calls(10, id, Duration.ZERO, BROKE);
         return this;
     }
@@ -181,15 +181,15 @@ final class Judge implements HealthListener {
     }
 
     /** Ids of the nodes that get work. */
-    List<String> fit() {
-        return health.fit(members).stream().map(Node::id).toList();
+    List<String> admittedIds() {
+        return health.admitNodes(members).stream().map(Node::id).toList();
     }
 
     /** How many of a hundred calls the node could get. */
     int share(String id) {
         int share = 0;
         for (int i = 0; i < 100; i++) {
-            if (fit().contains(id)) {
+            if (admittedIds().contains(id)) {
                 share++;
             }
         }
@@ -197,7 +197,7 @@ final class Judge implements HealthListener {
     }
 
     @Override
-    public void healthChanged(Node node, Condition before, Condition after) {
+    public void healthChanged(Node node, NodeCondition before, NodeCondition after) {
         changes.add(node.id() + " " + before.status() + " -> " + after.status());
     }
 
@@ -207,7 +207,7 @@ final class Judge implements HealthListener {
     }
 
     @Override
-    public void sickTask(SickTask task) {
+    public void sickTaskDetected(SickTask task) {
         sickTasks.add(task);
     }
 }

@@ -11,10 +11,10 @@ import org.jspecify.annotations.Nullable;
  * @param suspect why it takes no work, or null
  * @param overdue the overdue tasks that run on it
  */
-public record SelfReport(
-        String nodeId, String incarnation, @Nullable String suspect, List<Overdue> overdue) {
+public record HealthReport(
+        String nodeId, String incarnation, @Nullable String suspect, List<OverdueTask> overdue) {
 
-    public SelfReport {
+    public HealthReport {
         overdue = List.copyOf(overdue);
     }
 }

@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-class HeartbeatsTest {
+class HeartbeatScheduleTest {
 
     private static final long MILLI = 1_000_000;
 
-    private final Heartbeats heartbeats = new Heartbeats(Duration.ofSeconds(1), 0);
+    private final HeartbeatSchedule heartbeats = new HeartbeatSchedule(Duration.ofSeconds(1), 0);
 
     @Test
     void beatsOncePerInterval() {
