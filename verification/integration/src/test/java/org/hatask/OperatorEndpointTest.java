@@ -256,7 +256,7 @@ class OperatorEndpointTest {
         HttpResponse<String> stale = post(
                 "n1", "{\"action\": \"demote\", \"node\": \"" + next + "\", \"group\": \"imports\", \"epoch\": 1}");
         assertThat(stale.statusCode()).isEqualTo(409);
-        assertThat(json(stale).path("message").asText()).contains("speaks of epoch 1 and imports");
+        assertThat(json(stale).path("message").asText()).contains("expects epoch 1, but imports");
     }
 
     @Test

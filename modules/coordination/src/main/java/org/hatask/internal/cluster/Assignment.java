@@ -12,13 +12,13 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who is master of which {@link Partition}, as it stands in one record of the coordination service. All partitions that change hands
- * in the same write get the same epoch, which is higher than any before. Immutable.
+ * Names the master of every {@link Partition}. The coordination store holds the assignment in one record. All partitions that get a new
+ * master in the same write share one epoch, which is higher than all earlier epochs. Immutable.
  *
- * @param groups by name, the state of each partition in the order of their numbers
- * @param changes by epoch: when and why masters changed; those that still count and the newest
- * @param drained by group: ids of the nodes that are not to lead it, by an operator's order
- * @param revision one more after each write
+ * @param groups the states of each group's partitions, by group name and indexed by partition number
+ * @param changes when and why masters changed, by epoch; contains the epochs that are still in use, and the newest epoch
+ * @param drained the ids of the nodes that an operator has drained for a group, by group name
+ * @param revision increases by one with each write
  */
 public record Assignment(
         Map<String, List<PartitionState>> groups,
@@ -34,24 +34,25 @@ public record Assignment(
         drained = Map.copyOf(drained);
     }
 
-    /** Nothing was ever assigned. */
+    /** The assignment before the first write. */
     public static final Assignment NONE = new Assignment(Map.of(), new TreeMap<>(), Map.of(), 0);
 
     /**
-     * A node that leads partitions, for the time of one session: with another one it begins with nothing.
+     * Identifies one registration of a node as a possible master of partitions. A node that registers again, for example with a new
+     * session, starts without partitions.
      *
-     * @param session from 1, one more with each session of the process
+     * @param session counts the registrations of the process, starting at 1
      */
     public record Leader(String nodeId, String incarnation, int session) {
 
-        /** Between the parts of its name, of which none has one. */
+        /** Separates the parts of the name. No part contains this character. */
         public static final char SEPARATOR = '~';
 
         public boolean is(Node node) {
             return nodeId.equals(node.id()) && incarnation.equals(node.incarnation());
         }
 
-        /** The name of its record. */
+        /** Returns the name of the leader's record in the store. */
         @Override
         public String toString() {
             return nodeId + SEPARATOR + incarnation + SEPARATOR + session;
@@ -59,13 +60,13 @@ public record Assignment(
     }
 
     /**
-     * Of a partition.
+     * The master and the planned move of one partition.
      *
-     * @param master null when nobody could be it
-     * @param epoch in which it is so
-     * @param next to whom the master is to hand it over, or null
-     * @param operatorReason why an operator wants it where it is, or where it goes next: it does not move only to spread the work. Null where
-     *     none does
+     * @param master the current master, or null if no node was available
+     * @param epoch the epoch in which the master was assigned
+     * @param next the node to which the master must hand the partition over, or null
+     * @param operatorReason describes the operator command that placed the partition, or null. A partition with a reason is not moved for
+     *     load balancing
      */
     public record PartitionState(
             @Nullable Leader master,
@@ -73,42 +74,44 @@ public record Assignment(
             @Nullable Leader next,
             @Nullable String operatorReason) {
 
-        /** Never assigned. */
+        /** The state of a partition that was never assigned. */
         public static final PartitionState NONE = new PartitionState(null, 0, null, null);
 
-        public PartitionState withNext(@Nullable Leader newNext, @Nullable String newOrder) {
-            return new PartitionState(master, epoch, newNext, newOrder);
+        public PartitionState withNext(@Nullable Leader newNext, @Nullable String newReason) {
+            return new PartitionState(master, epoch, newNext, newReason);
         }
 
-        /** With a new master. */
+        /** Returns the state with a new master. The operator's reason is kept only if the planned successor becomes master. */
         public PartitionState withMaster(@Nullable Leader newMaster, long newEpoch) {
-            boolean asOrdered = newMaster != null && newMaster.equals(next);
-            return new PartitionState(newMaster, newEpoch, null, asOrdered ? operatorReason : null);
+            boolean isPlannedSuccessor = newMaster != null && newMaster.equals(next);
+            return new PartitionState(newMaster, newEpoch, null, isPlannedSuccessor ? operatorReason : null);
         }
     }
 
     /**
-     * @param at by the clock of the node that wrote it; for display only
+     * Describes the write that started an epoch.
+     *
+     * @param at the time on the writing node's clock; for display only
      */
     public record EpochChange(Instant at, String cause) {}
 
-    /** Of a partition that may not be there. */
+    /** Returns the state of a partition, or {@link PartitionState#NONE} if the partition is unknown. */
     public PartitionState state(Partition partition) {
         List<PartitionState> states = groups.getOrDefault(partition.group(), List.of());
         return partition.number() < states.size() ? states.get(partition.number()) : PartitionState.NONE;
     }
 
-    /** The newest epoch, 0 before the first. */
+    /** Returns the newest epoch, or 0 before the first epoch. */
     public long lastEpoch() {
         return changes.isEmpty() ? 0 : changes.lastKey();
     }
 
-    /** Whether it was written after the other: also where that was lost, as epochs never come back. */
+    /** Returns whether this assignment was written later. Epochs are compared first, because revisions restart if the store loses data. */
     public boolean isNewerThan(Assignment other) {
         return lastEpoch() != other.lastEpoch() ? lastEpoch() > other.lastEpoch() : revision > other.revision;
     }
 
-    /** All that are named as master or next. */
+    /** Returns all current masters and planned successors. */
     public Set<Leader> leaders() {
         Set<Leader> leaders = new HashSet<>();
         for (List<PartitionState> states : groups.values()) {
@@ -124,20 +127,20 @@ public record Assignment(
         return leaders;
     }
 
-    /** The partitions of which it is master. */
+    /** Returns the partitions of which the leader is master. */
     public List<Partition> partitionsOf(Leader leader) {
-        List<Partition> led = new ArrayList<>();
+        List<Partition> owned = new ArrayList<>();
         groups.forEach((group, states) -> {
             for (int number = 0; number < states.size(); number++) {
                 if (leader.equals(states.get(number).master())) {
-                    led.add(new Partition(group, number));
+                    owned.add(new Partition(group, number));
                 }
             }
         });
-        return led;
+        return owned;
     }
 
-    /** The next one, in which other nodes are drained. */
+    /** Returns the next revision, with a new set of drained nodes. */
     public Assignment withDrained(Map<String, Set<String>> newDrained) {
         return new Assignment(groups, changes, newDrained, revision + 1);
     }
@@ -146,23 +149,24 @@ public record Assignment(
         return drained.getOrDefault(group, Set.of()).contains(nodeId);
     }
 
-    /** The next one, in which nobody else is master. */
+    /** Returns the next revision, for a change that leaves all masters in place. */
     public Assignment with(Map<String, List<PartitionState>> newGroups) {
         return new Assignment(newGroups, changes, drained, revision + 1);
     }
 
     /**
-     * The next one.
+     * Returns the next revision, for a change of masters.
      *
-     * @param newest what was changed in {@code newGroups}, under the epoch that it has there
+     * @param newEpoch the epoch of the partitions that have a new master in {@code newGroups}
+     * @param newest describes that change
      */
     public Assignment with(Map<String, List<PartitionState>> newGroups, long newEpoch, EpochChange newest) {
-        SortedMap<Long, EpochChange> counting = new TreeMap<>(changes);
-        counting.put(newEpoch, newest);
+        SortedMap<Long, EpochChange> relevant = new TreeMap<>(changes);
+        relevant.put(newEpoch, newest);
         Set<Long> epochs = new HashSet<>();
         newGroups.values().forEach(states -> states.forEach(state -> epochs.add(state.epoch())));
-        long last = counting.lastKey();
-        counting.keySet().removeIf(epoch -> epoch != last && !epochs.contains(epoch));
-        return new Assignment(newGroups, counting, drained, revision + 1);
+        long last = relevant.lastKey();
+        relevant.keySet().removeIf(epoch -> epoch != last && !epochs.contains(epoch));
+        return new Assignment(newGroups, relevant, drained, revision + 1);
     }
 }

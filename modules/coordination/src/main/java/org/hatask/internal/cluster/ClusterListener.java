@@ -1,6 +1,6 @@
 package org.hatask.internal.cluster;
 
-/** Hears of every change of the {@link ClusterView}, in order, on the thread that tells all listeners. */
+/** Receives every change of the {@link ClusterView}, in order, on the one thread that notifies all listeners. */
 @FunctionalInterface
 public interface ClusterListener {
 

@@ -13,10 +13,11 @@ import org.hatask.internal.supervision.GuardedScheduler;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds the newest {@link ClusterView}. Written by membership and election under this object's lock, read by everybody
- * through a volatile field. Listeners are told on the given executor, which must keep the order (one thread); observers at
- * once, on the thread that brings the change, which they must not hold up. Nor must what depends on
- * {@link ClusterView#changed()}, which completes there, too.
+ * Holds the newest {@link ClusterView}. Membership and election replace the view under this object's lock, and any thread can read the view
+ * without a lock.
+ *
+ * <p>Listeners run on the given executor, which must have one thread so that the order is preserved. Observers and the callbacks of
+ * {@link ClusterView#changed()} run directly on the thread that makes the change, so they must not block.
  */
 public final class ClusterState {
 
@@ -25,7 +26,7 @@ public final class ClusterState {
     private final List<ClusterListener> listeners = new CopyOnWriteArrayList<>();
     private final List<Runnable> observers = new CopyOnWriteArrayList<>();
     private volatile ClusterView view;
-    private volatile @Nullable Thread starting;
+    private volatile @Nullable Thread startupThread;
     private volatile boolean rejected;
     private volatile FenceFloors fenceFloors = FenceFloors.NONE;
 
@@ -48,19 +49,22 @@ public final class ClusterState {
         listeners.add(listener);
     }
 
-    /** For the engine's own threads, which only hand over. */
+    /** Adds a callback for engine components. The callback must only pass work to another thread. */
     public void addObserver(Runnable observer) {
         observers.add(observer);
     }
 
-    /** This thread starts the application, and at its end lets this node join: until then it must not wait for the cluster. */
+    /**
+     * Records the thread that starts the application. That thread lets this node join at the end of the startup, so the thread must not
+     * wait for the cluster before then.
+     */
     public void setStartupThread(Thread thread) {
-        starting = thread;
+        startupThread = thread;
     }
 
-    /** Whether the current thread would wait for what it is to do itself. */
+    /** Returns whether the current thread is still starting the application, and would therefore wait for the cluster in vain. */
     public boolean isStartupThread() {
-        return starting == Thread.currentThread();
+        return startupThread == Thread.currentThread();
     }
 
     /** Returns whether this node is kept out of the cluster because of its {@link Placements}. */
@@ -81,11 +85,11 @@ public final class ClusterState {
         this.fenceFloors = fenceFloors;
     }
 
-    /** Replaces what this node says of itself. */
+    /** Replaces the description of this node. */
     public void setSelf(Node self) {
-        starting = null;
+        startupThread = null;
         replace(old -> new ClusterView(
-                ordered(self, old.commands()),
+                applyDrain(self, old.commands()),
                 old.members(),
                 old.master(),
                 old.formerMaster(),
@@ -96,33 +100,33 @@ public final class ClusterState {
                 new CompletableFuture<>()));
     }
 
-    /** Replaces the members, as they describe themselves, and what operators have decided of them. */
-    public void setMembers(Collection<Node> members, OperatorCommands orders) {
+    /** Replaces the members and the operator commands, and marks the drained members. */
+    public void setMembers(Collection<Node> members, OperatorCommands commands) {
         List<Node> sorted = members.stream()
-                .map(node -> ordered(node, orders))
+                .map(node -> applyDrain(node, commands))
                 .sorted(Comparator.comparing(Node::id))
                 .toList();
         replace(old -> new ClusterView(
-                ordered(old.self(), orders),
+                applyDrain(old.self(), commands),
                 sorted,
                 old.master(),
                 old.formerMaster(),
                 old.masterlessSince(),
                 old.lastEpoch(),
-                orders,
+                commands,
                 old.assignment(),
                 new CompletableFuture<>()));
     }
 
-    /** An operator's word stands above a node's own, but for its end. */
-    private static Node ordered(Node node, OperatorCommands orders) {
+    /** Marks the node as drained if an operator has drained the node. A node that is stopping keeps its own state. */
+    private static Node applyDrain(Node node, OperatorCommands commands) {
         Node plain = node.undrained();
-        return orders.isDrained(node.id()) && plain.state() == NodeState.UP
+        return commands.isDrained(node.id()) && plain.state() == NodeState.UP
                 ? plain.withState(NodeState.DRAINED)
                 : plain;
     }
 
-    /** Replaces the master; a master of an older epoch than one already known is ignored. */
+    /** Replaces the master. Ignores a master whose epoch is lower than the last known epoch. */
     public void setMaster(@Nullable Master master) {
         replace(old -> {
             if (master != null && master.epoch() < old.lastEpoch()) {
@@ -142,7 +146,7 @@ public final class ClusterState {
         });
     }
 
-    /** Replaces what is known of the masters of groups. */
+    /** Replaces the masters of the groups. */
     public void setAssignment(Assignment assignment) {
         replace(old -> new ClusterView(
                 old.self(),
@@ -169,8 +173,8 @@ public final class ClusterState {
             notifier.execute(() -> listeners.forEach(listener -> notify(listener, before, after)));
         }
         observers.forEach(Runnable::run);
-        // Not on the notifier: a listener of the application that blocks there must hold up no call that waits for
-        // this.
+        // Not on the notifier's thread, because a blocking application listener must not delay the calls that wait for
+        // a change.
         before.changed().complete(null);
     }
 

@@ -8,18 +8,18 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An immutable picture of the cluster. Who wants to wait for another picture waits for {@link #changed()} of the picture
- * it decided upon, so that no change can be missed in between.
+ * An immutable snapshot of the cluster. To wait for a change, use {@link #changed()} of the view on which the decision was based, so that
+ * no change is missed.
  *
- * @param self this node, whether or not it is a member already
- * @param members all members ordered by id, each {@link NodeState#DRAINED} where an operator says so
- * @param master the master, or null while none is known
- * @param formerMaster the last master before there was none, or null while there is one or never was
- * @param masterlessSince since when no master is known, by this node's clock; null while there is one
- * @param lastEpoch epoch of the last known master, 0 before the first
- * @param commands what operators have decided
- * @param assignment who is master of which group
- * @param changed completed, with nothing, when this picture is replaced
+ * @param self this node, even if this node has not joined yet
+ * @param members all members, ordered by id; those that an operator has drained are {@link NodeState#DRAINED}
+ * @param master the master, or null while no master is known
+ * @param formerMaster the last master while there is no master; otherwise null
+ * @param masterlessSince the time on this node's clock since which no master is known; null while there is a master
+ * @param lastEpoch the epoch of the last known master, or 0 before the first master
+ * @param commands the operator commands in force
+ * @param assignment the masters of the groups
+ * @param changed completes when this view is replaced
  */
 public record ClusterView(
         Node self,
@@ -36,7 +36,7 @@ public record ClusterView(
         members = List.copyOf(members);
     }
 
-    /** Of a cluster without groups. */
+    /** Creates the view of a cluster without groups. */
     public ClusterView(
             Node self,
             List<Node> members,
@@ -49,12 +49,12 @@ public record ClusterView(
         this(self, members, master, formerMaster, masterlessSince, lastEpoch, commands, Assignment.NONE, changed);
     }
 
-    /** The member with this id. */
+    /** Returns the member with the given id. */
     public Optional<Node> member(String id) {
         return members.stream().filter(node -> node.id().equals(id)).findFirst();
     }
 
-    /** The master's node, empty when there is no master or the process that is master is no member (yet). */
+    /** Returns the master's node. The result is empty if there is no master, or if the master's process is not a member. */
     public Optional<Node> masterNode() {
         Master current = master;
         return current == null
@@ -62,15 +62,15 @@ public record ClusterView(
                 : members.stream().filter(current::is).findFirst();
     }
 
-    /** Whether {@code node} is the master as far as this picture tells. */
+    /** Returns whether {@code node} is the master of the cluster in this view. */
     public boolean isMaster(Node node) {
         return master != null && master.is(node);
     }
 
     /**
-     * The partition of a key, as long as the group has as many as now.
+     * Returns the partition of a key, based on the group's current partition count.
      *
-     * @param group empty for the cluster itself
+     * @param group the group name; empty for the master of the cluster
      */
     public Partition partition(String group, @Nullable String key) {
         if (group.isEmpty()) {
@@ -80,7 +80,7 @@ public record ClusterView(
         return Partition.of(group, states == null ? 1 : states.size(), key);
     }
 
-    /** Whether {@code node} is the master of this partition as far as this picture tells. */
+    /** Returns whether {@code node} is the master of the partition in this view. */
     public boolean isMaster(Node node, Partition partition) {
         if (partition.isCluster()) {
             return isMaster(node);
@@ -89,7 +89,7 @@ public record ClusterView(
         return leader != null && leader.is(node);
     }
 
-    /** Epoch of that partition's master, or 0 when there is none. */
+    /** Returns the epoch of the partition's master, or 0 if the partition has no master. */
     public long epoch(Partition partition) {
         if (partition.isCluster()) {
             return master == null ? 0 : master.epoch();
@@ -98,17 +98,17 @@ public record ClusterView(
         return state.master() == null ? 0 : state.epoch();
     }
 
-    /** All members and this node, which is among them twice once it has joined. */
+    /** Returns this node and all members. This node appears twice after joining. */
     public Stream<Node> membersAndSelf() {
         return Stream.concat(Stream.of(self), members.stream());
     }
 
-    /** Whether another node could be master. */
+    /** Returns whether another member could become master. */
     public boolean canAnotherNodeLead() {
         return members.stream().anyMatch(node -> node.mayLead() && !node.isSameProcessAs(self));
     }
 
-    /** Whether this node is a member. */
+    /** Returns whether this node is a member. */
     public boolean isJoined() {
         return members.stream().anyMatch(self::isSameProcessAs);
     }

@@ -4,35 +4,33 @@ import java.util.concurrent.CompletableFuture;
 import org.hatask.internal.text.OneLine;
 import org.jspecify.annotations.Nullable;
 
-/** Carries out what operators order, from any node. Thread-safe. */
+/** Executes operator commands for the whole cluster. Works on any node. Thread-safe. */
 public interface CommandHandler {
 
     /**
-     * Gives a command. The future completes, never exceptionally, when the command has been brought about, refused or has
-     * failed; or with {@link OperatorAction.CommandResult#UNDER_WAY} when that takes longer than a call waits for an election.
+     * Submits a command. The future completes when the command has taken effect, was refused or has failed, and never completes
+     * exceptionally. If the command takes longer than {@code ha.election.wait}, the result is
+     * {@link OperatorAction.CommandResult#UNDER_WAY}.
      */
     CompletableFuture<OperatorAction> submit(Command command);
 
-    /** This node has become master and takes tasks: what was under way to that end is done. Returns at once. */
+    /** Completes the pending commands that this node's promotion fulfils. Called when the new master admits tasks. Returns immediately. */
     void onPromoted(long epoch);
 
-    /** This node handed its mastership over: what was under way to that end is done. Returns at once. */
+    /** Completes the pending commands that this node's hand-over fulfils. Returns immediately. */
     void onDemoted();
 
-    /**
-     * This node could not take up the mastership it was appointed to: takes the appointment back, so that who was appointed
-     * before is so again. Returns at once.
-     */
+    /** Cancels this node's appointment and restores the previous one, because this node could not start its duties. Returns immediately. */
     void onPromotionFailed(String reason);
 
     /**
-     * What an operator says, made fit for a line of the log and a record that others read.
+     * An operator command. The texts are cleaned and shortened, because they appear in logs and in the store.
      *
-     * @param kind what to do
-     * @param node the node it speaks of
-     * @param epoch the epoch that the operator has seen, so that a command on a stale view is refused; null for any
-     * @param by who gives it
-     * @param why his reason, or null
+     * @param kind the requested action
+     * @param node the id of the affected node
+     * @param epoch the epoch that the operator has seen, so that a command based on a stale view is refused; null to skip this check
+     * @param by the operator's name
+     * @param why the operator's reason, or null
      */
     record Command(
             OperatorAction.CommandKind kind,

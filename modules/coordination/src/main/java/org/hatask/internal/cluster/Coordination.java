@@ -4,36 +4,38 @@ import java.time.Duration;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
-/** The connection to the coordination service. Thread-safe. */
+/** The connection to the coordination store. Thread-safe. */
 public interface Coordination extends AutoCloseable {
 
-    /** Starts to connect. Returns at once; goes on trying for ever. */
+    /** Starts to connect and returns immediately. Failed attempts are retried without limit. */
     void start();
 
-    /** How the connection is, for operators. */
+    /** Returns the status of the connection, for display to operators. */
     CoordinationStatus status();
 
-    /** Ends the session, and with it whatever is left of this node there. */
+    /** Closes the session, which deletes this node's ephemeral records. */
     @Override
     void close();
 
-    /** State of the connection. */
+    /** The state of the connection. */
     enum Connectivity {
-        /** Never connected yet. */
+        /** No connection has been established yet. */
         CONNECTING,
         CONNECTED,
-        /** The connection is lost, the session may still live. */
+        /** The connection is interrupted, but the session may still be alive. */
         SUSPENDED,
-        /** The session is lost. */
+        /** The session has expired or was closed. */
         LOST
     }
 
     /**
-     * @param state state of the connection
-     * @param since when it came about
-     * @param connectString where the service is
-     * @param sessionTimeout as negotiated, or as asked for while not connected
-     * @param problem what an operator should know, or null
+     * A snapshot of the connection for operators.
+     *
+     * @param state the state of the connection
+     * @param since when the connection entered that state
+     * @param connectString the address of the store
+     * @param sessionTimeout the negotiated timeout, or the requested timeout while there is no connection
+     * @param problem a description of the current problems, or null
      */
     record CoordinationStatus(
             Connectivity state,

@@ -4,9 +4,10 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The lowest epoch that may still write, for each partition that an earlier version of the application used. When a task moves to
- * another partition, its new master passes another fence. The old fence must therefore be raised to its floor, or it would still accept
- * a frozen node of the earlier version. No current or future master of a partition has an epoch below its floor.
+ * The lowest epoch that may still write, for each partition that an earlier version of the application used. When a task moves to another
+ * partition, the task's new master passes a different fence. The old fence must therefore be raised to its floor. Otherwise the old fence
+ * would still accept a frozen node of the earlier version. No current or future master of a partition has an epoch below the partition's
+ * floor.
  *
  * @param groups the floors of each group by partition number; the empty name stands for the master of the cluster
  */

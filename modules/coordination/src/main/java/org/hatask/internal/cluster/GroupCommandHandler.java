@@ -2,14 +2,15 @@ package org.hatask.internal.cluster;
 
 import java.util.concurrent.CompletableFuture;
 
-/** Carries out what operators order for one group alone, from any node. Thread-safe. */
+/** Executes operator commands that affect a single group. Works on any node. Thread-safe. */
 public interface GroupCommandHandler {
 
     /**
-     * Gives a command. The future completes, never exceptionally, when it has been brought about, was refused or has failed; or with
-     * {@link OperatorAction.CommandResult#UNDER_WAY} when that takes longer than a call waits for an election.
+     * Submits a command. The future completes when the command has taken effect, was refused or has failed, and never completes
+     * exceptionally. If the command takes longer than {@code ha.election.wait}, the result is
+     * {@link OperatorAction.CommandResult#UNDER_WAY}.
      *
-     * @param target a group such as {@code imports}, or one partition of one with keys such as {@code accounts/17}
+     * @param target a group such as {@code imports}, or one partition of a partitioned group such as {@code accounts/17}
      */
     CompletableFuture<OperatorAction> submit(CommandHandler.Command command, String target);
 }

@@ -3,17 +3,17 @@ package org.hatask.internal.cluster;
 import java.time.Instant;
 
 /**
- * The record of the master.
+ * The stored record of the cluster's master.
  *
- * @param nodeId its id
- * @param incarnation its incarnation
- * @param epoch its epoch: the fencing token
- * @param since when it became master, by its own clock; for display only
- * @param cause why there was a change
+ * @param nodeId the master's node id
+ * @param incarnation the master's incarnation
+ * @param epoch the master's epoch, which is the fencing token
+ * @param since when the node became master, on the master's clock; for display only
+ * @param cause why the master changed
  */
 public record Master(String nodeId, String incarnation, long epoch, Instant since, String cause) {
 
-    /** Whether {@code node} is this master. */
+    /** Returns whether {@code node} is this master. */
     public boolean is(Node node) {
         return nodeId.equals(node.id()) && incarnation.equals(node.incarnation());
     }

@@ -5,15 +5,15 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A past change of master, for the history.
+ * One entry in the history of masters.
  *
- * @param epoch epoch of the new master
- * @param nodeId the new master
- * @param incarnation its incarnation
- * @param since when, by its own clock
- * @param cause why
- * @param gap time from the former master's last sign of life to the new master, both by ZooKeeper's clock; null where there
- *     was no former master
+ * @param epoch the new master's epoch
+ * @param nodeId the new master's node id
+ * @param incarnation the new master's incarnation
+ * @param since when the node became master, on the new master's clock
+ * @param cause why the master changed
+ * @param gap the time from the previous master's last heartbeat to this change, on the store's clock; null if unknown or if there was no
+ *     previous master
  */
 public record MasterChange(
         long epoch,

@@ -1,12 +1,12 @@
 package org.hatask.internal.cluster;
 
 /**
- * What a node takes up when it becomes master, beside executing tasks, and lays down again. Called by one thread at a time,
- * which may be blocked; {@link #onPromoted} and {@link #onDemoted} alternate.
+ * The work, other than tasks, that a node starts on promotion and stops on demotion. The methods are called by one thread at a time and may
+ * block. Calls of {@link #onPromoted} and {@link #onDemoted} alternate.
  */
 public interface MasterDuties {
 
-    /** Nothing beside tasks. */
+    /** No duties. */
     MasterDuties NONE = new MasterDuties() {
         @Override
         public void onPromoted(long epoch) {}
@@ -16,12 +16,13 @@ public interface MasterDuties {
     };
 
     /**
-     * This node was made master; no task for the master is admitted before this returns.
+     * Starts the duties. No MASTER task is admitted before this method returns.
      *
-     * @throws Exception when it cannot be master; everything is laid down again by then, and the mastership is given back
+     * @throws Exception if this node cannot act as master. The implementation must first stop the duties that have started. The caller then
+     *     releases the mastership
      */
     void onPromoted(long epoch) throws Exception;
 
-    /** This node hands its mastership over or has lost it; no task for the master runs any more, or all were interrupted. */
+    /** Stops the duties after a hand-over or a loss of the mastership. All MASTER tasks have finished or were interrupted. */
     void onDemoted(long epoch);
 }

@@ -5,58 +5,63 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Elects the master. Writes the master it finds to the {@link ClusterState} and tells its listener of the own mastership.
+ * Elects the master. Publishes the current master to the {@link ClusterState}, and notifies a listener when this node gains or loses the
+ * mastership. Thread-safe.
  *
- * <p>What every implementation promises: at most one node holds the {@link Mastership} at any time; an epoch has one master
- * and a later master has a higher epoch; a mastership that is not renewed ends by itself on its own node before another one
- * begins. Every method is thread-safe.
+ * <p>Every implementation guarantees the following:
+ *
+ * <ul>
+ *   <li>At most one node holds the {@link Mastership} at any time.
+ *   <li>Each epoch has one master, and a later master has a higher epoch.
+ *   <li>A mastership that is not renewed expires on the master's node before another node becomes master.
+ * </ul>
  */
 public interface MasterElection extends AutoCloseable {
 
-    /** Starts to watch, and to stand for election if this node is eligible. Returns at once. */
+    /** Starts to watch the master, and enters the election if this node is eligible. Returns immediately. */
     void start();
 
-    /** The own mastership. */
+    /** Returns this node's mastership. */
     Mastership mastership();
 
     /**
-     * Hands the mastership over in order, if held, and does not stand again. Waits until others can be elected: first what
-     * runs under the mastership ends, see {@link MastershipListener#onHandOver}.
+     * Hands the mastership over if this node is master, and leaves the election permanently. Blocks until another node can be elected. The
+     * running MASTER tasks finish first; see {@link MastershipListener#onHandOver}.
      *
-     * @param cause for the history, such as {@code shutdown of n1}
-     * @param atMost longest wait; the hand-over goes on all the same
+     * @param cause the text for the history, such as {@code shutdown of n1}
+     * @param atMost the longest time to block; the hand-over continues after that time
      */
     void resign(String cause, Duration atMost);
 
     /**
-     * Gives a mastership back that this node cannot fill, at once, and does not take it again until an operator says so. Does
-     * nothing when this node is not master in that epoch. Returns at once.
+     * Releases the mastership without a hand-over, because this node cannot start its duties. If only operators choose the master, this
+     * node does not try again before the next promotion. Does nothing unless this node is master in the given epoch. Returns immediately.
      *
-     * @param cause for the history
+     * @param cause the text for the history
      */
     void release(long epoch, String cause);
 
     /**
-     * Where masters are elected: as long as {@code why} is not null this node leaves the mastership to any other node that can
-     * lead, and hands it over in order if it has it. Where an operator decides, nothing. Returns at once.
+     * Leaves the mastership to any other node that can lead, and starts a hand-over if this node is master. Has no effect if only operators
+     * choose the master. Returns immediately.
      *
-     * @param why for the history, or null when it stands again
+     * @param reason the text for the history, or null to return to the election
      */
-    void preferOtherNodes(@Nullable String why);
+    void preferOtherNodes(@Nullable String reason);
 
     /**
-     * This node saw that the process of the master is gone: nobody listens at its address any more. With enough witnesses it
-     * is deposed without waiting for the end of its session. Returns at once.
+     * Reports that the master's address refuses connections. If enough nodes report this, the master is deposed before its session expires.
+     * Returns immediately.
      */
     void reportMasterDead(Master master);
 
-    /** This node has reached the master that it missed before. Returns at once. */
+    /** Withdraws {@link #reportMasterDead}, because this node has reached the master again. Returns immediately. */
     void reportMasterAlive(Master master);
 
-    /** The last changes of master, oldest first, as far as known here. */
+    /** Returns the recent changes of the master that this node has read, oldest first. */
     List<MasterChange> history();
 
-    /** Resigns if needed and releases everything. */
+    /** Resigns if necessary and releases all resources. */
     @Override
     void close();
 }

@@ -2,20 +2,18 @@ package org.hatask.internal.cluster;
 
 import java.time.Duration;
 
-/**
- * Whether this node is the master, judged by its lease at the moment of the question. Thread-safe, never blocks.
- */
+/** Reports whether this node is master. Each call checks the lease at that moment. Thread-safe and never blocks. */
 public interface Mastership {
 
-    /** Epoch of the mastership held now; 0 when none is held. */
+    /** Returns the epoch in which this node is master of the cluster, or 0 if this node is not master. */
     long heldEpoch();
 
-    /** Epoch in which this node is master of that partition now; 0 when it is not. */
+    /** Returns the epoch in which this node is master of the partition, or 0 if this node is not the partition's master. */
     default long heldEpoch(Partition partition) {
         return partition.isCluster() ? heldEpoch() : 0;
     }
 
-    /** Returns whether tasks of that partition of a group may start: its gain was announced and it is not given away yet. */
+    /** Returns whether tasks of the partition may start: the listener was notified of the gain, and the partition is not drained yet. */
     default boolean admitsTasks(Partition partition) {
         return true;
     }
@@ -30,24 +28,24 @@ public interface Mastership {
         return FenceFloors.NONE;
     }
 
-    /** Whether this node is master. */
+    /** Returns whether this node is master of the cluster. */
     default boolean isHeld() {
         return heldEpoch() != 0;
     }
 
-    /** Whether this node is master in this epoch. */
+    /** Returns whether this node is master of the cluster in the given epoch. */
     default boolean isHeld(long epoch) {
         return epoch != 0 && heldEpoch() == epoch;
     }
 
-    /** Whether this node is master of that partition in this epoch. */
+    /** Returns whether this node is master of the partition in the given epoch. */
     default boolean isHeld(Partition partition, long epoch) {
         return epoch != 0 && heldEpoch(partition) == epoch;
     }
 
     /**
-     * How long this node certainly stays master if nothing renews its lease any more; zero when it is not master, or there is
-     * no lease.
+     * Returns how long this node is guaranteed to stay master without another renewal. The result is zero if this node is not master or if
+     * the implementation has no lease.
      */
     default Duration leaseRemaining() {
         return Duration.ZERO;

@@ -2,19 +2,19 @@ package org.hatask.internal.cluster;
 
 import java.util.concurrent.CompletableFuture;
 
-/** Hears of the own mastership, in order, on a thread of the election that it must not block for long. */
+/** Receives the changes of this node's mastership, in order, on the election's thread. Implementations must return quickly. */
 public interface MastershipListener {
 
-    /** This node became master. */
+    /** Called when this node has become master. */
     void onGained(long epoch);
 
-    /** This node is no longer master: its lease has ended, it resigned or it was deposed. */
+    /** Called when this node is no longer master, because the lease expired or because the node resigned or was deposed. */
     void onLost(long epoch, String cause);
 
     /**
-     * Starts an orderly hand-over. This node stays master until the returned future completes.
+     * Starts a hand-over. This node stays master until the returned future completes.
      *
-     * @return completes, with whatever, when no task of the master runs or can start any more
+     * @return a future that completes, normally or exceptionally, when no MASTER task is running or can start
      */
     default CompletableFuture<?> onHandOver(long epoch, String cause) {
         return CompletableFuture.completedFuture(null);

@@ -1,28 +1,24 @@
 package org.hatask.internal.cluster;
 
 /**
- * Who is in the cluster. Writes the members it finds to the {@link ClusterState}. When the coordination service is gone it
- * leaves the last known members standing.
- *
- * <p>Every method is thread-safe.
+ * Registers this node in the cluster and publishes the members to the {@link ClusterState}. During a store outage the last known members
+ * stay in the view. Thread-safe.
  */
 public interface Membership extends AutoCloseable {
 
     /**
-     * Starts to join and to watch. Returns at once; joining goes on in the background until it succeeds, also when the
-     * coordination service is not reachable yet.
+     * Starts to join and to watch the members, and returns immediately. Joining is retried in the background, even if the store is not
+     * reachable yet.
      */
     void start();
 
-    /**
-     * Writes the record of this node anew, with {@link ClusterView#self()} as it is now. Returns at once.
-     */
+    /** Updates this node's member record from the current {@link ClusterView#self()}. Returns immediately. */
     void publishSelf();
 
-    /** Leaves the cluster: removes the own record and does not join again. Waits for it, a few seconds at the most. */
+    /** Deletes this node's member record and does not join again. Blocks for a few seconds at most. */
     void leave();
 
-    /** Leaves if still a member and releases everything. */
+    /** Leaves the cluster if necessary and releases all resources. */
     @Override
     void close();
 }

@@ -9,19 +9,20 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The record of a member.
+ * The stored record of a member.
  *
- * @param id stable name
- * @param incarnation random value of one start of the process
- * @param uri where its application answers, without the path of the link
- * @param state what it says of itself
- * @param masterEligible whether it may become master
- * @param acceptsTasks false for a pure dispatcher
- * @param weight share of the work relative to others, at least 1
- * @param zone where it stands, or null
- * @param startedAt start of the process by its own clock, which may differ from other clocks
- * @param tasks the tasks that it has, see {@link NodeTasks}; null when it does not say, so that it has to be asked
- * @param version of its application, or null where that has none; decides whose schedule settings apply
+ * @param id the name of the node, which survives a restart
+ * @param incarnation a random value that identifies one run of the process
+ * @param uri the address of the node's application, without the path of the link
+ * @param state whether the node is up, stopping or drained
+ * @param masterEligible whether the node may become master
+ * @param acceptsTasks false if the node only dispatches calls
+ * @param weight the node's share of the work relative to other nodes; at least 1
+ * @param zone the node's availability zone, or null
+ * @param startedAt when the process started, on the node's own clock
+ * @param tasks the node's tasks, see {@link NodeTasks}; null if the record has no list, in which case only a call reveals whether the node
+ *     has a task
+ * @param version the version of the application, or null; decides which node's schedule settings apply
  */
 public record Node(
         String id,
@@ -37,11 +38,11 @@ public record Node(
         @Nullable String version) {
 
     public Node {
-        // Ordered, so that the same node is the same bytes.
+        // Sorted, so that equal nodes serialize to equal bytes.
         tasks = tasks == null ? null : Collections.unmodifiableMap(new TreeMap<>(tasks));
     }
 
-    /** A node that says neither which tasks it has nor in which version. */
+    /** Creates a node without a task list and without a version. */
     public Node(
             String id,
             String incarnation,
@@ -55,25 +56,25 @@ public record Node(
         this(id, incarnation, uri, state, masterEligible, acceptsTasks, weight, zone, startedAt, null, null);
     }
 
-    /** Whether both are the same process: the same id in the same incarnation. */
+    /** Returns whether both nodes have the same id and the same incarnation. */
     public boolean isSameProcessAs(Node other) {
         return id.equals(other.id) && incarnation.equals(other.incarnation);
     }
 
-    /** Whether others can open a link to it: a node without a web server announces nothing but its host. */
+    /** Returns whether other nodes can open a link to this node. A node without a web server publishes only its host. */
     public boolean acceptsLinks() {
         return uri.getPort() >= 0 || !"".equals(uri.getPath());
     }
 
-    /** Whether tasks may be sent to it. */
+    /** Returns whether tasks may be sent to this node. */
     public boolean canReceiveTasks() {
         return acceptsTasks && state == NodeState.UP;
     }
 
     /**
-     * Why it cannot execute the task, to be read after its name.
+     * Checks whether this node can execute a task.
      *
-     * @return empty when it can, or does not say
+     * @return the reason why not, as a phrase that follows the node's name; empty if the node has the task or has no task list
      */
     public Optional<String> findIncompatibility(String taskName, String signature) {
         if (tasks == null) {
@@ -101,17 +102,17 @@ public record Node(
                 id, incarnation, uri, state, masterEligible, acceptsTasks, weight, zone, startedAt, tasks, newVersion);
     }
 
-    /** The node without the word of an operator: as it describes itself. */
+    /** Returns the node without an operator's drain, as the node publishes itself. */
     public Node undrained() {
         return state == NodeState.DRAINED ? withState(NodeState.UP) : this;
     }
 
-    /** Whether it may become master now. */
+    /** Returns whether this node may become master now. */
     public boolean mayLead() {
         return masterEligible && canReceiveTasks();
     }
 
-    /** The node in messages: its id and address. */
+    /** Returns the id and the address, for messages. */
     @Override
     public String toString() {
         return id + " (" + uri + ")";

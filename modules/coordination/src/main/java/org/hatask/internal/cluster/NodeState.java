@@ -1,11 +1,14 @@
 package org.hatask.internal.cluster;
 
-/** What a node says of itself in its member record, or what an operator has said of it. */
+/** The state of a node, as published by the node or set by an operator. */
 public enum NodeState {
-    /** Takes tasks. */
+    /** The node accepts tasks. */
     UP,
-    /** About to stop: finishes what it runs and takes nothing new. */
+    /** The node is stopping. Running tasks finish, and new tasks are not accepted. */
     DRAINING,
-    /** Taken out by an operator, until he resumes it: finishes what it runs, takes nothing new and does not lead. */
+    /**
+     * An operator has drained the node. Running tasks finish. Until an operator resumes the node, the node accepts no tasks and does not
+     * become master.
+     */
     DRAINED
 }

@@ -7,25 +7,27 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The tasks of a node as they stand in its record: name and hash of the signature. The hash is {@link String#hashCode()}: the
- * JDK promises its value and keeps it with the string. Two signatures that happen to share it cost a refusal by the node
- * itself, which compares them whole.
+ * Builds the task list of a member record, which maps each task name to the hash of the signature. The hash is {@link String#hashCode()},
+ * because the JDK specifies and caches that value. A collision is harmless: the receiving node compares the full signatures and refuses the
+ * call.
  */
 public final class NodeTasks {
 
     /**
-     * Most bytes of names and hashes in a record, enough for some 500 tasks. Every node reads every record anew when it
-     * changes, and ZooKeeper allows a megabyte; so a longer list is left out, and the node is asked instead.
+     * The size limit of the list, enough for about 500 tasks. Every node reads every changed record, and ZooKeeper limits a record to one
+     * megabyte. A longer list is omitted, and callers then rely on the node's response.
      */
     public static final int MAX_BYTES = 16 * 1024;
 
-    private static final int BYTES_BESIDE_NAME = 16;
+    private static final int BYTES_PER_ENTRY = 16;
 
     private NodeTasks() {}
 
     /**
-     * @param signatures by name of the task
-     * @return what goes into the record; null, which means not known, when that would be too long
+     * Returns the task list for a member record.
+     *
+     * @param signatures the signatures by task name
+     * @return the hashes by task name, or null (unknown) if the list would be too long
      */
     public static @Nullable Map<String, Integer> of(Map<String, String> signatures) {
         Map<String, Integer> hashes = new TreeMap<>();
@@ -33,11 +35,11 @@ public final class NodeTasks {
         return fitsInRecord(hashes.keySet()) ? Collections.unmodifiableMap(hashes) : null;
     }
 
-    /** Whether tasks of these names fit into a record. */
+    /** Returns whether a list with these task names fits into a record. */
     public static boolean fitsInRecord(Iterable<String> names) {
         long bytes = 0;
         for (String name : names) {
-            bytes += name.getBytes(StandardCharsets.UTF_8).length + BYTES_BESIDE_NAME;
+            bytes += name.getBytes(StandardCharsets.UTF_8).length + BYTES_PER_ENTRY;
         }
         return bytes <= MAX_BYTES;
     }

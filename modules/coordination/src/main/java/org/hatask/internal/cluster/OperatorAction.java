@@ -5,18 +5,18 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A command of an operator and what became of it.
+ * An operator command together with its result.
  *
- * @param id unique
- * @param kind what was to be done
- * @param node the node it speaks of
- * @param by who gave it
- * @param why his reason, or null
- * @param via the node that received it
- * @param at when it was received, by that node's clock; for display only
- * @param result what became of it
- * @param message why it was refused or failed, or what was done; null while it is under way
- * @param endedAt when the result was known, or null
+ * @param id the unique id of the command
+ * @param kind the requested action
+ * @param node the id of the affected node
+ * @param by the operator's name
+ * @param why the operator's reason, or null
+ * @param via the id of the node that received the command
+ * @param at when the command was received, on that node's clock; for display only
+ * @param result the result so far
+ * @param message explains the result; usually null while the command is in progress
+ * @param endedAt when the command finished, or null
  */
 public record OperatorAction(
         String id,
@@ -30,33 +30,33 @@ public record OperatorAction(
         @Nullable String message,
         @Nullable Instant endedAt) {
 
-    /** What operators can do. */
+    /** The actions that an operator can request. */
     public enum CommandKind {
-        /** Make the node master. */
+        /** Makes the node master. */
         PROMOTE,
-        /** Let somebody else be master. */
+        /** Moves the mastership away from the node. */
         DEMOTE,
-        /** Take the node out of dispatch and mastership, also across its restart. */
+        /** Excludes the node from tasks and from the mastership, even after a restart. */
         DRAIN,
-        /** Take it in again. */
+        /** Reverses a drain. */
         RESUME
     }
 
-    /** What became of a command. */
+    /** The result of a command. */
     public enum CommandResult {
-        /** Ordered, and not brought about yet. */
+        /** The command is stored but has not taken effect yet. */
         UNDER_WAY,
         DONE,
-        /** Nothing was changed. */
+        /** The command was not accepted, and nothing has changed. */
         REFUSED,
-        /** It was tried, and taken back. */
+        /** The command was attempted but did not take effect, or its result is unknown. */
         FAILED
     }
 
     /**
-     * One that has just been received.
+     * Creates the action for a command that has just arrived.
      *
-     * @param via the node that received it
+     * @param via the id of the node that received the command
      */
     public static OperatorAction received(CommandHandler.Command command, String via, Instant now) {
         return new OperatorAction(
@@ -72,7 +72,7 @@ public record OperatorAction(
                 null);
     }
 
-    /** Returns this command as still under way, with a message for the operator. */
+    /** Returns this command as still in progress, with a message for the operator. */
     public OperatorAction withProgress(String newMessage) {
         return new OperatorAction(id, kind, node, by, why, via, at, CommandResult.UNDER_WAY, newMessage, null);
     }

@@ -13,14 +13,13 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What operators have decided, as it stands in one record of the coordination service: whoever changes it names the version
- * he has seen. Immutable.
+ * The operator commands that are in force, and the recent command history. The coordination store holds them in one record, which is
+ * updated by compare-and-set on the version. Immutable.
  *
- * @param appointment who shall be master, or null while no operator and, where the operator decides alone, no first node has
- *     said so
- * @param drained nodes taken out of dispatch and mastership, by id
- * @param actions the last commands, oldest first, refused ones included
- * @param version of the record; grows with every change
+ * @param appointment the latest promotion or demotion, or null if there is none
+ * @param drained the drained nodes, by node id
+ * @param actions the recent commands, oldest first, including refused commands
+ * @param version the version of the record, which increases with every change
  */
 public record OperatorCommands(
         @Nullable Appointment appointment,
@@ -31,10 +30,10 @@ public record OperatorCommands(
     /** How many accepted commands are kept. */
     public static final int MAX_ACTIONS = 50;
 
-    /** How many refused commands are kept. They have their own limit, so that they cannot displace accepted commands. */
+    /** How many refused commands are kept. The limit is separate, so that refused commands cannot displace accepted commands. */
     public static final int MAX_REFUSED = 20;
 
-    /** Nothing has been ordered. */
+    /** The content before the first command. */
     public static final OperatorCommands NONE = new OperatorCommands(null, Map.of(), List.of(), 0);
 
     public OperatorCommands {
@@ -58,17 +57,19 @@ public record OperatorCommands(
     }
 
     /**
-     * @param nodeId who shall be master; null when somebody shall not be it and that is all
-     * @param incarnation the process that was appointed, with whose end the appointment ends where masters are elected; null
-     *     where the operator alone decides, as it then holds for whoever comes under that id
-     * @param demoted who shall not be master while another can be, or null
-     * @param demotedIncarnation the process that was demoted
-     * @param actionId the command that said so, or null where the first node said it itself
-     * @param previous who was appointed before, or null
-     * @param at when, by the clock of the node that wrote it; for display only
-     * @param by who said so
-     * @param failedIncarnation the process that was appointed and could not take it up, or null
-     * @param problem why it could not, or null
+     * The effect of the latest promotion or demotion.
+     *
+     * @param nodeId the node that should be master; null after a demotion
+     * @param incarnation the appointed process. If masters are elected, the appointment ends with that process. Null if only operators
+     *     choose the master, because the appointment then applies to every incarnation of the node
+     * @param demoted the node that should not be master while another node can lead, or null
+     * @param demotedIncarnation the demoted process, or null
+     * @param actionId the id of the command, or null if a node wrote the appointment without a command
+     * @param previous the previously appointed node, or null
+     * @param at the time on the writing node's clock; for display only
+     * @param by the operator's name, or a description of the automatic appointment
+     * @param failedIncarnation the appointed process that could not start its duties, or null
+     * @param problem why that process failed, or null
      */
     public record Appointment(
             @Nullable String nodeId,
@@ -94,7 +95,7 @@ public record OperatorCommands(
             this(nodeId, incarnation, demoted, demotedIncarnation, actionId, previous, at, by, null, null);
         }
 
-        /** The same, which this process could not take up. */
+        /** Returns this appointment, marked as failed on the given process. */
         public Appointment withFailure(Node node, String why) {
             return new Appointment(
                     nodeId,
@@ -109,26 +110,28 @@ public record OperatorCommands(
                     why);
         }
 
-        /** Whether this process has tried to take it up and could not. */
+        /** Returns whether the given process has failed to start its duties under this appointment. */
         public boolean hasFailedOn(Node node) {
             return node.incarnation().equals(failedIncarnation);
         }
 
-        /** Whether {@code node} is the one that was appointed. */
+        /** Returns whether {@code node} is the appointed node. */
         public boolean appoints(Node node) {
             return node.id().equals(nodeId) && (incarnation == null || incarnation.equals(node.incarnation()));
         }
 
-        /** Whether {@code node} is the one that was demoted. */
+        /** Returns whether {@code node} is the demoted process. */
         public boolean demotes(Node node) {
             return node.id().equals(demoted) && node.incarnation().equals(demotedIncarnation);
         }
     }
 
     /**
-     * @param at when, by the clock of the node that wrote it; for display only
-     * @param by who ordered it
-     * @param why his reason, or null
+     * The drain of one node.
+     *
+     * @param at the time on the writing node's clock; for display only
+     * @param by the operator's name
+     * @param why the operator's reason, or null
      */
     public record DrainCommand(
             Instant at, String by, @Nullable String why) {}
@@ -161,7 +164,7 @@ public record OperatorCommands(
         return new OperatorCommands(appointment, drained, actions, newVersion);
     }
 
-    /** With the command added or, where it is known by its id, replaced. */
+    /** Returns a copy that contains the action. An action with the same id is replaced. */
     public OperatorCommands with(OperatorAction action) {
         List<OperatorAction> all = new ArrayList<>(actions);
         all.replaceAll(known -> known.id().equals(action.id()) ? action : known);
@@ -171,7 +174,7 @@ public record OperatorCommands(
         return new OperatorCommands(appointment, drained, all, version);
     }
 
-    /** Returns a copy in which {@code update} was applied to every command that is still under way. */
+    /** Returns a copy in which {@code update} was applied to every command that is still in progress. */
     public OperatorCommands updateUnderWay(UnaryOperator<OperatorAction> update) {
         OperatorCommands next = this;
         for (OperatorAction action : actions) {
@@ -182,12 +185,12 @@ public record OperatorCommands(
         return next;
     }
 
-    /** Whether nothing is in force. */
+    /** Returns whether there is no appointment and no drained node. */
     public boolean hasNoEffect() {
         return appointment == null && drained.isEmpty();
     }
 
-    /** Whether the same is in force as in {@code other}, whatever was said meanwhile. */
+    /** Returns whether both have the same appointment and the same drained nodes, regardless of the command history. */
     public boolean hasSameEffectAs(OperatorCommands other) {
         return Objects.equals(appointment, other.appointment) && drained.equals(other.drained);
     }

@@ -3,31 +3,31 @@ package org.hatask.internal.cluster;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A part of the tasks for masters that has a master of its own: a group, or one of the partitions into which a group's keys are
- * divided.
+ * A set of MASTER tasks that has a master of its own: a whole group, or one share of a group's keys.
  *
- * @param group its name; empty for what the master of the cluster does
- * @param number from 0; always 0 in a group without keys
+ * @param group the group name; empty for the tasks of the cluster's master
+ * @param number the index, starting at 0; always 0 in a group without keys
  */
 public record Partition(String group, int number) {
 
-    /** What the master of the cluster does. */
+    /** The tasks of the cluster's master. */
     public static final Partition CLUSTER = new Partition("", 0);
 
-    /** Most partitions of a group. */
+    /** The highest partition count of a group. */
     public static final int MAX_COUNT = 10_000;
 
     /**
-     * The partition of a key. Every node and every version of Java finds the same one.
+     * Returns the partition of a key. The result is the same on every node and in every Java version.
      *
-     * @param partitions how many the group has
-     * @param key null where the group has none
+     * @param partitions the group's partition count
+     * @param key the key, or null if the group has no keys
      */
     public static Partition of(String group, int partitions, @Nullable String key) {
         if (key == null || partitions == 1) {
             return new Partition(group, 0);
         }
-        // The finalizer of MurmurHash3: keys that differ in their last digit alone must not gather in a few partitions.
+        // The finalizer of MurmurHash3. Without this step, keys that differ only in the last digit would crowd into a
+        // few partitions.
         int hash = key.hashCode();
         hash = (hash ^ hash >>> 16) * 0x85ebca6b;
         hash = (hash ^ hash >>> 13) * 0xc2b2ae35;
@@ -38,7 +38,7 @@ public record Partition(String group, int number) {
         return group.isEmpty();
     }
 
-    /** In messages, and as the name of a fence. */
+    /** Returns the name that is used in messages and for the partition's fence. */
     @Override
     public String toString() {
         return isCluster() ? "the cluster" : group + "/" + number;

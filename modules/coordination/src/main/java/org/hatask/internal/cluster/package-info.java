@@ -1,4 +1,7 @@
-/** Nodes and mastership in plain Java: what the rest of the engine knows of the cluster. */
+/**
+ * The model of the cluster (nodes, masters, partitions and operator commands) and the interfaces through which the rest of the engine uses
+ * coordination. Independent of any store.
+ */
 @NullMarked
 package org.hatask.internal.cluster;
 

@@ -11,8 +11,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Entitles only the node that an operator has appointed, in any incarnation. If there has never been an appointment, the first node that
- * can lead appoints itself. A node never stands aside, because no other node would replace it.
+ * Allows only the node that an operator has appointed to become master, in any incarnation. If there has never been an appointment, the
+ * first node that can lead appoints itself. This strategy ignores {@link #preferOtherNodes}, because no other node would take over.
  */
 final class AssignedCandidacy implements Candidacy {
 
@@ -21,16 +21,16 @@ final class AssignedCandidacy implements Candidacy {
     private final Store store;
     private final ClusterState state;
     private final SingleFlight appointWrite;
-    private boolean standing;
+    private boolean candidate;
 
-    /** The version of the operator commands that the current entitlement is based on. */
+    /** The version of the operator commands that the current {@link MastershipConditions} check. */
     private int guardedVersion = -1;
 
     /** The version for which the last attempt failed, because the store has a newer one. Reset on the next tick. */
     private int staleVersion = -1;
 
     /** The appointment under which this node could not start its duties. */
-    private OperatorCommands.@Nullable Appointment failed;
+    private OperatorCommands.@Nullable Appointment failedAppointment;
 
     AssignedCandidacy(Store store, ClusterState state) {
         this.store = store;
@@ -40,43 +40,44 @@ final class AssignedCandidacy implements Candidacy {
 
     @Override
     public void enterElection() {
-        if (standing) {
+        if (candidate) {
             staleVersion = guardedVersion;
         }
-        standing = true;
+        candidate = true;
     }
 
     @Override
     public boolean isCandidate() {
-        return standing;
+        return candidate;
     }
 
     @Override
     public ElectionDecision evaluate(boolean isMaster) {
         ClusterView view = state.view();
         Node self = view.self();
-        OperatorCommands orders = view.commands();
-        OperatorCommands.Appointment appointment = orders.appointment();
-        Optional<String> placeTaken = Eligibility.findIdConflict(view);
+        OperatorCommands commands = view.commands();
+        OperatorCommands.Appointment appointment = commands.appointment();
+        Optional<String> idConflict = Eligibility.findIdConflict(view);
         if (appointment == null) {
-            if (standing && view.isJoined() && self.mayLead()) {
-                appointSelf(orders, self);
+            if (candidate && view.isJoined() && self.mayLead()) {
+                appointSelf(commands, self);
             }
-        } else if (!appointment.appoints(self) || !self.mayLead() || placeTaken.isPresent()) {
-            return new StepDown(placeTaken.orElseGet(() -> handOverCause(appointment, orders, self)));
-        } else if (standing
-                && orders.version() != staleVersion
+        } else if (!appointment.appoints(self) || !self.mayLead() || idConflict.isPresent()) {
+            return new StepDown(idConflict.orElseGet(() -> handOverCause(appointment, commands, self)));
+        } else if (candidate
+                && commands.version() != staleVersion
                 && !appointment.hasFailedOn(self)
-                && !appointment.equals(failed)) {
-            guardedVersion = orders.version();
-            List<StoreWrite> guards = List.of(StoreWrite.check(store.paths().assigned(), orders.version()));
+                && !appointment.equals(failedAppointment)) {
+            guardedVersion = commands.version();
+            List<StoreWrite> guards = List.of(StoreWrite.check(store.paths().assigned(), commands.version()));
             return new Lead(new MastershipConditions(guards, List.of(), List.of(), null));
         }
         return ElectionDecision.WAIT;
     }
 
-    private static String handOverCause(OperatorCommands.Appointment appointment, OperatorCommands orders, Node self) {
-        OperatorCommands.DrainCommand drain = orders.drained().get(self.id());
+    private static String handOverCause(
+            OperatorCommands.Appointment appointment, OperatorCommands commands, Node self) {
+        OperatorCommands.DrainCommand drain = commands.drained().get(self.id());
         if (appointment.appoints(self)) {
             return drain == null ? "shutdown of " + self.id() : "drain of " + self.id() + " by " + drain.by();
         }
@@ -85,16 +86,16 @@ final class AssignedCandidacy implements Candidacy {
                 : "promotion of " + appointment.nodeId() + " by " + appointment.by();
     }
 
-    private void appointSelf(OperatorCommands orders, Node self) {
+    private void appointSelf(OperatorCommands commands, Node self) {
         StoreSession session = store.session();
         if (session == null) {
             return;
         }
         OperatorCommands.Appointment own = new OperatorCommands.Appointment(
                 self.id(), null, null, null, null, null, store.loop().now(), "first node");
-        StoreWrite write = OperatorCommandsWatch.write(store.paths().assigned(), orders.withAppointment(own));
-        appointWrite.run(() -> session.write(List.of(write)), answer -> {
-            if (answer.isDone()) {
+        StoreWrite write = OperatorCommandsWatch.write(store.paths().assigned(), commands.withAppointment(own));
+        appointWrite.run(() -> session.write(List.of(write)), response -> {
+            if (response.isDone()) {
                 log.info("[{}] No master was ever appointed; node {} appoints itself", store.cluster(), self.id());
             }
         });
@@ -107,7 +108,7 @@ final class AssignedCandidacy implements Candidacy {
 
     @Override
     public void withdraw() {
-        standing = false;
+        candidate = false;
     }
 
     @Override
@@ -123,6 +124,6 @@ final class AssignedCandidacy implements Candidacy {
 
     @Override
     public void onPromotionFailed() {
-        failed = state.view().commands().appointment();
+        failedAppointment = state.view().commands().appointment();
     }
 }

@@ -5,10 +5,10 @@ import org.hatask.internal.cluster.ClusterState;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An election strategy: decides whether this node is entitled to the mastership. The {@link MastershipHolder} acts on the decision.
+ * An election strategy, which decides whether this node may become master. The {@link MastershipHolder} acts on the decision.
  *
- * <p>Called on the loop. A candidacy has no reference to the holder. It returns a {@link ElectionDecision}, and requests a new evaluation
- * through a callback that only queues a task on the loop.
+ * <p>All methods are called on the loop. A candidacy has no reference to the holder. The candidacy returns an {@link ElectionDecision}, and
+ * requests a new evaluation through a callback that only queues a task on the loop.
  */
 interface Candidacy {
 
@@ -20,10 +20,10 @@ interface Candidacy {
     /** This node may become master as soon as no other node is master. */
     record Lead(MastershipConditions conditions) implements ElectionDecision {}
 
-    /** This node may not become master, but keeps a mastership that it already holds. */
+    /** This node may not become master, but keeps an existing mastership. */
     record NoChange() implements ElectionDecision {}
 
-    /** This node may not become master, and hands over a mastership that it already holds. */
+    /** This node may not become master, and hands over an existing mastership. */
     record StepDown(String cause) implements ElectionDecision {}
 
     /**
@@ -59,18 +59,18 @@ interface Candidacy {
     /** Returns whether this node is among the next to lead. The other candidates save load by not keeping their lease valid. */
     boolean mayLeadSoon();
 
-    /** Returns the conditions that hold while this node is a candidate; empty if it has no record. */
+    /** Returns the conditions that hold while this node is a candidate; empty if this node has no candidate record. */
     List<StoreWrite> guards();
 
-    /** Retries whatever has failed. Called on every tick while this node waits or leads. */
+    /** Retries failed requests. Called on every tick while this node waits or leads. */
     void check();
 
-    /** Prefers any other node that can lead, until it is called with null. */
+    /** Leaves the mastership to any other node that can lead. A null reason restores the normal behaviour. */
     default void preferOtherNodes(@Nullable String reason) {}
 
-    /** Records that other nodes have deposed this node. {@link #enterElection} follows. */
+    /** Records that other nodes have deposed this node. {@link #enterElection} is called next. */
     default void onDeposed() {}
 
-    /** Records that this node released the mastership because it could not start its duties. */
+    /** Records that this node could not start its duties and has released the mastership. */
     default void onPromotionFailed() {}
 }

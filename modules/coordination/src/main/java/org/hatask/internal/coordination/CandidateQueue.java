@@ -2,30 +2,28 @@ package org.hatask.internal.coordination;
 
 import org.jspecify.annotations.Nullable;
 
-/**
- * The queue of those who would lead, in the order in which they came; a store has its own way to keep one. Belongs to the loop.
- */
+/** The queue of candidates for the mastership, in order of arrival. Each store provides an implementation. The loop owns the state. */
 public interface CandidateQueue {
 
-    /** So many candidates, the master among them, are ready to lead at once. */
+    /** The number of candidates, including the master, that keep their lease valid so that they can lead immediately. */
     int FRONT_SIZE = 8;
 
-    /** Stands at its end, with the current session. */
+    /** Adds this node to the end of the queue, with the current session. */
     void enter();
 
     boolean isEntered();
 
-    /** This node's record in it, or null while there is none. */
+    /** Returns the path of this node's record in the queue, or null if there is no record yet. */
     @Nullable
     String path();
 
-    /** Whether nobody stands before this node, for all that is known. */
+    /** Returns whether this node is first, according to the last known state. */
     boolean isFirst();
 
-    /** Whether fewer than {@link #FRONT_SIZE} stand before it, for all that is known. */
+    /** Returns whether fewer than {@link #FRONT_SIZE} candidates precede this node, according to the last known state. */
     boolean isInFront();
 
-    /** Regularly, while connected: sees to it that this node takes part, and that nobody stands in the way who is none. */
+    /** Restores this node's record and removes invalid records that block the queue. Called periodically while connected. */
     void check();
 
     void leave();

@@ -17,38 +17,39 @@ import org.hatask.internal.cluster.OperatorCommands;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which commands make sense in which cluster, and what they change. Knows no ZooKeeper.
+ * Decides whether an operator command is allowed, and computes its effect. Does not access the store.
  *
- * @param operatorChoosesMaster whether the operator alone decides who is master
+ * @param operatorChoosesMaster whether only operators choose the master
  */
 record CommandRules(boolean operatorChoosesMaster) {
 
-    /** An earlier command that has not come to an end after this time no longer stands in the way. */
-    private static final Duration ABANDONED = Duration.ofMinutes(2);
+    /** A command that has not finished after this time no longer blocks other commands. */
+    private static final Duration ABANDONED_AFTER = Duration.ofMinutes(2);
 
     /**
-     * Why the command must not be carried out, as a sentence with what to do; empty when it may.
+     * Returns the reason for refusing the command, with a remedy, or empty if the command is allowed.
      *
      * @param epoch the newest epoch
      */
-    Optional<String> findRefusal(Command command, ClusterView view, OperatorCommands orders, long epoch, Instant now) {
-        Long seen = command.epoch();
-        if (seen != null && seen != epoch) {
-            return Optional.of("The command speaks of epoch " + seen + " and the cluster is in epoch " + epoch
-                    + ": look at /actuator/ha again before you repeat it.");
+    Optional<String> findRefusal(
+            Command command, ClusterView view, OperatorCommands commands, long epoch, Instant now) {
+        Long expectedEpoch = command.epoch();
+        if (expectedEpoch != null && expectedEpoch != epoch) {
+            return Optional.of("The command expects epoch " + expectedEpoch + ", but the cluster is in epoch " + epoch
+                    + ". Check /actuator/ha before you repeat the command.");
         }
         return switch (command.kind()) {
-            case PROMOTE -> promotion(command, view, orders, now);
-            case DEMOTE -> demotion(command, view, orders, now);
-            case DRAIN -> drain(command, view, orders);
+            case PROMOTE -> checkPromotion(command, view, commands, now);
+            case DEMOTE -> checkDemotion(command, view, commands, now);
+            case DRAIN -> checkDrain(command, view, commands);
             case RESUME ->
-                orders.isDrained(command.node())
+                commands.isDrained(command.node())
                         ? Optional.empty()
                         : Optional.of("Node " + command.node() + " is not drained.");
         };
     }
 
-    private Optional<String> promotion(Command command, ClusterView view, OperatorCommands orders, Instant now) {
+    private Optional<String> checkPromotion(Command command, ClusterView view, OperatorCommands commands, Instant now) {
         Node node = view.member(command.node()).orElse(null);
         if (node == null) {
             return Optional.of(notAMember(command.node(), view));
@@ -56,64 +57,64 @@ record CommandRules(boolean operatorChoosesMaster) {
         if (!node.masterEligible() || !node.acceptsTasks()) {
             return Optional.of("Node " + node.id() + " cannot lead: "
                     + (node.masterEligible() ? "ha.node.accepts-tasks" : "ha.node.master-eligible")
-                    + " is false there, or no link can come in, which its log says.");
+                    + " is false on that node, or the node cannot accept links. See the log of that node.");
         }
-        if (orders.isDrained(node.id())) {
+        if (commands.isDrained(node.id())) {
             return Optional.of("Node " + node.id() + " is drained: resume it first.");
         }
         if (node.state() == NodeState.DRAINING) {
             return Optional.of("Node " + node.id() + " is about to stop.");
         }
-        OperatorCommands.Appointment appointment = orders.appointment();
+        OperatorCommands.Appointment appointment = commands.appointment();
         boolean appointed = appointment != null && appointment.appoints(node);
         if (view.isMaster(node) && (appointed || !operatorChoosesMaster && appointment == null)) {
             return Optional.of("Node " + node.id() + " is master already.");
         }
-        return underWay(view, orders, now);
+        return checkInProgress(view, commands, now);
     }
 
-    private Optional<String> demotion(Command command, ClusterView view, OperatorCommands orders, Instant now) {
-        OperatorCommands.Appointment appointment = orders.appointment();
+    private Optional<String> checkDemotion(Command command, ClusterView view, OperatorCommands commands, Instant now) {
+        OperatorCommands.Appointment appointment = commands.appointment();
         Master master = view.master();
         boolean isMaster = master != null && master.nodeId().equals(command.node());
         boolean isAppointed =
                 operatorChoosesMaster && appointment != null && command.node().equals(appointment.nodeId());
         if (!isMaster && !isAppointed) {
             return Optional.of("Node " + command.node() + " is not master; "
-                    + (master == null ? "nobody is." : "that is " + master.nodeId() + "."));
+                    + (master == null ? "there is no master." : "the master is " + master.nodeId() + "."));
         }
-        if (!operatorChoosesMaster && noOther(command.node(), view)) {
+        if (!operatorChoosesMaster && isOnlyPossibleMaster(command.node(), view)) {
             return Optional.of("No other node could be master: start one, or resume one that is drained.");
         }
-        return underWay(view, orders, now);
+        return checkInProgress(view, commands, now);
     }
 
-    private Optional<String> drain(Command command, ClusterView view, OperatorCommands orders) {
-        if (orders.isDrained(command.node())) {
+    private Optional<String> checkDrain(Command command, ClusterView view, OperatorCommands commands) {
+        if (commands.isDrained(command.node())) {
             return Optional.of("Node " + command.node() + " is drained already.");
         }
         if (view.member(command.node()).isEmpty()) {
             return Optional.of(notAMember(command.node(), view));
         }
-        OperatorCommands.Appointment appointment = orders.appointment();
+        OperatorCommands.Appointment appointment = commands.appointment();
         if (operatorChoosesMaster && appointment != null && command.node().equals(appointment.nodeId())) {
             return Optional.of("Node " + command.node()
-                    + " is the appointed master, and nobody would replace it: promote another node first.");
+                    + " is the appointed master, and no other node would take over: promote another node first.");
         }
         Master master = view.master();
         boolean isMaster = master != null && master.nodeId().equals(command.node());
-        if (!operatorChoosesMaster && isMaster && noOther(command.node(), view)) {
+        if (!operatorChoosesMaster && isMaster && isOnlyPossibleMaster(command.node(), view)) {
             return Optional.of("Node " + command.node()
                     + " is master and no other node could be: start one, or resume one that is drained.");
         }
         boolean last = view.members().stream()
                 .noneMatch(node -> node.canReceiveTasks() && !node.id().equals(command.node()));
         return last
-                ? Optional.of("No node would be left that executes tasks: start or resume another one first.")
+                ? Optional.of("No node would be left to execute tasks: start or resume another node first.")
                 : Optional.empty();
     }
 
-    private static boolean noOther(String nodeId, ClusterView view) {
+    private static boolean isOnlyPossibleMaster(String nodeId, ClusterView view) {
         return view.members().stream()
                 .noneMatch(node -> node.mayLead() && !node.id().equals(nodeId));
     }
@@ -123,23 +124,23 @@ record CommandRules(boolean operatorChoosesMaster) {
                 + view.members().stream().map(Node::id).collect(Collectors.joining(", ")) + ".";
     }
 
-    /** Two operators at once: the second one waits for the end of what the first one began. */
-    private static Optional<String> underWay(ClusterView view, OperatorCommands orders, Instant now) {
-        return orders.actions().stream()
+    /** Refuses a command while an earlier promotion or demotion is in progress. */
+    private static Optional<String> checkInProgress(ClusterView view, OperatorCommands commands, Instant now) {
+        return commands.actions().stream()
                 .filter(action -> action.result() == CommandResult.UNDER_WAY && action.kind() != CommandKind.DRAIN)
-                .filter(action -> Duration.between(action.at(), now).abs().compareTo(ABANDONED) < 0)
+                .filter(action -> Duration.between(action.at(), now).abs().compareTo(ABANDONED_AFTER) < 0)
                 .filter(action -> action.kind() != CommandKind.PROMOTE
                         || view.member(action.node()).isPresent())
                 .findFirst()
-                .map(action -> "The " + action.kind().name().toLowerCase(Locale.ROOT) + " of " + action.node() + " by "
-                        + action.by() + " is under way: wait for its end.");
+                .map(action -> "The " + action.kind().name().toLowerCase(Locale.ROOT) + " command for " + action.node()
+                        + " by " + action.by() + " is in progress. Wait until that command has finished.");
     }
 
-    /** The orders after the command. */
+    /** Returns the operator commands with the given command applied. */
     OperatorCommands apply(
-            Command command, ClusterView view, OperatorCommands orders, OperatorAction action, Instant now) {
-        OperatorCommands next = orders.with(action);
-        OperatorCommands.Appointment before = orders.appointment();
+            Command command, ClusterView view, OperatorCommands commands, OperatorAction action, Instant now) {
+        OperatorCommands next = commands.with(action);
+        OperatorCommands.Appointment before = commands.appointment();
         String previous = before == null ? null : before.nodeId();
         Node node = view.member(command.node()).orElse(null);
         @Nullable String incarnation = operatorChoosesMaster || node == null ? null : node.incarnation();
@@ -156,15 +157,15 @@ record CommandRules(boolean operatorChoosesMaster) {
         };
     }
 
-    /** Whether the order is all there is to it, or somebody has to bring it about. */
+    /** Returns whether storing the command is sufficient, because the master does not have to change. */
     boolean takesEffectImmediately(Command command, ClusterView view) {
         Master master = view.master();
-        boolean ofMaster = master != null && master.nodeId().equals(command.node());
+        boolean targetsMaster = master != null && master.nodeId().equals(command.node());
         return switch (command.kind()) {
             case RESUME -> true;
-            case DRAIN -> !ofMaster;
-            case DEMOTE -> operatorChoosesMaster && !ofMaster;
-            case PROMOTE -> ofMaster;
+            case DRAIN -> !targetsMaster;
+            case DEMOTE -> operatorChoosesMaster && !targetsMaster;
+            case PROMOTE -> targetsMaster;
         };
     }
 }

@@ -10,90 +10,90 @@ import java.util.Set;
 import org.hatask.internal.coordination.Store.LocalCopy;
 import org.jspecify.annotations.Nullable;
 
-/** What a node knows of the {@link StoreContents} of its store, and who wants to be told of changes. Belongs to the loop. */
+/** Holds a node's last known {@link StoreContents} and notifies watchers of changes. The loop owns the state. */
 public final class ContentsWatcher {
 
     private final Loop loop;
     private final List<PathView> copies = new ArrayList<>();
 
-    /** Told once of a change of the names below a path, and once of the end of a record. */
-    private final Map<String, Set<Runnable>> names = new HashMap<>();
+    /** One-time callbacks by path, for changes of the children and for deletions. */
+    private final Map<String, Set<Runnable>> childWatchers = new HashMap<>();
 
-    private final Map<String, Set<Runnable>> ends = new HashMap<>();
+    private final Map<String, Set<Runnable>> deletionWatchers = new HashMap<>();
     private StoreContents contents = StoreContents.EMPTY;
-    private boolean filled;
+    private boolean loaded;
 
     public ContentsWatcher(Loop loop) {
         this.loop = loop;
     }
 
-    /** As they were last learned. */
+    /** Returns the last known contents. */
     public StoreContents contents() {
         return contents;
     }
 
     /**
-     * They are this now.
+     * Replaces the contents and notifies the affected watchers.
      *
-     * @return whether there was anything new
+     * @return whether any record has changed
      */
     public boolean update(StoreContents now) {
         StoreContents before = contents;
         contents = now;
         Set<String> differences = before.differences(now);
         for (String path : differences) {
-            boolean ended = now.get(path) == null;
-            if (ended) {
-                tell(ends.remove(path));
+            boolean deleted = now.get(path) == null;
+            if (deleted) {
+                notifyWatchers(deletionWatchers.remove(path));
             }
-            if (ended || before.get(path) == null) {
-                tell(names.remove(path.substring(0, path.lastIndexOf('/'))));
+            if (deleted || before.get(path) == null) {
+                notifyWatchers(childWatchers.remove(path.substring(0, path.lastIndexOf('/'))));
             }
         }
-        filled = true;
+        loaded = true;
         copies.forEach(copy -> copy.onUpdate(differences));
         return !differences.isEmpty();
     }
 
-    private void tell(@Nullable Set<Runnable> all) {
+    private void notifyWatchers(@Nullable Set<Runnable> all) {
         if (all != null) {
             all.forEach(loop::execute);
         }
     }
 
-    /** As {@link StoreSession#listChildren}. */
+    /** Implements the notification of {@link StoreSession#listChildren}. */
     public void watchChildren(String parent, Runnable changed) {
-        names.computeIfAbsent(parent, any -> new LinkedHashSet<>()).add(changed);
+        childWatchers.computeIfAbsent(parent, any -> new LinkedHashSet<>()).add(changed);
     }
 
-    /** As {@link StoreSession#watchDeletion}. */
-    public void watchDeletion(String path, Runnable ended) {
+    /** Implements {@link StoreSession#watchDeletion}. */
+    public void watchDeletion(String path, Runnable deleted) {
         if (contents.get(path) == null) {
-            loop.execute(ended);
+            loop.execute(deleted);
         } else {
-            ends.computeIfAbsent(path, any -> new LinkedHashSet<>()).add(ended);
+            deletionWatchers.computeIfAbsent(path, any -> new LinkedHashSet<>()).add(deleted);
         }
     }
 
-    /** As {@link Store#localCopy}. */
-    public LocalCopy localCopy(String path, boolean below, Runnable toldFilled, Runnable toldChanged) {
-        return new PathView(path, below, toldFilled, toldChanged);
+    /** Implements {@link Store#localCopy}. */
+    public LocalCopy localCopy(String path, boolean children, Runnable onLoaded, Runnable onChanged) {
+        return new PathView(path, children, onLoaded, onChanged);
     }
 
-    /** A part of what is known. */
+    /** A view of one record, or of the records below one path. */
     private final class PathView implements LocalCopy {
 
         private final String path;
-        private final boolean below;
-        private final Runnable toldFilled;
-        private final Runnable toldChanged;
+        private final boolean children;
+        private final Runnable onLoaded;
+        private final Runnable onChanged;
         private boolean complete;
 
-        PathView(String path, boolean below, Runnable toldFilled, Runnable toldChanged) {
+        PathView(String path, boolean children, Runnable onLoaded, Runnable onChanged) {
             this.path = path;
-            this.below = below;
-            this.toldFilled = toldFilled;
-            this.toldChanged = toldChanged;
+            this.children = children;
+            this.onLoaded = onLoaded;
+            this.onChanged = onChanged;
         }
 
         @Override
@@ -103,28 +103,28 @@ public final class ContentsWatcher {
         }
 
         private void onUpdate(Set<String> differences) {
-            if (filled && !complete) {
+            if (loaded && !complete) {
                 complete = true;
-                loop.execute(toldFilled);
+                loop.execute(onLoaded);
             } else if (differences.stream().anyMatch(this::contains)) {
-                loop.execute(toldChanged);
+                loop.execute(onChanged);
             }
         }
 
-        private boolean contains(String which) {
-            return below ? which.startsWith(path + "/") : which.equals(path);
+        private boolean contains(String recordPath) {
+            return children ? recordPath.startsWith(path + "/") : recordPath.equals(path);
         }
 
         @Override
-        public Optional<StoreRecord> get(String wanted) {
-            return Optional.ofNullable(complete && contains(wanted) ? contents.get(wanted) : null);
+        public Optional<StoreRecord> get(String requestedPath) {
+            return Optional.ofNullable(complete && contains(requestedPath) ? contents.get(requestedPath) : null);
         }
 
         @Override
         public List<StoreRecord> all() {
             return !complete
                     ? List.of()
-                    : below ? contents.below(path) : get(path).stream().toList();
+                    : children ? contents.below(path) : get(path).stream().toList();
         }
 
         @Override

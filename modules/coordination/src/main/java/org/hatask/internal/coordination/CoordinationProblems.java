@@ -6,34 +6,32 @@ import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** What an operator should know of the coordination, as health shows it. Thread-safe. */
+/** Collects the current problems of the coordination for the health endpoint. Thread-safe. */
 public final class CoordinationProblems {
 
     private final Map<String, String> byPart = new ConcurrentHashMap<>();
     private final InvalidRecordLog invalidRecords;
 
-    /**
-     * @param nanoTime monotonic
-     */
+    /** @param nanoTime a monotonic clock */
     public CoordinationProblems(String cluster, LongSupplier nanoTime) {
         this.invalidRecords = new InvalidRecordLog(cluster, nanoTime);
     }
 
     /**
-     * Shows what is wrong with {@code part}.
+     * Sets the current problem of a component.
      *
-     * @return whether there was nothing to know before, so that it is news
+     * @return whether the component had no problem before, in which case the caller should log the text
      */
     public boolean show(String part, String text) {
         return byPart.put(part, text) == null;
     }
 
-    /** That part is well. */
+    /** Clears the problem of a component. */
     public void clear(String part) {
         byPart.remove(part);
     }
 
-    /** All of it in one line, or null when all is well. */
+    /** Returns all problems in one line, or null if there are none. */
     public @Nullable String summary() {
         return byPart.isEmpty()
                 ? null
@@ -48,7 +46,7 @@ public final class CoordinationProblems {
         invalidRecords.report(record.path(), record.revision(), problem);
     }
 
-    /** Where to tell of records that nobody of ours has written. */
+    /** Returns the log for records that no node of this cluster has written. */
     public InvalidRecordLog invalidRecords() {
         return invalidRecords;
     }

@@ -15,12 +15,13 @@ import org.hatask.internal.cluster.Node;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides that the process of a member is gone before its session ends, so that its durable tasks can restart elsewhere.
+ * Detects that the process of a member has died before the member's session expires, so that the member's durable tasks can restart
+ * elsewhere.
  *
- * <p>A node whose connection to a member is refused writes the record {@code /refused/<member>~<witness>}, with the incarnations of
- * both. A member that is alive, for example behind a firewall, answers with the record {@code <member>~<member>}, which lists the
- * witnesses that no longer count. Every node reads these records. A member is dead if it does not answer two witnesses in time, or one
- * witness if no other node is left to confirm it.
+ * <p>A node whose connection to a member is refused becomes a witness: the node writes the record {@code /refused/<member>~<witness>}, with
+ * the incarnations of both. A member that is alive, for example behind a firewall, answers with the record {@code <member>~<member>}, which
+ * lists the witnesses that no longer count. Every node reads these records. A member is dead if the member does not answer two witnesses in
+ * time. One witness is enough if no other node is left.
  *
  * <p>The loop owns all state. The public methods can be called on any thread.
  */
@@ -29,13 +30,13 @@ public final class CrashWitnesses {
     /** How long a member has to answer its witnesses, in addition to the poll interval of the store. */
     static final Duration ANSWER_TIME = Duration.ofMillis(500);
 
-    private static final int ENOUGH = 2;
+    private static final int REQUIRED_WITNESSES = 2;
     private static final String SEPARATOR = "~";
 
     private final Store store;
     private final Loop loop;
     private final ClusterState state;
-    private final Consumer<String> dead;
+    private final Consumer<String> onDead;
     private final RecordCache cache;
 
     /** The records of this node, by the incarnation that they are about. */
@@ -51,15 +52,15 @@ public final class CrashWitnesses {
     private final Set<String> reported = new HashSet<>();
 
     /**
-     * Starts to read the records when this node has joined.
+     * Creates the detector, which starts to read the records when this node has joined.
      *
-     * @param dead called on the loop with the incarnation of each process that is gone; must not block
+     * @param onDead called on the loop with the incarnation of each dead process; must not block
      */
-    public CrashWitnesses(Store store, ClusterState state, Consumer<String> dead) {
+    public CrashWitnesses(Store store, ClusterState state, Consumer<String> onDead) {
         this.store = store;
         this.loop = store.loop();
         this.state = state;
-        this.dead = dead;
+        this.onDead = onDead;
         this.cache = new RecordCache(store, store.paths().refused(), true, this::evaluate);
         state.addObserver(() -> loop.execute(this::viewChanged));
         store.followSession(session -> records.values().forEach(EphemeralRecord::reconcile), () -> {});
@@ -126,7 +127,7 @@ public final class CrashWitnesses {
         boolean alone = members.stream()
                 .allMatch(member -> member.equals(self())
                         || witnesses.getOrDefault(member, Set.of()).contains(self()));
-        witnesses.values().removeIf(all -> all.size() < ENOUGH && !(alone && all.contains(self())));
+        witnesses.values().removeIf(all -> all.size() < REQUIRED_WITNESSES && !(alone && all.contains(self())));
 
         long now = loop.nanoTime();
         StoreSession session = store.session();
@@ -159,7 +160,7 @@ public final class CrashWitnesses {
                 reported.remove(member);
                 loop.schedule(ANSWER_TIME, this::evaluate);
             } else if (reported.contains(member)) {
-                dead.accept(member);
+                onDead.accept(member);
             }
         });
     }

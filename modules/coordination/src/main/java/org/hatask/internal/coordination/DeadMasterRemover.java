@@ -15,32 +15,33 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Deposes a master whose process is gone, without waiting for its session: who sees it leaves a witness below {@code /gone},
- * and when there are enough, all that the dead one left goes in one transaction, guarded by its epoch, so that the next one
- * can take over. With three or more members it takes two witnesses, so that no single broken line deposes anybody.
+ * Deposes a master whose process has died, without waiting for the master's session to expire. A node whose connection to the master is
+ * refused writes a witness record below {@code /gone}. When there are enough witnesses, one transaction deletes the master's records, on
+ * condition that the epoch is unchanged. A cluster with three or more members needs two witnesses, so that one broken connection cannot
+ * depose a master.
  *
- * <p>Should the deposed one live after all, behind a firewall that rejects, then it notices by the watch on its candidacy and by
- * the record of the master, stops what runs for the master and stands anew; its epoch is stale everywhere. Until then two
- * nodes may act as master, for as long as the store needs to tell it, or its lease lasts where it is cut off from the store as
- * well: this is the price, and what {@code ha.election.crash-takeover=false} saves.
+ * <p>The deposed master may still be alive, for example behind a firewall that rejects connections. That node detects the deletion of its
+ * records, stops its MASTER tasks and re-enters the election. Until then two nodes may act as master, although the old epoch is already
+ * stale. The overlap lasts until the store notifies the old master or, if the store is unreachable too, until the old master's lease
+ * expires. {@code ha.election.crash-takeover=false} avoids this overlap.
  *
- * <p>Belongs to the loop.
+ * <p>The loop owns the state.
  */
 final class DeadMasterRemover {
 
     private static final Logger log = LoggerFactory.getLogger(DeadMasterRemover.class);
-    private static final int ENOUGH = 2;
+    private static final int REQUIRED_WITNESSES = 2;
 
-    /** The first of a removal, of epoch and master; the records of those that follow may have gone by themselves. */
+    /** The first two writes of a removal (the epoch check and the master record) must succeed. The other records may already be gone. */
     private static final int ESSENTIAL_WRITES = 2;
 
-    /** So many witness at once; the others only if it takes longer, each time twice as many. */
+    /** The number of nodes that write their witness record immediately. Each later round has twice as many nodes. */
     private static final int FIRST_WITNESSES = 4;
 
-    private static final Duration TURN = Duration.ofMillis(100);
-    private static final byte[] NOTHING = {};
+    private static final Duration ROUND_DELAY = Duration.ofMillis(100);
+    private static final byte[] EMPTY = {};
 
-    /** Between epoch and node id in the name of a witness. */
+    /** Separates the epoch from the node id in the name of a witness record. */
     private static final char SEPARATOR = '~';
 
     private final Store store;
@@ -50,10 +51,10 @@ final class DeadMasterRemover {
 
     private @Nullable Master suspect;
 
-    /** Told of each change of the witnesses; one for each suspect, as the store tells each only once. */
+    /** Called when the witness records change. One instance per suspected master, because the store notifies each instance only once. */
     private Runnable witnessesChanged = () -> {};
 
-    /** Our witnesses that may be there, for all that we know. */
+    /** This node's witness records that may still exist in the store. */
     private final List<EphemeralRecord> witnesses = new ArrayList<>();
 
     DeadMasterRemover(Store store, ClusterState state) {
@@ -61,21 +62,21 @@ final class DeadMasterRemover {
         this.loop = store.loop();
         this.paths = store.paths();
         this.state = state;
-        state.addObserver(() -> loop.execute(this::forget));
+        state.addObserver(() -> loop.execute(this::withdrawIfReplaced));
         store.followSession(session -> resume(), () -> {});
     }
 
-    /** Also after an interruption: what was written before it may have got lost with its answer. */
+    /** Writes or deletes the witness records. Also called after a reconnection, because an earlier write may have been lost. */
     private void resume() {
-        Master missed = suspect;
-        if (missed == null) {
-            tidy();
-        } else if (missed.equals(state.view().master())) {
-            witness(missed);
+        Master suspected = suspect;
+        if (suspected == null) {
+            reconcileWitnesses();
+        } else if (suspected.equals(state.view().master())) {
+            writeWitness(suspected);
         }
     }
 
-    /** This node saw that nobody listens any more where the master did. */
+    /** Records that the master's address refuses connections. */
     void reportDead(Master master) {
         if (!master.equals(state.view().master()) || master.equals(suspect)) {
             return;
@@ -83,23 +84,23 @@ final class DeadMasterRemover {
         suspect = master;
         witnessesChanged = () -> loop.execute(() -> {
             if (master.equals(suspect)) {
-                count(master);
+                countWitnesses(master);
             }
         });
         log.info(
-                "[{}] the process of master {} of epoch {} is gone: MASTER tasks wait for the next master",
+                "[{}] The process of master {} of epoch {} is gone; MASTER tasks wait for the next master",
                 store.cluster(),
                 master.nodeId(),
                 master.epoch());
-        Duration turn = ownTurn(master);
-        if (turn.isZero()) {
-            witness(master);
+        Duration delay = ownWitnessDelay(master);
+        if (delay.isZero()) {
+            writeWitness(master);
         } else {
-            loop.schedule(turn, this::resume);
+            loop.schedule(delay, this::resume);
         }
     }
 
-    private Duration ownTurn(Master master) {
+    private Duration ownWitnessDelay(Master master) {
         ClusterView view = state.view();
         return witnessDelay(view.members().stream()
                 .map(Node::id)
@@ -107,37 +108,37 @@ final class DeadMasterRemover {
                 .count());
     }
 
-    /** Reads and works out what a deposition does, and writes nothing: the first time is slow, and calls would wait for it. */
+    /** Runs the read-only steps of a removal in advance. The first run is slow, and would otherwise delay calls during a failover. */
     void warmUp() {
         Master master = state.view().master();
         if (master != null) {
-            ownTurn(master);
-            isEnough(List.of(), master);
-            count(master);
+            ownWitnessDelay(master);
+            hasEnoughWitnesses(List.of(), master);
+            countWitnesses(master);
         }
     }
 
     /**
-     * When it is a node's turn to witness. All see the end of the master at the same moment, and each reads what the others have
-     * written: were all of many to write at once, that would grow with the square of their number.
+     * Returns how long a node waits before writing its witness record. All nodes detect the master's death at the same moment, and each
+     * node reads the records of the others. If all nodes wrote at once, the load would grow with the square of the cluster size.
      *
-     * @param before how many have theirs earlier
+     * @param before the number of nodes that precede this node
      */
     static Duration witnessDelay(long before) {
         int round = Long.SIZE - 1 - Long.numberOfLeadingZeros(before / FIRST_WITNESSES + 1);
-        return TURN.multipliedBy(round);
+        return ROUND_DELAY.multipliedBy(round);
     }
 
-    /** This node has reached the master after all. */
+    /** Records that this node has reached the master again. */
     void reportAlive(Master master) {
         if (master.equals(suspect)) {
-            log.info("[{}] master {} of epoch {} is there after all", store.cluster(), master.nodeId(), master.epoch());
+            log.info("[{}] Master {} of epoch {} is reachable again", store.cluster(), master.nodeId(), master.epoch());
             withdraw();
         }
     }
 
-    /** The witness stays until there is another master, who writes it into the history. */
-    private void forget() {
+    /** Withdraws the witness record only when there is a new master, because the new master copies the witnesses into the history. */
+    private void withdrawIfReplaced() {
         Master known = state.view().master();
         if (suspect != null && known != null && !known.equals(suspect)) {
             withdraw();
@@ -147,15 +148,15 @@ final class DeadMasterRemover {
     private void withdraw() {
         suspect = null;
         witnesses.forEach(witness -> witness.setDesired(null));
-        tidy();
+        reconcileWitnesses();
     }
 
-    private void tidy() {
+    private void reconcileWitnesses() {
         witnesses.removeIf(EphemeralRecord::isAbsent);
         witnesses.forEach(EphemeralRecord::reconcile);
     }
 
-    private void witness(Master master) {
+    private void writeWitness(Master master) {
         String path = paths.gone() + "/" + master.epoch() + SEPARATOR
                 + state.view().self().id();
         EphemeralRecord witness = witnesses.stream()
@@ -166,26 +167,26 @@ final class DeadMasterRemover {
                     witnesses.add(fresh);
                     return fresh;
                 });
-        witness.setDesired(NOTHING);
-        // Asked in the same breath, and answered after it.
-        count(master);
+        witness.setDesired(EMPTY);
+        // A session executes requests in order, so the count includes the record that was just written.
+        countWitnesses(master);
     }
 
-    private void count(Master master) {
+    private void countWitnesses(Master master) {
         StoreSession session = store.session();
         if (session == null) {
-            return; // Without the store nobody is deposed, and nobody could take over.
+            return; // Without the store, no node can depose the master or take over.
         }
         CompletableFuture<@Nullable List<String>> names = session.listChildren(paths.gone(), witnessesChanged);
-        // Asked at once as well, so that who finds enough witnesses need not ask first.
+        // Read in parallel, so that the removal needs no further round trip when there are enough witnesses.
         session.read(List.of(paths.master(), paths.lease(), paths.member(master.nodeId())))
                 .thenAcceptBothAsync(
                         names,
-                        (left, found) -> {
-                            List<StoreWrite> writes = removal(master, left);
+                        (masterRecords, found) -> {
+                            List<StoreWrite> writes = removal(master, masterRecords);
                             if (found != null
                                     && master.equals(suspect)
-                                    && isEnough(found, master)
+                                    && hasEnoughWitnesses(found, master)
                                     && !writes.isEmpty()) {
                                 depose(session, master, writes);
                             }
@@ -194,18 +195,18 @@ final class DeadMasterRemover {
                 .whenComplete(loop::reportFailure);
     }
 
-    private boolean isEnough(List<String> names, Master master) {
+    private boolean hasEnoughWitnesses(List<String> names, Master master) {
         ClusterView view = state.view();
-        Set<String> saw = witnesses(names, master.epoch());
-        saw.remove(master.nodeId());
-        saw.retainAll(view.members().stream().map(Node::id).toList());
+        Set<String> reporters = witnesses(names, master.epoch());
+        reporters.remove(master.nodeId());
+        reporters.retainAll(view.members().stream().map(Node::id).toList());
         int others = (int) view.members().stream()
                 .filter(node -> !node.id().equals(master.nodeId()))
                 .count();
-        return !saw.isEmpty() && saw.size() >= Math.min(ENOUGH, others);
+        return !reporters.isEmpty() && reporters.size() >= Math.min(REQUIRED_WITNESSES, others);
     }
 
-    /** Who has witnessed the end of the master of this epoch. */
+    /** Returns the ids of the nodes that have reported the death of the master of this epoch. */
     static Set<String> witnesses(List<String> names, long epoch) {
         String prefix = Long.toString(epoch) + SEPARATOR;
         Set<String> witnesses = new TreeSet<>();
@@ -217,11 +218,11 @@ final class DeadMasterRemover {
         return witnesses;
     }
 
-    private List<StoreWrite> removal(Master master, StoreResponse left) {
-        StoreRecord record = left.entry(0);
-        StoreRecord lease = left.entry(1);
-        if (record == null || lease == null || !isOf(record, master)) {
-            return List.of(); // Another one was quicker.
+    private List<StoreWrite> removal(Master master, StoreResponse masterRecords) {
+        StoreRecord record = masterRecords.entry(0);
+        StoreRecord lease = masterRecords.entry(1);
+        if (record == null || lease == null || !belongsTo(record, master)) {
+            return List.of(); // Another node has already removed the master.
         }
         List<StoreWrite> writes = new ArrayList<>();
         writes.add(StoreWrite.check(paths.epoch(), (int) master.epoch()));
@@ -231,7 +232,7 @@ final class DeadMasterRemover {
                 .map(RecordCodec.LeaseRecord::candidate)
                 .filter(paths::isCandidate)
                 .ifPresent(candidate -> writes.add(StoreWrite.delete(candidate, StoreWrite.ANY_VERSION)));
-        StoreRecord member = left.entry(2);
+        StoreRecord member = masterRecords.entry(2);
         if (member != null && RecordCodec.isMemberRecordOf(member, master.incarnation())) {
             writes.add(StoreWrite.delete(member.path(), member.version()));
         }
@@ -242,7 +243,7 @@ final class DeadMasterRemover {
         return writes;
     }
 
-    private static boolean isOf(StoreRecord record, Master master) {
+    private static boolean belongsTo(StoreRecord record, Master master) {
         return RecordCodec.readMaster(record.value())
                 .filter(found ->
                         found.epoch() == master.epoch() && found.incarnation().equals(master.incarnation()))
@@ -250,19 +251,23 @@ final class DeadMasterRemover {
     }
 
     private void depose(StoreSession session, Master master, List<StoreWrite> writes) {
-        loop.onResult(session.write(writes), answer -> {
-            if (answer.isDone()) {
+        loop.onResult(session.write(writes), response -> {
+            if (response.isDone()) {
                 log.info(
-                        "[{}] deposed {}, master of epoch {}: its process is gone",
+                        "[{}] Deposed {}, master of epoch {}: its process is gone",
                         store.cluster(),
                         master.nodeId(),
                         master.epoch());
-            } else if (answer.result() == StoreResponse.ResultCode.MISSING
-                    && answer.failedIndex() >= ESSENTIAL_WRITES) {
-                writes.remove(answer.failedIndex());
+            } else if (response.result() == StoreResponse.ResultCode.MISSING
+                    && response.failedIndex() >= ESSENTIAL_WRITES) {
+                writes.remove(response.failedIndex());
                 depose(session, master, writes);
             } else {
-                log.debug("[{}] {} was deposed by another: {}", store.cluster(), master.nodeId(), answer.detail());
+                log.debug(
+                        "[{}] Master {} was already deposed by another node: {}",
+                        store.cluster(),
+                        master.nodeId(),
+                        response.detail());
             }
         });
     }

@@ -20,19 +20,22 @@ import org.slf4j.LoggerFactory;
 abstract class ElectedCandidacy implements Candidacy {
 
     private static final Logger log = LoggerFactory.getLogger(ElectedCandidacy.class);
-    private static final int PATIENCE_IN_SESSIONS = 2;
+    private static final int APPOINTMENT_TIMEOUT_IN_SESSIONS = 2;
 
     final Store store;
     final ClusterState state;
     private final SingleFlight cancelWrite;
-    private @Nullable String standingAside;
+    private @Nullable String preferOthersReason;
 
-    /** The newest appointment, and when this node first saw it. */
+    /** The newest appointment. The next field is the time at which this node first saw that appointment. */
     private OperatorCommands.@Nullable Appointment appointment;
 
     private Instant appointedSince;
 
-    /** Whether the appointment has left the cluster without a master for too long. Stays set, so that no master hands over for it again. */
+    /**
+     * Whether the appointment has left the cluster without a master for too long. Stays set, so that no master hands over for the same
+     * appointment again.
+     */
     private boolean appointmentExpired;
 
     ElectedCandidacy(Store store, ClusterState state) {
@@ -42,7 +45,7 @@ abstract class ElectedCandidacy implements Candidacy {
         this.appointedSince = store.loop().now();
     }
 
-    private Eligibility standing() {
+    private Eligibility eligibility() {
         ClusterView view = state.view();
         Instant now = store.loop().now();
         if (!Objects.equals(appointment, view.commands().appointment())) {
@@ -53,16 +56,16 @@ abstract class ElectedCandidacy implements Candidacy {
         Instant masterless = view.masterlessSince();
         if (masterless != null) {
             Instant waiting = masterless.isAfter(appointedSince) ? masterless : appointedSince;
-            Duration patience = store.sessionTimeout().multipliedBy(PATIENCE_IN_SESSIONS);
-            appointmentExpired |= waiting.plus(patience).isBefore(now);
+            Duration timeout = store.sessionTimeout().multipliedBy(APPOINTMENT_TIMEOUT_IN_SESSIONS);
+            appointmentExpired |= waiting.plus(timeout).isBefore(now);
         }
-        return Eligibility.of(view, standingAside, appointmentExpired);
+        return Eligibility.of(view, preferOthersReason, appointmentExpired);
     }
 
     @Override
     public final void enterElection() {
         withdraw();
-        switch (standing().status()) {
+        switch (eligibility().status()) {
             case APPOINTED, ELECTABLE, DEFERS -> enter();
             case PREFERS_OTHERS, BARRED, NOT_A_MEMBER -> {}
         }
@@ -70,7 +73,7 @@ abstract class ElectedCandidacy implements Candidacy {
 
     @Override
     public final boolean mayLeadSoon() {
-        return standing().status() == Eligibility.EligibilityStatus.APPOINTED || isInFront();
+        return eligibility().status() == Eligibility.EligibilityStatus.APPOINTED || isInFront();
     }
 
     /** Returns whether fewer than {@link CandidateQueue#FRONT_SIZE} known candidates would lead before this node. */
@@ -81,21 +84,21 @@ abstract class ElectedCandidacy implements Candidacy {
 
     @Override
     public final ElectionDecision evaluate(boolean isMaster) {
-        Eligibility standing = standing();
-        return switch (standing.status()) {
+        Eligibility eligibility = eligibility();
+        return switch (eligibility.status()) {
             case APPOINTED, ELECTABLE -> {
                 enterIfMissing();
-                yield decide(standing.status() == Eligibility.EligibilityStatus.APPOINTED);
+                yield decide(eligibility.status() == Eligibility.EligibilityStatus.APPOINTED);
             }
             case DEFERS -> {
                 enterIfMissing();
-                yield new StepDown(standing.cause());
+                yield new StepDown(eligibility.cause());
             }
             case PREFERS_OTHERS -> {
-                cancelOwnAppointment(standing.cause());
-                yield stepDown(isMaster, standing.cause());
+                cancelOwnAppointment(eligibility.cause());
+                yield stepDown(isMaster, eligibility.cause());
             }
-            case BARRED -> stepDown(isMaster, standing.cause());
+            case BARRED -> stepDown(isMaster, eligibility.cause());
             case NOT_A_MEMBER -> isCandidate() ? decide(false) : ElectionDecision.WAIT;
         };
     }
@@ -111,21 +114,21 @@ abstract class ElectedCandidacy implements Candidacy {
     /** Lets the strategy decide again. Otherwise the other nodes would wait for an appointed node that stands aside. */
     private void cancelOwnAppointment(String cause) {
         Node self = state.view().self();
-        OperatorCommands orders = state.view().commands();
-        OperatorCommands.Appointment own = orders.appointment();
+        OperatorCommands commands = state.view().commands();
+        OperatorCommands.Appointment own = commands.appointment();
         StoreSession session = store.session();
         if (session == null || own == null || !own.appoints(self)) {
             return;
         }
         String message = "Node " + self.id() + " does not lead while another node can: " + cause;
-        OperatorCommands next = orders.withAppointment(null)
+        OperatorCommands next = commands.withAppointment(null)
                 .updateUnderWay(action -> action.id().equals(own.actionId())
                         ? action.withResult(
                                 CommandResult.FAILED, message, store.loop().now())
                         : action);
         StoreWrite write = OperatorCommandsWatch.write(store.paths().assigned(), next);
-        cancelWrite.run(() -> session.write(List.of(write)), answer -> {
-            if (answer.isDone()) {
+        cancelWrite.run(() -> session.write(List.of(write)), response -> {
+            if (response.isDone()) {
                 log.info(
                         "[{}] The promotion of node {} by {} is cancelled: {}",
                         store.cluster(),
@@ -151,6 +154,6 @@ abstract class ElectedCandidacy implements Candidacy {
 
     @Override
     public final void preferOtherNodes(@Nullable String reason) {
-        standingAside = reason;
+        preferOthersReason = reason;
     }
 }

@@ -8,34 +8,36 @@ import org.hatask.internal.cluster.OperatorCommands;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the operators' orders mean for this node where masters are elected: they stand above the strategy as long as the process
- * they speak of lives.
+ * The effect of the operator commands and the node's state on this node's part in an election. A command overrides the election strategy as
+ * long as the process named in the command is alive.
  *
- * @param status what to do
- * @param cause the order behind it, for the history
+ * @param status how this node takes part
+ * @param cause the reason for the status, for the history
  */
 record Eligibility(EligibilityStatus status, String cause) {
 
     enum EligibilityStatus {
-        /** It is to be master. */
+        /** An operator has appointed this node. */
         APPOINTED,
-        /** The strategy decides. */
+        /** The election strategy decides. */
         ELECTABLE,
-        /** Another one is to be master. */
+        /** An operator has appointed another node. */
         DEFERS,
-        /** It would rather not be master, and another one can. */
+        /** This node prefers not to be master, and another node can lead. */
         PREFERS_OTHERS,
-        /** It is not to be master: drained, demoted, about to stop, never eligible, or its place is taken by another process. */
+        /** This node must not be master: the node is drained, demoted, stopping or not eligible, or another process uses the node's id. */
         BARRED,
-        /** It is no member (yet): what it does already it goes on doing. */
+        /** This node is not a member at the moment, and keeps its current part in the election. */
         NOT_A_MEMBER
     }
 
     /**
-     * @param standingAside why this node would rather not lead, or null
-     * @param inVain whether the present appointment was waited for in vain, so that it binds nobody else any more
+     * Computes the eligibility of this node.
+     *
+     * @param preferOthersReason why this node prefers not to be master, or null
+     * @param appointmentExpired whether the appointment has left the cluster without a master for too long, and no longer binds other nodes
      */
-    static Eligibility of(ClusterView view, @Nullable String standingAside, boolean inVain) {
+    static Eligibility of(ClusterView view, @Nullable String preferOthersReason, boolean appointmentExpired) {
         Node self = view.self();
         OperatorCommands.DrainCommand drain = view.commands().drained().get(self.id());
         if (drain != null) {
@@ -53,27 +55,29 @@ record Eligibility(EligibilityStatus status, String cause) {
         }
         if (!view.isJoined()) {
             return findIdConflict(view)
-                    .map(because -> new Eligibility(EligibilityStatus.BARRED, because))
+                    .map(cause -> new Eligibility(EligibilityStatus.BARRED, cause))
                     .orElseGet(() -> new Eligibility(EligibilityStatus.NOT_A_MEMBER, ""));
         }
-        boolean another = view.canAnotherNodeLead();
-        if (standingAside != null && another) {
-            return new Eligibility(EligibilityStatus.PREFERS_OTHERS, standingAside);
+        boolean anotherCanLead = view.canAnotherNodeLead();
+        if (preferOthersReason != null && anotherCanLead) {
+            return new Eligibility(EligibilityStatus.PREFERS_OTHERS, preferOthersReason);
         }
-        return ofAppointment(view, view.commands().appointment(), another, inVain);
+        return ofAppointment(view, view.commands().appointment(), anotherCanLead, appointmentExpired);
     }
 
-    /** Why nobody finds this node any more: another process has its id. */
+    /** Describes the conflict if another process is registered under this node's id, so that other nodes cannot find this node. */
     static Optional<String> findIdConflict(ClusterView view) {
         Node self = view.self();
         return view.member(self.id())
                 .filter(member -> !member.isSameProcessAs(self))
-                .map(member -> "the place of " + self.id() + " among the members is taken by another process at "
-                        + member.uri());
+                .map(member -> "node id " + self.id() + " is in use by another process at " + member.uri());
     }
 
     private static Eligibility ofAppointment(
-            ClusterView view, OperatorCommands.@Nullable Appointment appointment, boolean another, boolean inVain) {
+            ClusterView view,
+            OperatorCommands.@Nullable Appointment appointment,
+            boolean anotherCanLead,
+            boolean appointmentExpired) {
         Node self = view.self();
         if (appointment == null) {
             return new Eligibility(EligibilityStatus.ELECTABLE, "");
@@ -82,13 +86,13 @@ record Eligibility(EligibilityStatus status, String cause) {
                 .filter(node -> appointment.appoints(node) && node.mayLead())
                 .findFirst();
         if (appointed.isPresent()) {
-            String because = "promotion of " + appointed.get().id() + " by " + appointment.by();
+            String cause = "promotion of " + appointed.get().id() + " by " + appointment.by();
             if (appointed.get().isSameProcessAs(self)) {
-                return new Eligibility(EligibilityStatus.APPOINTED, because);
+                return new Eligibility(EligibilityStatus.APPOINTED, cause);
             }
-            return new Eligibility(inVain ? EligibilityStatus.ELECTABLE : EligibilityStatus.DEFERS, because);
+            return new Eligibility(appointmentExpired ? EligibilityStatus.ELECTABLE : EligibilityStatus.DEFERS, cause);
         }
-        return appointment.demotes(self) && another && !inVain
+        return appointment.demotes(self) && anotherCanLead && !appointmentExpired
                 ? new Eligibility(EligibilityStatus.BARRED, "demotion of " + self.id() + " by " + appointment.by())
                 : new Eligibility(EligibilityStatus.ELECTABLE, "");
     }

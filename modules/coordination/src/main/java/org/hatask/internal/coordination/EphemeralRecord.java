@@ -5,33 +5,33 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A record of this node's session, which is to be there or not: brings that about one request at a time, whatever gets lost on the
- * way. Belongs to the loop.
+ * Creates, updates or deletes one ephemeral record of this node until the store matches the desired state. Sends one request at a time and
+ * tolerates lost responses. The loop owns the state.
  */
 final class EphemeralRecord {
 
     private final Store store;
     private final String path;
-    private final RecordListener watcher;
-    private byte @Nullable [] wanted;
-    private Existence known = Existence.ABSENT;
+    private final RecordListener listener;
+    private byte @Nullable [] desired;
+    private Existence existence = Existence.ABSENT;
 
-    /** The session for which that is known. */
+    /** The session to which {@code existence} refers. */
     private @Nullable StoreSession session;
 
-    private boolean asking;
+    private boolean requestPending;
 
-    /** Whether something may have changed since the store was asked. */
+    /** Whether a reconciliation was requested while a request was pending. */
     private boolean outdated;
 
     private enum Existence {
         ABSENT,
         PRESENT,
-        /** An answer is still to come, or got lost. */
+        /** A response is pending or was lost. */
         UNKNOWN
     }
 
-    /** What its owner decides and wants to know; called on the loop. */
+    /** The callbacks of the record's user. Called on the loop. */
     interface RecordListener {
 
         /** Returns whether a record of another session may be replaced. The default suits a path that names this process. */
@@ -39,21 +39,21 @@ final class EphemeralRecord {
             return true;
         }
 
-        /** It is there, or is not, as wanted. */
+        /** Called when the store matches the desired state. */
         default void onReconciled() {}
 
-        /** The store does not allow it. It is tried again at the next {@link #reconcile()}. */
-        default void onRefused(StoreResponse answer) {}
+        /** Called when the store denies a request. The next {@link EphemeralRecord#reconcile()} retries. */
+        default void onRefused(StoreResponse response) {}
     }
 
     EphemeralRecord(Store store, String path) {
         this(store, path, new RecordListener() {});
     }
 
-    EphemeralRecord(Store store, String path, RecordListener watcher) {
+    EphemeralRecord(Store store, String path, RecordListener listener) {
         this.store = store;
         this.path = path;
-        this.watcher = watcher;
+        this.listener = listener;
     }
 
     String path() {
@@ -61,83 +61,85 @@ final class EphemeralRecord {
     }
 
     /**
-     * @param content what shall stand there, or null when nothing of this node shall
+     * Sets the desired state and starts to reconcile.
+     *
+     * @param content the desired content, or null if this node's record should not exist
      */
     void setDesired(byte @Nullable [] content) {
-        if (known == Existence.PRESENT && (wanted == null) != (content == null)) {
-            known = Existence.UNKNOWN; // Whoever changes his mind looks again.
+        if (existence == Existence.PRESENT && (desired == null) != (content == null)) {
+            existence = Existence.UNKNOWN; // The desired existence has changed, so read the record again.
         }
-        wanted = content;
+        desired = content;
         reconcile();
     }
 
-    /** Whether it is there, made with the present session, for all that is known. */
+    /** Returns whether the record exists in the current session, according to the last response. */
     boolean exists() {
-        return known == Existence.PRESENT && session != null && session == store.session();
+        return existence == Existence.PRESENT && session != null && session == store.session();
     }
 
-    /** Whether nothing of this node is there, or what is goes with a former session. */
+    /** Returns whether this node has no record, or only a record that will expire with an earlier session. */
     boolean isAbsent() {
-        return known == Existence.ABSENT || session != store.session();
+        return existence == Existence.ABSENT || session != store.session();
     }
 
-    /** Looks whether all is as wanted, and sees to it. */
+    /** Sends the next request that brings the store closer to the desired state. */
     void reconcile() {
         StoreSession current = store.session();
-        if (asking) {
+        if (requestPending) {
             outdated = true;
         } else if (current != null) {
             outdated = false;
             if (current != session) {
                 session = current;
-                known = Existence.ABSENT; // What was made with another session goes with it.
+                existence = Existence.ABSENT; // The record of an earlier session expires with that session.
             }
-            if (known != Existence.ABSENT) {
-                look(current);
-            } else if (wanted != null) {
-                create(current, wanted);
+            if (existence != Existence.ABSENT) {
+                read(current);
+            } else if (desired != null) {
+                create(current, desired);
             }
         }
     }
 
-    private void look(StoreSession current) {
-        asking = true;
-        store.loop().onResult(current.read(List.of(path)), read -> looked(current, read));
+    private void read(StoreSession current) {
+        requestPending = true;
+        store.loop().onResult(current.read(List.of(path)), read -> onRead(current, read));
     }
 
-    private void looked(StoreSession current, StoreResponse read) {
+    private void onRead(StoreSession current, StoreResponse read) {
         StoreRecord found = read.entry(0);
-        byte[] content = wanted;
+        byte[] content = desired;
         if (found == null && !read.isMissing(0)) {
-            unanswered(read);
+            onFailure(read);
         } else if (found == null) {
-            absent(current);
+            onAbsent(current);
         } else if (found.owner() != current.id()) {
-            anothers(current, found);
+            onForeignRecord(current, found);
         } else if (content == null) {
             write(current, StoreWrite.delete(path, found.version()));
         } else if (Arrays.equals(content, found.value())) {
-            settled(Existence.PRESENT);
+            onSettled(Existence.PRESENT);
         } else {
             write(current, StoreWrite.set(path, content, found.version()));
         }
     }
 
-    private void absent(StoreSession current) {
-        if (wanted == null) {
-            settled(Existence.ABSENT);
+    private void onAbsent(StoreSession current) {
+        if (desired == null) {
+            onSettled(Existence.ABSENT);
         } else {
-            create(current, wanted);
+            create(current, desired);
         }
     }
 
-    private void anothers(StoreSession current, StoreRecord found) {
-        if (wanted != null && watcher.mayReplace(found)) {
-            write(current, StoreWrite.delete(path, found.version()), StoreWrite.createEphemeral(path, wanted));
+    private void onForeignRecord(StoreSession current, StoreRecord found) {
+        if (desired != null && listener.mayReplace(found)) {
+            write(current, StoreWrite.delete(path, found.version()), StoreWrite.createEphemeral(path, desired));
         } else {
-            // Nothing of this node is there, and nothing can be now.
-            asking = false;
-            known = wanted == null ? Existence.ABSENT : Existence.UNKNOWN;
+            // The record belongs to another session and must stay, so this node has no record.
+            requestPending = false;
+            existence = desired == null ? Existence.ABSENT : Existence.UNKNOWN;
         }
     }
 
@@ -146,54 +148,54 @@ final class EphemeralRecord {
     }
 
     private void write(StoreSession current, StoreWrite... writes) {
-        asking = true;
-        known = Existence.UNKNOWN;
+        requestPending = true;
+        existence = Existence.UNKNOWN;
         StoreWrite last = writes[writes.length - 1];
-        store.loop().onResult(current.write(List.of(writes)), answer -> written(current, last, answer));
+        store.loop().onResult(current.write(List.of(writes)), response -> onWritten(current, last, response));
     }
 
-    private void written(StoreSession current, StoreWrite last, StoreResponse answer) {
-        switch (answer.result()) {
-            case DONE -> settled(last.kind() == StoreWrite.WriteKind.DELETE ? Existence.ABSENT : Existence.PRESENT);
-            case EXISTS, CHANGED -> look(current);
+    private void onWritten(StoreSession current, StoreWrite last, StoreResponse response) {
+        switch (response.result()) {
+            case DONE -> onSettled(last.kind() == StoreWrite.WriteKind.DELETE ? Existence.ABSENT : Existence.PRESENT);
+            case EXISTS, CHANGED -> read(current);
             case MISSING -> {
                 if (last.kind() == StoreWrite.WriteKind.CREATE_EPHEMERAL) {
-                    restore(current);
+                    createParents(current);
                 } else {
-                    look(current);
+                    read(current);
                 }
             }
-            case REFUSED, UNKNOWN, SESSION_ENDED -> unanswered(answer);
+            case REFUSED, UNKNOWN, SESSION_ENDED -> onFailure(response);
         }
     }
 
-    /** The parents are gone, as somebody has emptied the store; or the record that was to be replaced. */
-    private void restore(StoreSession current) {
-        store.loop().onResult(current.createMissing(store.paths().persistent()), answer -> {
-            if (answer.isDone()) {
-                look(current);
+    /** Creates the parent records. Either the store was emptied, or the record that was to be replaced has disappeared. */
+    private void createParents(StoreSession current) {
+        store.loop().onResult(current.createMissing(store.paths().persistent()), response -> {
+            if (response.isDone()) {
+                read(current);
             } else {
-                unanswered(answer);
+                onFailure(response);
             }
         });
     }
 
-    private void settled(Existence now) {
-        asking = false;
-        known = now;
-        // What is gone as wanted needs no second look: nobody but this session makes it anew.
-        if (outdated && (now == Existence.PRESENT || wanted != null)) {
+    private void onSettled(Existence now) {
+        requestPending = false;
+        existence = now;
+        // A deleted record needs no second read, because only this session would create the record again.
+        if (outdated && (now == Existence.PRESENT || desired != null)) {
             reconcile();
         } else {
-            watcher.onReconciled();
+            listener.onReconciled();
         }
     }
 
-    /** The next check goes on. */
-    private void unanswered(StoreResponse answer) {
-        asking = false;
-        if (answer.result() == StoreResponse.ResultCode.REFUSED) {
-            watcher.onRefused(answer);
+    /** Ends the pending request without a result. The next reconciliation continues. */
+    private void onFailure(StoreResponse response) {
+        requestPending = false;
+        if (response.result() == StoreResponse.ResultCode.REFUSED) {
+            listener.onRefused(response);
         } else if (outdated) {
             reconcile();
         }

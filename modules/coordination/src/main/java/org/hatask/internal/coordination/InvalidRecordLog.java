@@ -11,8 +11,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Warns of what stands in ZooKeeper and was not written by a node of the cluster: once for each version of a record, and a
- * bounded number of times over all, since whoever writes there can write often. Its lock guards the state.
+ * Logs a warning for records in the store that no node of this cluster has written. Each revision of a record is logged once. The total
+ * rate is limited too, because a foreign writer could flood the log. This object's lock guards the state.
  */
 public final class InvalidRecordLog {
 
@@ -24,9 +24,9 @@ public final class InvalidRecordLog {
 
     private final String cluster;
     private final LongSupplier nanoTime;
-    private final Map<String, Long> told = new HashMap<>();
+    private final Map<String, Long> loggedRevisions = new HashMap<>();
     private long periodStart;
-    private int inPeriod;
+    private int countInPeriod;
 
     InvalidRecordLog(String cluster, LongSupplier nanoTime) {
         this.cluster = cluster;
@@ -35,36 +35,39 @@ public final class InvalidRecordLog {
     }
 
     /**
-     * @param revision of the node's content: its {@code mzxid}
-     * @param problem what is wrong with it and what becomes of it, to be read after the path
+     * Logs a warning, unless this revision was already logged or the rate limit is reached.
+     *
+     * @param revision the revision of the record; the {@code mzxid} in ZooKeeper
+     * @param problem the defect and its consequence, as a phrase that follows the path
      */
     public synchronized void report(String path, long revision, String problem) {
-        if (Objects.equals(told.get(path), revision)) {
+        if (Objects.equals(loggedRevisions.get(path), revision)) {
             return;
         }
-        if (told.size() >= MAX_REMEMBERED) {
-            told.clear();
+        if (loggedRevisions.size() >= MAX_REMEMBERED) {
+            loggedRevisions.clear();
         }
-        told.put(path, revision);
+        loggedRevisions.put(path, revision);
         long now = nanoTime.getAsLong();
         if (now - periodStart > PERIOD_NANOS) {
             periodStart = now;
-            inPeriod = 0;
+            countInPeriod = 0;
         }
-        inPeriod++;
-        if (inPeriod <= MAX_PER_PERIOD) {
+        countInPeriod++;
+        if (countInPeriod <= MAX_PER_PERIOD) {
             log.warn("[{}] {} {}", cluster, OneLine.of(path), OneLine.of(problem));
-        } else if (inPeriod == MAX_PER_PERIOD + 1) {
+        } else if (countInPeriod == MAX_PER_PERIOD + 1) {
             log.warn(
-                    "[{}] more and more records in ZooKeeper are not of this cluster: {} and others. No more of this for ten"
-                            + " minutes; find out who writes there, and set ha.zookeeper.auth",
+                    "[{}] Many records in the coordination store were not written by this cluster, such as {}."
+                            + " Further warnings are suppressed for up to 10m. Find the client that writes them; for"
+                            + " ZooKeeper, set ha.zookeeper.auth",
                     cluster,
                     OneLine.of(path));
         }
     }
 
-    /** Forgets what lies below {@code parent} and is not there any more. */
+    /** Drops the entries of records below {@code parent} that no longer exist. */
     synchronized void retain(String parent, Collection<String> paths) {
-        told.keySet().removeIf(path -> path.startsWith(parent + "/") && !paths.contains(path));
+        loggedRevisions.keySet().removeIf(path -> path.startsWith(parent + "/") && !paths.contains(path));
     }
 }

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Maintains a lease for the mastership of the cluster or of partitions: follows the store's session, ticks, sends renewals and detects
- * expiry. The lease is the time for which the session is guaranteed to stay alive, and every acknowledged write extends it.
+ * expiry. The lease is the time for which the session is guaranteed to stay alive. Every acknowledged write extends the lease.
  *
  * <p>The loop owns the state.
  */
@@ -16,11 +16,11 @@ public final class LeaseRenewer {
 
     public static final int TICKS_PER_SESSION = 12;
 
-    /** A node that holds nothing renews less often, but often enough to act as master as soon as it is chosen. */
+    /** A node that holds no mastership renews less often, but often enough to act as master immediately after being chosen. */
     public static final int TICKS_PER_STANDBY_RENEWAL = 3;
 
     /** The cause that listeners receive when the lease expires. */
-    public static final String EXPIRED = "its lease ended before it could be renewed";
+    public static final String EXPIRED = "the lease expired before a renewal succeeded";
 
     private static final int MAX_PENDING_RENEWALS = 3;
 
@@ -33,7 +33,7 @@ public final class LeaseRenewer {
         /** Drops everything that depended on the session. May be called when there was no session. */
         void onSessionLost();
 
-        /** Renews the lease and retries whatever has failed. Called while connected, with {@code tick} counting from 1. */
+        /** Renews the lease and retries failed requests. Called while connected, with {@code tick} counting from 1. */
         void onTick(StoreSession session, long tick);
     }
 
@@ -104,16 +104,18 @@ public final class LeaseRenewer {
         if (current == null || pendingRenewals >= MAX_PENDING_RENEWALS) {
             return;
         }
-        loop.onCompletion(current.write(writes), (answer, failure) -> {
+        loop.onCompletion(current.write(writes), (response, failure) -> {
             pendingRenewals--;
-            if (answer != null) {
-                callback.accept(answer);
+            if (response != null) {
+                callback.accept(response);
             }
         });
         pendingRenewals++;
     }
 
-    /** Makes the lease valid without waiting for a tick. Some stores need a second write for that: see {@link Store#confirmationDelay()}. */
+    /**
+     * Makes the lease valid without waiting for a tick. Some stores need a second write for that; see {@link Store#confirmationDelay()}.
+     */
     public void establish(StoreSession current, Runnable renewal) {
         renewal.run();
         if (!current.hasValidLease()) {

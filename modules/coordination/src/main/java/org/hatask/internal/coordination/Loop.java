@@ -11,24 +11,24 @@ import org.hatask.internal.supervision.Supervised;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The one thread on which all of a node's coordination happens, and the clocks it goes by. Tasks run one after the other, in the
- * order in which they came, and must not wait for anything. A simulation has its own.
+ * The single thread that runs all coordination work of a node, together with the clocks that this work uses. Tasks run one at a time in
+ * submission order and must not block. The simulator provides its own implementation.
  */
 public interface Loop extends Executor, Supervised {
 
-    /** Runs the task after that time, or at once when it is not positive. */
+    /** Runs the task after the delay, or as soon as possible if the delay is not positive. */
     void schedule(Duration delay, Runnable task);
 
-    /** Runs the task and waits for its end, but not longer than that. */
+    /** Runs the task and blocks until the task has finished or the timeout has elapsed. */
     void executeAndWait(Runnable task, Duration atMost);
 
-    /** Whether the caller is on it. */
+    /** Returns whether the current thread is the loop's thread. */
     boolean isCurrent();
 
-    /** Monotonic, as {@link System#nanoTime()}: only differences mean something, and only on this node. */
+    /** Returns monotonic time, like {@link System#nanoTime()}. Only differences on the same node are meaningful. */
     long nanoTime();
 
-    /** The wall clock. Never compared with that of another node. */
+    /** Returns the wall-clock time. Never compare this time with the time of another node. */
     Instant now();
 
     /** Runs the callback on this loop if the future completes normally. Reports an exception of either. */

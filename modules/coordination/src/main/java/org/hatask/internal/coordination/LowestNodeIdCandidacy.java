@@ -11,17 +11,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Elects the candidate with the lowest node id, unless an operator has appointed a node. A node creates its candidate record only when
- * it could act as master at once, so the previous master never hands over to a returning node that is not ready.
+ * Elects the candidate with the lowest node id, unless an operator has appointed a node. A node creates its candidate record only when the
+ * node could act as master immediately, so the previous master never hands over to a returning node that is not ready.
  */
 final class LowestNodeIdCandidacy extends ElectedCandidacy implements EphemeralRecord.RecordListener {
 
     private static final Logger log = LoggerFactory.getLogger(LowestNodeIdCandidacy.class);
     private static final String PROBLEM = "election";
-    private static final int YIELDS_FOR_SESSIONS = 2;
-    private static final byte[] NOTHING = {};
+    private static final int BACKOFF_IN_SESSIONS = 2;
+    private static final byte[] EMPTY = {};
 
-    /** Separates the id from the incarnation. Node ids never contain it. */
+    /** Separates the id from the incarnation. Node ids never contain this character. */
     private static final char SEPARATOR = '~';
 
     /** Backs off after being deposed. Otherwise an unreachable node with the lowest id is re-elected in a loop. */
@@ -35,17 +35,17 @@ final class LowestNodeIdCandidacy extends ElectedCandidacy implements EphemeralR
     /** Shared by all reads, so that the store sends one notification per change. */
     private final Runnable namesChanged;
 
-    private boolean standing;
+    private boolean candidate;
     private @Nullable Set<String> names;
 
     /** Whether the names may be stale with no notification pending, because a read failed or was postponed. */
-    private boolean unread;
+    private boolean namesStale;
 
     LowestNodeIdCandidacy(Store store, ClusterState state, LeaseRenewer lease, Runnable changed) {
         super(store, state);
         this.lease = lease;
         this.changed = changed;
-        this.backoff = new ReelectionBackoff(store.sessionTimeout().multipliedBy(YIELDS_FOR_SESSIONS));
+        this.backoff = new ReelectionBackoff(store.sessionTimeout().multipliedBy(BACKOFF_IN_SESSIONS));
         this.id = state.view().self().id();
         this.record = new EphemeralRecord(
                 store, store.paths().election() + "/" + name(state.view().self()), this);
@@ -54,7 +54,7 @@ final class LowestNodeIdCandidacy extends ElectedCandidacy implements EphemeralR
 
     @Override
     void enter() {
-        standing = true;
+        candidate = true;
         names = null;
         check();
         readNames();
@@ -62,28 +62,28 @@ final class LowestNodeIdCandidacy extends ElectedCandidacy implements EphemeralR
 
     /** Postpones the read on most nodes. If every node read every change, the load would grow with the square of the cluster size. */
     private void namesChanged() {
-        if (isOfInterest()) {
+        if (needsCurrentNames()) {
             readNames();
         } else {
-            unread = true;
+            namesStale = true;
         }
     }
 
-    private boolean isOfInterest() {
+    private boolean needsCurrentNames() {
         return !record.exists() || isInFront() || state.view().master() == null;
     }
 
     private void readNames() {
         StoreSession current = store.session();
-        if (current == null || !standing) {
-            unread = true;
+        if (current == null || !candidate) {
+            namesStale = true;
             return;
         }
-        unread = false;
+        namesStale = false;
         store.loop().onResult(current.listChildren(store.paths().election(), namesChanged), found -> {
             if (found == null) {
-                unread = true;
-            } else if (standing) {
+                namesStale = true;
+            } else if (candidate) {
                 names = Set.copyOf(found);
                 changed.run();
             }
@@ -129,7 +129,7 @@ final class LowestNodeIdCandidacy extends ElectedCandidacy implements EphemeralR
 
     @Override
     public boolean isCandidate() {
-        return standing;
+        return candidate;
     }
 
     @Override
@@ -140,7 +140,7 @@ final class LowestNodeIdCandidacy extends ElectedCandidacy implements EphemeralR
     /** Deletes the record, because all nodes with a higher id would wait for this node. */
     @Override
     public void withdraw() {
-        standing = false;
+        candidate = false;
         names = null;
         record.setDesired(null);
     }
@@ -150,26 +150,26 @@ final class LowestNodeIdCandidacy extends ElectedCandidacy implements EphemeralR
         backoff.onDeposed(store.loop().nanoTime());
     }
 
-    private boolean shouldYield() {
+    private boolean shouldWait() {
         OperatorCommands.Appointment appointment = state.view().commands().appointment();
-        boolean wanted =
+        boolean appointed =
                 appointment != null && appointment.appoints(state.view().self());
-        boolean yields = !backoff.isOver(store.loop().nanoTime()) && (names == null || smallest() != null);
+        boolean backingOff = !backoff.isOver(store.loop().nanoTime()) && (names == null || smallest() != null);
         // This node has no record yet, so the lowest id belongs to another node. An appointment overrides the backoff.
         // A node that has just started may still fail.
-        return !wanted && (yields || lease.isNewNode() && state.view().master() != null);
+        return !appointed && (backingOff || lease.isNewNode() && state.view().master() != null);
     }
 
     /** Creates the record as soon as this node could lead at once. */
     @Override
     public void check() {
-        if (unread && standing && isOfInterest()) {
+        if (namesStale && candidate && needsCurrentNames()) {
             readNames();
         }
-        if (!standing) {
+        if (!candidate) {
             record.reconcile();
-        } else if (!record.exists() && lease.isValid() && !shouldYield()) {
-            record.setDesired(NOTHING);
+        } else if (!record.exists() && lease.isValid() && !shouldWait()) {
+            record.setDesired(EMPTY);
         }
     }
 
@@ -180,9 +180,9 @@ final class LowestNodeIdCandidacy extends ElectedCandidacy implements EphemeralR
     }
 
     @Override
-    public void onRefused(StoreResponse answer) {
-        String text = "this node takes no part in the election: " + record.path() + " could not be created ("
-                + answer.detail() + "); check the rights on its parent";
+    public void onRefused(StoreResponse response) {
+        String text = "This node cannot enter the election: " + record.path() + " could not be created ("
+                + response.detail() + "); check the permissions of the parent record";
         if (store.problems().show(PROBLEM, text)) {
             log.warn("[{}] {}", store.cluster(), text);
         }

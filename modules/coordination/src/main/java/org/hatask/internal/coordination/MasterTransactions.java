@@ -14,7 +14,7 @@ import org.hatask.internal.coordination.RecordCodec.LeaseRecord;
 import org.hatask.internal.coordination.RecordCodec.LeaseState;
 import org.jspecify.annotations.Nullable;
 
-/** What a master writes: the transactions that begin, prolong and end a mastership. */
+/** Builds the transactions that acquire, renew and release the mastership, and interprets their records. */
 final class MasterTransactions {
 
     private static final int MAX_HISTORY = 50;
@@ -26,48 +26,53 @@ final class MasterTransactions {
     }
 
     /**
-     * All that makes a master, under the guards of its entitlement.
+     * Returns the writes that make a node master, guarded by the given conditions.
      *
-     * @param history with the new master
-     * @param epochVersion of the epoch's record, one less than the new epoch
-     * @param historyVersion of the history's record
+     * @param history the history, including the new master
+     * @param epochVersion the version of the epoch record, which is one less than the new epoch
+     * @param historyVersion the version of the history record
      */
     List<StoreWrite> acquisition(
-            MastershipConditions why, Master master, List<MasterChange> history, int epochVersion, int historyVersion) {
-        List<StoreWrite> writes = new ArrayList<>(why.toAcquire());
+            MastershipConditions conditions,
+            Master master,
+            List<MasterChange> history,
+            int epochVersion,
+            int historyVersion) {
+        List<StoreWrite> writes = new ArrayList<>(conditions.toAcquire());
         writes.add(StoreWrite.createEphemeral(paths.master(), RecordCodec.write(master)));
         writes.add(StoreWrite.set(
                 paths.epoch(),
                 RecordCodec.write(new RecordCodec.EpochRecord(master.epoch(), master.nodeId())),
                 epochVersion));
         writes.add(StoreWrite.set(paths.history(), RecordCodec.write(history), historyVersion));
-        writes.add(lease(master.nodeId(), master.incarnation(), master.epoch(), LeaseState.HELD, null, why));
+        writes.add(lease(master.nodeId(), master.incarnation(), master.epoch(), LeaseState.HELD, null, conditions));
         return writes;
     }
 
-    /** A sign of life, done only while all stands as this master wrote it. */
+    /** Returns the writes of a heartbeat, which only succeeds while the master's records are unchanged. */
     List<StoreWrite> renewal(Node self, MasterTerm term) {
         List<StoreWrite> writes = new ArrayList<>(term.conditions().toKeep());
         writes.add(StoreWrite.check(paths.master(), 0));
-        // A record of somebody else has version 0 as well, but nobody becomes master without raising the epoch.
+        // The record of another master also has version 0, but every new master raises the epoch.
         writes.add(StoreWrite.check(paths.epoch(), (int) term.epoch()));
         writes.add(lease(self.id(), self.incarnation(), term.epoch(), LeaseState.HELD, null, term.conditions()));
         return writes;
     }
 
-    /** Takes all away at once, so that others see the candidacy and the record of the master gone at the same moment. */
+    /** Deletes the master record and the candidate record in one transaction, so that other nodes see both disappear together. */
     CompletableFuture<StoreResponse> release(StoreSession session, Node self, MasterTerm term, String cause) {
-        MastershipConditions why = term.conditions();
+        MastershipConditions conditions = term.conditions();
         List<StoreWrite> writes = new ArrayList<>();
         writes.add(StoreWrite.check(paths.epoch(), (int) term.epoch()));
         writes.add(StoreWrite.delete(paths.master(), 0));
-        List<StoreWrite> needed = List.copyOf(writes);
-        writes.addAll(why.releaseWrites());
-        writes.add(lease(self.id(), self.incarnation(), term.epoch(), LeaseState.RELEASED, cause, why));
-        return session.write(writes).thenCompose(answer -> {
-            // The candidacy may have gone by itself, and the lease is only for the history.
-            boolean rest = answer.failedIndex() >= needed.size();
-            return rest ? session.write(needed) : CompletableFuture.completedFuture(answer);
+        List<StoreWrite> essential = List.copyOf(writes);
+        writes.addAll(conditions.releaseWrites());
+        writes.add(lease(self.id(), self.incarnation(), term.epoch(), LeaseState.RELEASED, cause, conditions));
+        return session.write(writes).thenCompose(response -> {
+            // Retry with the essential writes only. The candidate record may already be gone, and the lease record only
+            // serves the history.
+            boolean optionalWriteFailed = response.failedIndex() >= essential.size();
+            return optionalWriteFailed ? session.write(essential) : CompletableFuture.completedFuture(response);
         });
     }
 
@@ -83,10 +88,10 @@ final class MasterTransactions {
     }
 
     /**
-     * Why there is a change of master.
+     * Describes why the master changes.
      *
-     * @param last what the former one wrote last
-     * @param witnesses who saw the end of its process
+     * @param last the last lease record of the previous master
+     * @param witnesses the nodes that reported the death of the previous master
      */
     static String causeAfter(LeaseRecord last, Node self, Set<String> witnesses) {
         if (last.state() == LeaseState.RELEASED) {
@@ -94,8 +99,8 @@ final class MasterTransactions {
         }
         if (last.nodeId().equals(self.id())) {
             return last.incarnation().equals(self.incarnation())
-                    ? last.nodeId() + " regained it after losing it"
-                    : last.nodeId() + " was started anew";
+                    ? last.nodeId() + " regained the mastership"
+                    : last.nodeId() + " was restarted";
         }
         return witnesses.isEmpty()
                 ? last.nodeId() + " lost its session"
@@ -113,18 +118,18 @@ final class MasterTransactions {
         return all.subList(Math.max(0, all.size() - MAX_HISTORY), all.size());
     }
 
-    /** From the former master's last sign of life, both by the store's clock. */
-    static Duration gap(Instant lastSign, Instant taken) {
-        Duration gap = Duration.between(lastSign, taken);
+    /** Returns the time from the previous master's last heartbeat to the takeover. Both times are on the store's clock. */
+    static Duration gap(Instant lastHeartbeat, Instant acquiredAt) {
+        Duration gap = Duration.between(lastHeartbeat, acquiredAt);
         return gap.isNegative() ? Duration.ZERO : gap;
     }
 
-    /** A master's record is owned by its session, and it raised the epoch in the same transaction. */
+    /** Returns whether a master wrote the record. Such a record is ephemeral, and was created in the transaction that raised the epoch. */
     static boolean isValid(StoreRecord epoch, StoreRecord master) {
         return master.owner() != 0 && epochOf(master) == epoch.version();
     }
 
-    /** Zero where it cannot be read. */
+    /** Returns the epoch in a master record, or 0 if the record is unreadable. */
     static long epochOf(StoreRecord master) {
         return RecordCodec.readMaster(master.value()).map(Master::epoch).orElse(0L);
     }

@@ -8,8 +8,8 @@ import org.hatask.internal.cluster.MasterChange;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Watches who is master, for {@link ClusterState}, and the history. What its copy of the record says may be late: before anything
- * follows from it the store itself is asked. Belongs to the loop, but for {@link #history()}.
+ * Watches the master record and the history, and publishes the master to the {@link ClusterState}. The cached record may be stale, so this
+ * class reads the store before acting on a change. The loop owns the state; {@link #history()} is thread-safe.
  */
 final class MasterWatch {
 
@@ -18,19 +18,19 @@ final class MasterWatch {
     private final StorePaths paths;
     private final ClusterState state;
     private final MastershipHolder holder;
-    private final MastershipAcquirer takeover;
+    private final MastershipAcquirer acquirer;
     private final LeaseRenewer lease;
     private final RecordCache cache;
     private volatile List<MasterChange> history = List.of();
 
     MasterWatch(
-            Store store, ClusterState state, MastershipHolder holder, LeaseRenewer lease, MastershipAcquirer takeover) {
+            Store store, ClusterState state, MastershipHolder holder, LeaseRenewer lease, MastershipAcquirer acquirer) {
         this.store = store;
         this.loop = store.loop();
         this.paths = store.paths();
         this.state = state;
         this.holder = holder;
-        this.takeover = takeover;
+        this.acquirer = acquirer;
         this.lease = lease;
         this.cache = new RecordCache(store, paths.master(), false, this::refresh);
     }
@@ -43,81 +43,81 @@ final class MasterWatch {
         cache.close();
     }
 
-    /** The last changes of master, oldest first. For any thread. */
+    /** Returns the recent changes of the master, oldest first. Thread-safe. */
     List<MasterChange> history() {
         return history;
     }
 
-    /** The record of the master is another one, or may be. */
+    /** Handles a possible change of the master record. */
     void refresh() {
         StoreSession session = lease.connectedSession();
         if (session == null || !cache.isLoaded()) {
             return;
         }
-        StoreRecord seen = cache.get(paths.master()).orElse(null);
+        StoreRecord cached = cache.get(paths.master()).orElse(null);
         MasterTerm term = holder.term();
         if (term != null) {
-            checkOwn(term, seen);
-        } else if (seen == null) {
+            checkOwn(term, cached);
+        } else if (cached == null) {
             state.setMaster(null);
             holder.tryAcquire();
         } else {
-            checkOther(session, seen);
+            checkOther(session, cached);
         }
         readHistoryIfIncomplete();
     }
 
     /**
-     * A renewal sees that the record is gone, but not whose it is: one that was put in the place of ours is as new. So where the copy
-     * is not ours, which may be late, the store is asked.
+     * Checks that the master record still belongs to this node. A renewal detects a deleted record but not a replaced one, which has the
+     * same version. If the cached record belongs to another master, this method confirms that with the store.
      */
-    private void checkOwn(MasterTerm term, @Nullable StoreRecord seen) {
-        if (seen == null) {
+    private void checkOwn(MasterTerm term, @Nullable StoreRecord cached) {
+        if (cached == null) {
             holder.renew();
-        } else if (!isOf(term, seen)) {
+        } else if (!belongsTo(term, cached)) {
             loop.onResult(term.session().read(List.of(paths.master())), read -> {
                 StoreRecord found = read.entry(0);
-                if (found != null && !isOf(term, found) && term == holder.term()) {
-                    holder.onDeposed("the record of the master is another's");
+                if (found != null && !belongsTo(term, found) && term == holder.term()) {
+                    holder.onDeposed("the master record belongs to another node");
                 }
             });
         }
     }
 
-    private static boolean isOf(MasterTerm term, StoreRecord record) {
+    private static boolean belongsTo(MasterTerm term, StoreRecord record) {
         return record.owner() == term.session().id() && MasterTransactions.epochOf(record) == term.epoch();
     }
 
-    private void checkOther(StoreSession session, StoreRecord seen) {
-        Optional<Master> master = RecordCodec.readMaster(seen.value());
+    private void checkOther(StoreSession session, StoreRecord cached) {
+        Optional<Master> master = RecordCodec.readMaster(cached.value());
         boolean known = master.isPresent() && master.get().equals(state.view().master());
-        boolean ours = MasterTransactions.belongsTo(seen, state.view().self()) || seen.owner() == session.id();
+        boolean ours = MasterTransactions.belongsTo(cached, state.view().self()) || cached.owner() == session.id();
         if (known && !ours) {
             return;
         }
         loop.onResult(session.read(List.of(paths.epoch(), paths.master())), read -> {
             StoreRecord epoch = read.entry(0);
             StoreRecord found = read.entry(1);
-            // Another revision: the copy will tell of it, too.
+            // If the revision differs, the cache triggers another refresh.
             if (epoch != null
                     && found != null
-                    && found.revision() == seen.revision()
+                    && found.revision() == cached.revision()
                     && holder.term() == null
                     && lease.connectedSession() == session) {
-                judge(session, epoch, found);
+                publishMaster(session, epoch, found);
             }
         });
     }
 
-    /** Is it a master? */
-    private void judge(StoreSession session, StoreRecord epoch, StoreRecord found) {
+    /** Publishes the master if the record is valid, and deletes a leftover record of this node. */
+    private void publishMaster(StoreSession session, StoreRecord epoch, StoreRecord found) {
         Optional<Master> master =
                 RecordCodec.readMaster(found.value()).filter(record -> MasterTransactions.isValid(epoch, found));
         long lastEpoch = state.view().lastEpoch();
         if (master.isEmpty()) {
             store.problems()
                     .logInvalidRecord(
-                            found, "is no record of the master of epoch " + epoch.version() + " and is ignored");
+                            found, "is not a valid master record for epoch " + epoch.version() + " and is ignored");
             state.setMaster(null);
         } else if (master.get().epoch() < lastEpoch) {
             store.problems()
@@ -125,22 +125,25 @@ final class MasterWatch {
                             found,
                             "names master " + master.get().nodeId() + " of epoch "
                                     + master.get().epoch() + ", but epoch " + lastEpoch
-                                    + " was already seen: it is ignored");
-            // A master who does not know the epochs that this node has seen must not stay: raising the epoch deposes
-            // it.
-            loop.onResult(takeover.restoreEpoch(session, epoch.version()), raised -> holder.tryAcquire());
+                                    + " was already seen; the record is ignored");
+            // A master with a lower epoch than this node has seen must not stay. Raising the epoch deposes that master.
+            loop.onResult(acquirer.restoreEpoch(session, epoch.version()), raised -> holder.tryAcquire());
         } else {
             state.setMaster(master.get());
             readHistoryIfIncomplete();
         }
         boolean ours = MasterTransactions.belongsTo(found, state.view().self()) || found.owner() == session.id();
         if (ours && holder.isLeftover(found, session)) {
-            // The answer to its removal, or to its creation, got lost. Nobody can begin while it stands.
-            loop.onResult(session.write(takeover.removal(epoch, found)), removed -> refresh());
+            // The response to the record's creation or deletion was lost. No node can become master while the record
+            // exists.
+            loop.onResult(session.write(acquirer.removal(epoch, found)), removed -> refresh());
         }
     }
 
-    /** It is long, and all read it. The gap of a change is written a moment after the change; the first has none. */
+    /**
+     * Reads the history only if necessary, because the record is large and every node reads the record. The gap of a change is written
+     * shortly after the change, and the first change has no gap.
+     */
     private void readHistoryIfIncomplete() {
         List<MasterChange> known = history;
         MasterChange newest = known.isEmpty() ? null : known.get(known.size() - 1);

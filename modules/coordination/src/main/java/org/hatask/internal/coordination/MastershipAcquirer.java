@@ -11,85 +11,88 @@ import org.hatask.internal.cluster.Master;
 import org.hatask.internal.cluster.MasterChange;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.coordination.StoreResponse.ResultCode;
+import org.hatask.internal.text.Durations;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tries to become master: looks at what stands in the store, and if nobody is master takes the mastership in one transaction with
- * the next epoch. Belongs to the loop.
+ * Tries to make this node master. An attempt reads the store and, if there is no master, acquires the mastership with the next epoch in one
+ * transaction. Also restores the epoch after the store has lost its data. The loop owns the state.
  */
 final class MastershipAcquirer {
 
     private static final Logger log = LoggerFactory.getLogger(MastershipAcquirer.class);
 
-    /** Writes of one transaction that raises the epoch of a store that came back empty. */
-    private static final int MAX_RAISE = 500;
+    /** The maximum number of writes in one transaction that restores the epoch. Each write raises the epoch by one. */
+    private static final int MAX_EPOCH_WRITES = 500;
 
-    /** A record that is nobody's is taken away after so many sessions: until then its author may be a master all the same. */
-    private static final int STRAY_SESSIONS = 2;
+    /** The number of session timeouts after which an invalid master record is deleted. Until then its writer may still act as master. */
+    private static final int INVALID_RECORD_SESSIONS = 2;
 
     private final Store store;
     private final StorePaths paths;
     private final ClusterState state;
-    private final MasterTransactions records;
-    private @Nullable InvalidMasterRecord stray;
+    private final MasterTransactions transactions;
+    private @Nullable InvalidMasterRecord invalidRecord;
 
     /** The newest epoch that this node has seen in the store. */
     private long seenEpoch;
 
-    /** Since when this node knows that the store has forgotten who was master; null while it has not. */
-    private @Nullable Long forgottenSince;
+    /** When this node detected that the store has lost the last master's records, in nanoseconds; otherwise null. */
+    private @Nullable Long dataLossSince;
 
-    /** Whether the log says that this process has to last before it leads. */
-    private boolean toldToLast;
+    /** Whether the delay after an early crash has been logged. */
+    private boolean crashDelayLogged;
 
-    /** What came of an attempt. */
+    /** The result of an attempt. */
     sealed interface AcquireResult {}
 
     /** This node is master. */
     record Acquired(MasterTerm term, Master master) implements AcquireResult {}
 
-    /** The store does not allow it. */
+    /** The store has denied the write. */
     record WriteDenied(String detail) implements AcquireResult {}
 
-    /** It is not master, or does not know it yet. */
+    /** This node is not master, or the outcome is unknown. */
     enum NotAcquired implements AcquireResult {
-        /** Somebody else is, or the store did not answer. */
+        /** Another node is or may be master, or the store did not respond. */
         NOT_NOW,
-        /** What stood in the way is gone. */
+        /** An obstacle was removed, so the next attempt can start immediately. */
         TRY_AGAIN,
-        /** The conditions of its entitlement do not hold. */
+        /** The {@link MastershipConditions} do not hold. */
         CONDITION_FAILED,
-        /** What must exist in the store does not. */
+        /** The persistent records are missing. */
         EMPTY_STORE
     }
 
     /**
-     * A record of a master that is none's, standing in the way.
+     * A master record that no master has written, and that blocks the election.
      *
-     * @param epoch version of the epoch when it was first seen
-     * @param sinceNanos when that was
+     * @param epoch the version of the epoch record when the invalid record was first seen
+     * @param sinceNanos when the invalid record was first seen
      */
     private record InvalidMasterRecord(long revision, int epoch, long sinceNanos) {}
 
-    MastershipAcquirer(Store store, ClusterState state, MasterTransactions records) {
+    MastershipAcquirer(Store store, ClusterState state, MasterTransactions transactions) {
         this.store = store;
         this.paths = store.paths();
         this.state = state;
-        this.records = records;
+        this.transactions = transactions;
     }
 
     /**
-     * @param ended the last epoch that has ended on this node, which never comes back
-     * @param isNew whether this process has not lasted for a session timeout yet
+     * Makes one attempt. The future never completes exceptionally.
+     *
+     * @param endedEpoch the last epoch that has ended on this node, which is never resumed
+     * @param isNew whether this process started less than a session timeout ago
      */
     CompletableFuture<AcquireResult> attempt(
-            StoreSession session, MastershipConditions why, long ended, boolean isNew) {
+            StoreSession session, MastershipConditions conditions, long endedEpoch, boolean isNew) {
         CompletableFuture<@Nullable List<String>> witnesses = session.listChildren(paths.gone(), null);
         return session.read(List.of(paths.epoch(), paths.history(), paths.lease(), paths.master()))
-                .thenCombine(witnesses, (read, names) -> new AcquireContext(session, why, read, names))
-                .thenComposeAsync(scene -> decide(scene, ended, isNew), store.loop())
+                .thenCombine(witnesses, (read, names) -> new AcquireContext(session, conditions, read, names))
+                .thenComposeAsync(context -> decide(context, endedEpoch, isNew), store.loop())
                 .exceptionally(this::retryLater);
     }
 
@@ -106,45 +109,48 @@ final class MastershipAcquirer {
         return NotAcquired.NOT_NOW;
     }
 
-    /** Makes and reads the records of a takeover without sending them: the first time is slow, and calls would wait for it. */
+    /**
+     * Serializes and parses the records of a takeover without sending them. The first run is slow, and would otherwise delay calls during a
+     * failover.
+     */
     void warmUp() {
         Node self = state.view().self();
         Master master =
-                new Master(self.id(), self.incarnation(), 1, store.loop().now(), "rehearsal");
+                new Master(self.id(), self.incarnation(), 1, store.loop().now(), "warm-up");
         List<MasterChange> history = List.of(MasterTransactions.change(master, Duration.ZERO));
-        records.acquisition(MastershipConditions.ofCandidate(paths.election()), master, history, 0, 0);
+        transactions.acquisition(MastershipConditions.ofCandidate(paths.election()), master, history, 0, 0);
         RecordCodec.readLease(RecordCodec.write(new RecordCodec.LeaseRecord(
                         self.id(), self.incarnation(), 1, RecordCodec.LeaseState.HELD, null, null)))
                 .ifPresent(
                         last -> MasterTransactions.causeAfter(last, self, DeadMasterRemover.witnesses(List.of(), 1)));
     }
 
-    /** What an attempt has found. */
+    /** The inputs of an attempt and the records that the attempt has read. */
     private record AcquireContext(
             StoreSession session,
             MastershipConditions conditions,
             StoreResponse read,
             @Nullable List<String> witnesses) {}
 
-    private CompletableFuture<AcquireResult> decide(AcquireContext scene, long ended, boolean isNew) {
-        StoreRecord epoch = scene.read().entry(0);
-        StoreRecord history = scene.read().entry(1);
-        StoreRecord lease = scene.read().entry(2);
-        StoreRecord master = scene.read().entry(3);
+    private CompletableFuture<AcquireResult> decide(AcquireContext context, long endedEpoch, boolean isNew) {
+        StoreRecord epoch = context.read().entry(0);
+        StoreRecord history = context.read().entry(1);
+        StoreRecord lease = context.read().entry(2);
+        StoreRecord master = context.read().entry(3);
         if (epoch == null || history == null || lease == null) {
-            return done(scene.read().isOutcomeUnknown() ? NotAcquired.NOT_NOW : NotAcquired.EMPTY_STORE);
+            return done(context.read().isOutcomeUnknown() ? NotAcquired.NOT_NOW : NotAcquired.EMPTY_STORE);
         }
         if (master != null) {
-            return masterStands(scene, epoch, master, ended);
+            return handleExistingMaster(context, epoch, master, endedEpoch);
         }
-        if (isForgotten(epoch)) {
-            return restoreEpoch(scene.session(), epoch.version());
+        if (hasStoreLostEpochs(epoch)) {
+            return restoreEpoch(context.session(), epoch.version());
         }
-        if (mayHaveForgottenMaster(epoch, lease, ended)
+        if (mayHaveUnrecordedMaster(epoch, lease, endedEpoch)
                 || isNew && state.view().canAnotherNodeLead() && diedAsNewMaster(epoch, lease)) {
             return done(NotAcquired.NOT_NOW);
         }
-        return take(scene, epoch, history, lease);
+        return acquire(context, epoch, history, lease);
     }
 
     private static CompletableFuture<AcquireResult> done(AcquireResult attempt) {
@@ -152,110 +158,109 @@ final class MastershipAcquirer {
     }
 
     /**
-     * Whether there may be a master whose session the store has forgotten: it came back empty, and was told the epoch by who remembers
-     * it.
+     * Returns whether a master may still hold a lease although the store has lost the master's session. This happens when the store was
+     * emptied and a node has restored the epoch. The lease expires within one session timeout.
      *
-     * @param ended who had the newest epoch himself need not wait for anybody
+     * @param endedEpoch the last epoch that has ended on this node; a node that held the newest epoch does not have to wait
      */
-    private boolean mayHaveForgottenMaster(StoreRecord epoch, StoreRecord lease, long ended) {
-        boolean forgotten =
-                epoch.version() > ended && RecordCodec.readLease(lease.value()).isEmpty();
+    private boolean mayHaveUnrecordedMaster(StoreRecord epoch, StoreRecord lease, long endedEpoch) {
+        boolean unrecorded = epoch.version() > endedEpoch
+                && RecordCodec.readLease(lease.value()).isEmpty();
         long now = store.loop().nanoTime();
-        Long since = forgottenSince;
-        if (!forgotten || since == null) {
-            forgottenSince = forgotten ? now : null;
-            return forgotten;
+        Long since = dataLossSince;
+        if (!unrecorded || since == null) {
+            dataLossSince = unrecorded ? now : null;
+            return unrecorded;
         }
         return now - since < store.sessionTimeout().toNanos();
     }
 
     /**
-     * Whether the last master was a former process of this node that ended right after it had become so. An application that dies at
-     * each of its starts would take the mastership each time, and lose the tasks that it began.
+     * Returns whether the last master was an earlier process of this node that died shortly after its promotion. Without this check, an
+     * application in a crash loop would acquire the mastership on every start and lose the tasks that had started.
      */
     private boolean diedAsNewMaster(StoreRecord epoch, StoreRecord lease) {
         Node self = state.view().self();
         Optional<RecordCodec.LeaseRecord> former = RecordCodec.readLease(lease.value())
                 .filter(last ->
                         last.nodeId().equals(self.id()) && !last.incarnation().equals(self.incarnation()));
-        // The one was written when it took the mastership, the other as long as it had it.
+        // The epoch record was written at the promotion, and the lease record at the last heartbeat.
         Duration lasted = Duration.between(epoch.changedAt(), lease.changedAt());
         boolean died = former.isPresent() && lasted.compareTo(store.sessionTimeout()) < 0;
-        if (died && !toldToLast) {
-            toldToLast = true;
+        if (died && !crashDelayLogged) {
+            crashDelayLogged = true;
             log.info(
-                    "[{}] {} ended {} ms after it had become master: it leads again when it has been up for {}",
+                    "[{}] The previous process of node {} stopped {} after becoming master; the node can lead again"
+                            + " after an uptime of {}",
                     store.cluster(),
                     self.id(),
-                    lasted.toMillis(),
-                    store.sessionTimeout());
+                    Durations.format(lasted),
+                    Durations.format(store.sessionTimeout()));
         }
         return died;
     }
 
     /**
-     * Somebody is master: this node itself if an answer got lost or an older session of its own still lives, else another whose end
-     * is waited for. A record that no master can have written is taken away.
+     * Handles an existing master record. This node adopts its own record if the response to the creation was lost, and waits if another
+     * node is master. Leftover records of this node and invalid records are deleted.
      */
-    private CompletableFuture<AcquireResult> masterStands(
-            AcquireContext scene, StoreRecord epoch, StoreRecord master, long ended) {
+    private CompletableFuture<AcquireResult> handleExistingMaster(
+            AcquireContext context, StoreRecord epoch, StoreRecord master, long endedEpoch) {
         Optional<Master> record = RecordCodec.readMaster(master.value());
         boolean ours = record.isPresent() && record.get().is(state.view().self());
-        boolean ownSession = master.owner() == scene.session().id();
+        boolean ownSession = master.owner() == context.session().id();
         if (ours && ownSession) {
             long number = record.get().epoch();
-            if (number == epoch.version() && number > ended) {
-                return done(new Acquired(new MasterTerm(number, scene.session(), scene.conditions()), record.get()));
+            if (number == epoch.version() && number > endedEpoch) {
+                return done(
+                        new Acquired(new MasterTerm(number, context.session(), context.conditions()), record.get()));
             }
-        } else if (!ours && !ownSession && !isStrayForLong(epoch, master)) {
+        } else if (!ours && !ownSession && !isInvalidForLong(epoch, master)) {
             return done(NotAcquired.NOT_NOW);
         }
         if (!ours) {
-            store.problems().logInvalidRecord(master, "was written by no master of this cluster and is taken away");
+            store.problems().logInvalidRecord(master, "was not written by a master of this cluster and is deleted");
         }
-        return scene.session()
+        return context.session()
                 .write(removal(epoch, master))
-                .thenApply(answer -> answer.isOutcomeUnknown() ? NotAcquired.NOT_NOW : NotAcquired.TRY_AGAIN);
+                .thenApply(response -> response.isOutcomeUnknown() ? NotAcquired.NOT_NOW : NotAcquired.TRY_AGAIN);
     }
 
-    /** With the epoch, as the version of a record that was made anew meanwhile could be the same. */
+    /** Returns the writes that delete a master record. The epoch is checked too, because a newer record can have the same version. */
     List<StoreWrite> removal(StoreRecord epoch, StoreRecord master) {
         return List.of(
                 StoreWrite.check(paths.epoch(), epoch.version()), StoreWrite.delete(paths.master(), master.version()));
     }
 
-    /**
-     * Whether this node has seen that record, which no master can have written, for longer than the lease of any master lasts
-     * without an epoch and a record of its own.
-     */
-    private boolean isStrayForLong(StoreRecord epoch, StoreRecord master) {
+    /** Returns whether an invalid master record has existed unchanged for longer than any lease that its writer could hold. */
+    private boolean isInvalidForLong(StoreRecord epoch, StoreRecord master) {
         if (MasterTransactions.isValid(epoch, master)) {
-            stray = null;
+            invalidRecord = null;
             return false;
         }
-        InvalidMasterRecord known = stray;
+        InvalidMasterRecord known = invalidRecord;
         long now = store.loop().nanoTime();
         if (known == null || known.revision() != master.revision() || known.epoch() != epoch.version()) {
-            stray = new InvalidMasterRecord(master.revision(), epoch.version(), now);
+            invalidRecord = new InvalidMasterRecord(master.revision(), epoch.version(), now);
             return false;
         }
-        Duration patience = store.sessionTimeout().multipliedBy(STRAY_SESSIONS);
-        return now - known.sinceNanos() > patience.toNanos();
+        Duration gracePeriod = store.sessionTimeout().multipliedBy(INVALID_RECORD_SESSIONS);
+        return now - known.sinceNanos() > gracePeriod.toNanos();
     }
 
-    /** Whether the store knows less than this node: it came back empty. */
-    private boolean isForgotten(StoreRecord epoch) {
+    /** Returns whether the store has a lower epoch than this node has seen, which means that the store has lost data. */
+    private boolean hasStoreLostEpochs(StoreRecord epoch) {
         seenEpoch = Math.max(seenEpoch, epoch.version());
-        return epoch.version() < rememberedEpoch();
+        return epoch.version() < lastSeenEpoch();
     }
 
-    private long rememberedEpoch() {
+    private long lastSeenEpoch() {
         return Math.max(seenEpoch, state.view().lastEpoch());
     }
 
     /**
-     * Sees to it that the store knows the epochs that this node remembers, and this node those that the store does: were that left to
-     * the next master, all who remember could have gone by then.
+     * Raises the stored epoch and this node's last seen epoch to the higher of the two. This cannot wait for the next election, because all
+     * nodes that have seen the newest epoch may have stopped by then.
      */
     private CompletableFuture<AcquireResult> compareEpochs(StoreSession session) {
         return session.read(List.of(paths.epoch()))
@@ -265,7 +270,7 @@ final class MastershipAcquirer {
                             if (epoch == null) {
                                 return done(NotAcquired.NOT_NOW);
                             }
-                            return isForgotten(epoch)
+                            return hasStoreLostEpochs(epoch)
                                     ? restoreEpoch(session, epoch.version())
                                             .thenCompose(raised -> raised == NotAcquired.TRY_AGAIN
                                                     ? compareEpochs(session)
@@ -275,78 +280,77 @@ final class MastershipAcquirer {
                         store.loop());
     }
 
-    /** Epochs must go on from where they were, for every sink remembers them. */
+    /** Raises the stored epoch towards the last seen epoch. Epochs must never be reused, because every fence stores the highest one. */
     CompletableFuture<AcquireResult> restoreEpoch(StoreSession session, int version) {
-        long remembered = rememberedEpoch();
+        long lastSeen = lastSeenEpoch();
         log.warn(
-                "[{}] {} has lost the epochs: raising its {} to {} as remembered here",
+                "[{}] {} has lost the epochs; raising the stored epoch from {} to {}, the last epoch that this"
+                        + " node has seen",
                 store.cluster(),
                 store.name(),
                 version,
-                remembered);
+                lastSeen);
         List<StoreWrite> steps = new ArrayList<>();
         byte[] content = RecordCodec.write(
-                new RecordCodec.EpochRecord(remembered, state.view().self().id()));
-        for (int i = 0; i < Math.min(remembered - version, MAX_RAISE); i++) {
+                new RecordCodec.EpochRecord(lastSeen, state.view().self().id()));
+        for (int i = 0; i < Math.min(lastSeen - version, MAX_EPOCH_WRITES); i++) {
             steps.add(StoreWrite.set(paths.epoch(), content, version + i));
         }
         return session.write(steps)
-                .thenApply(answer -> answer.isDone() || answer.result() == ResultCode.CHANGED
+                .thenApply(response -> response.isDone() || response.result() == ResultCode.CHANGED
                         ? NotAcquired.TRY_AGAIN
                         : NotAcquired.NOT_NOW);
     }
 
-    private CompletableFuture<AcquireResult> take(
-            AcquireContext scene, StoreRecord epoch, StoreRecord past, StoreRecord lastLease) {
+    private CompletableFuture<AcquireResult> acquire(
+            AcquireContext context, StoreRecord epoch, StoreRecord historyRecord, StoreRecord lastLease) {
         Node self = state.view().self();
         Optional<RecordCodec.LeaseRecord> former = RecordCodec.readLease(lastLease.value());
-        List<String> names = scene.witnesses() == null ? List.of() : scene.witnesses();
+        List<String> names = context.witnesses() == null ? List.of() : context.witnesses();
         String cause = former.map(last ->
                         MasterTransactions.causeAfter(last, self, DeadMasterRemover.witnesses(names, last.epoch())))
                 .orElse("first master");
         Instant now = store.loop().now();
         Master master = new Master(self.id(), self.incarnation(), epoch.version() + 1L, now, cause);
-        List<MasterChange> older = RecordCodec.readHistory(past.value());
+        List<MasterChange> older = RecordCodec.readHistory(historyRecord.value());
         List<MasterChange> history = MasterTransactions.append(older, MasterTransactions.change(master, null));
-        MasterTerm term = new MasterTerm(master.epoch(), scene.session(), scene.conditions());
-        List<StoreWrite> writes =
-                records.acquisition(scene.conditions(), master, history, epoch.version(), past.version());
-        return scene.session()
+        MasterTerm term = new MasterTerm(master.epoch(), context.session(), context.conditions());
+        List<StoreWrite> writes = transactions.acquisition(
+                context.conditions(), master, history, epoch.version(), historyRecord.version());
+        return context.session()
                 .write(writes)
                 .thenComposeAsync(
-                        answer -> {
-                            if (answer.isDone() && former.isPresent() && answer.at() != null) {
-                                Duration gap = MasterTransactions.gap(lastLease.changedAt(), answer.at());
-                                completeHistory(term, master, older, gap, past.version() + 1);
+                        response -> {
+                            if (response.isDone() && former.isPresent() && response.at() != null) {
+                                Duration gap = MasterTransactions.gap(lastLease.changedAt(), response.at());
+                                completeHistory(term, master, older, gap, historyRecord.version() + 1);
                             }
-                            if (answer.result() == ResultCode.REFUSED && answer.failedIndex() == writes.size() - 1) {
+                            if (response.result() == ResultCode.REFUSED
+                                    && response.failedIndex() == writes.size() - 1) {
                                 return replaceLease(term.session())
                                         .thenApply(replaced ->
-                                                replaced ? NotAcquired.TRY_AGAIN : new WriteDenied(answer.detail()));
+                                                replaced ? NotAcquired.TRY_AGAIN : new WriteDenied(response.detail()));
                             }
-                            return done(judge(answer, term, master));
+                            return done(toResult(response, term, master));
                         },
                         store.loop());
     }
 
-    private static AcquireResult judge(StoreResponse answer, MasterTerm term, Master master) {
-        boolean guardFailed = answer.failedIndex() >= 0
-                && answer.failedIndex() < term.conditions().toAcquire().size();
-        return switch (answer.result()) {
+    private static AcquireResult toResult(StoreResponse response, MasterTerm term, Master master) {
+        boolean guardFailed = response.failedIndex() >= 0
+                && response.failedIndex() < term.conditions().toAcquire().size();
+        return switch (response.result()) {
             case DONE -> new Acquired(term, master);
-            // Perhaps it was done: what stands in the store tells, at the next attempt.
+            // The write may have succeeded. The next attempt reads the result from the store.
             case UNKNOWN, SESSION_ENDED -> NotAcquired.NOT_NOW;
             case EXISTS -> NotAcquired.NOT_NOW;
             case CHANGED -> guardFailed ? NotAcquired.CONDITION_FAILED : NotAcquired.TRY_AGAIN;
             case MISSING -> guardFailed ? NotAcquired.CONDITION_FAILED : NotAcquired.EMPTY_STORE;
-            case REFUSED -> new WriteDenied(answer.detail());
+            case REFUSED -> new WriteDenied(response.detail());
         };
     }
 
-    /**
-     * The record of the lease may not be written any more, which is the last of a master's writes: it is made anew, with the rights
-     * that it should have.
-     */
+    /** Recreates the lease record with the correct permissions after the store has denied a write to that record. */
     CompletableFuture<Boolean> replaceLease(StoreSession session) {
         return session.read(List.of(paths.lease()))
                 .thenCompose(read -> {
@@ -356,18 +360,19 @@ final class MastershipAcquirer {
                             StoreWrite.delete(paths.lease(), StoreWrite.ANY_VERSION),
                             StoreWrite.create(paths.lease(), content)));
                 })
-                .thenApply(answer -> {
-                    if (answer.isDone()) {
+                .thenApply(response -> {
+                    if (response.isDone()) {
                         log.warn(
-                                "[{}] {} could not be written and was made anew: somebody has changed the rights on it",
+                                "[{}] {} was not writable and has been recreated. Find out which client changed the"
+                                        + " permissions of this record",
                                 store.cluster(),
                                 paths.lease());
                     }
-                    return answer.isDone();
+                    return response.isDone();
                 });
     }
 
-    /** The store's time of the transaction is known only now. If this fails the history lacks a gap, nothing else. */
+    /** Adds the gap to the history, because the store's time of the takeover is only known afterwards. A failure only loses the gap. */
     private void completeHistory(MasterTerm term, Master master, List<MasterChange> older, Duration gap, int version) {
         List<MasterChange> complete = MasterTransactions.append(older, MasterTransactions.change(master, gap));
         var unused =

@@ -4,13 +4,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Why a node may be master, as conditions that the store checks: so a wrong or late opinion of who is entitled costs time, never
- * safety.
+ * The conditions under which a node may be master. The store checks them in each transaction, so a wrong or stale decision of the election
+ * strategy causes a delay but never a second master.
  *
- * @param toAcquire must hold to become master
- * @param toKeep must hold to stay master
- * @param releaseWrites ends it in an orderly hand-over
- * @param candidatePath the record whose end ends the mastership, or null
+ * @param toAcquire must hold for the node to become master
+ * @param toKeep must hold for the node to stay master
+ * @param releaseWrites the additional writes of a hand-over
+ * @param candidatePath the record whose deletion ends the mastership, or null
  */
 record MastershipConditions(
         List<StoreWrite> toAcquire,
@@ -18,7 +18,7 @@ record MastershipConditions(
         List<StoreWrite> releaseWrites,
         @Nullable String candidatePath) {
 
-    /** The existence of the candidate's own record says it all. */
+    /** Returns conditions that only require the node's candidate record to exist. */
     static MastershipConditions ofCandidate(String path) {
         List<StoreWrite> exists = List.of(StoreWrite.exists(path));
         return new MastershipConditions(exists, exists, List.of(StoreWrite.delete(path, StoreWrite.ANY_VERSION)), path);

@@ -20,13 +20,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The state machine that acquires, holds and releases the mastership of the cluster. The {@link Candidacy} decides whether this node
- * is entitled, and the {@link LeaseRenewer} provides the session and the ticks.
+ * The state machine that acquires, holds and releases the mastership of the cluster. The {@link Candidacy} decides whether this node may
+ * lead, and the {@link LeaseRenewer} provides the session and the ticks.
  *
- * <p>An entitled node acquires the mastership in one transaction, which raises the epoch and fails if a master exists. The node counts
- * as master only while its lease is valid, so it stops before the store lets another node start.
+ * <p>A node acquires the mastership in one transaction, which raises the epoch and fails if a master exists. The node counts as master only
+ * while its lease is valid, so the node stops before the store lets another node start.
  *
- * <p>A result that arrives after its {@link MastershipState} was left is ignored; the next step reads the store again. The loop owns
+ * <p>A result that arrives after its {@link MastershipState} was left is ignored, and the next step reads the store again. The loop owns
  * the state. The methods of {@link Mastership} are thread-safe.
  */
 final class MastershipHolder implements Mastership, LeaseRenewer.LeaseUser {
@@ -43,17 +43,17 @@ final class MastershipHolder implements Mastership, LeaseRenewer.LeaseUser {
     private final Store store;
     private final Loop loop;
     private final ClusterState cluster;
-    private final MasterTransactions records;
-    private final MastershipAcquirer takeover;
+    private final MasterTransactions transactions;
+    private final MastershipAcquirer acquirer;
     private final LeaseRenewer lease;
     private final MasterWatch watch;
     private final MastershipNotifier notifier;
     private final Candidacy candidacy;
     private final CompletableFuture<Void> resigned = new CompletableFuture<>();
     private volatile MastershipState state = new MastershipState(ElectionPhase.UNPREPARED, null);
-    private @Nullable MastershipConditions entitlement;
+    private @Nullable MastershipConditions conditions;
 
-    /** The last epoch that has ended on this node. It is never resumed. */
+    /** The last epoch that has ended on this node. That epoch is never resumed. */
     private long endedEpoch;
 
     /** Null until {@link #resign} is called. */
@@ -66,10 +66,10 @@ final class MastershipHolder implements Mastership, LeaseRenewer.LeaseUser {
         this.store = store;
         this.loop = store.loop();
         this.cluster = cluster;
-        this.records = new MasterTransactions(store.paths());
-        this.takeover = new MastershipAcquirer(store, cluster, records);
+        this.transactions = new MasterTransactions(store.paths());
+        this.acquirer = new MastershipAcquirer(store, cluster, transactions);
         this.lease = new LeaseRenewer(store, this);
-        this.watch = new MasterWatch(store, cluster, this, lease, takeover);
+        this.watch = new MasterWatch(store, cluster, this, lease, acquirer);
         this.notifier = new MastershipNotifier(store, cluster, lease, listener);
         this.candidacy = Candidacy.create(strategy, store, cluster, lease, this::evaluate);
     }
@@ -106,7 +106,7 @@ final class MastershipHolder implements Mastership, LeaseRenewer.LeaseUser {
         lease.start();
     }
 
-    /** Hands the mastership over and never acquires it again. The future completes when another node can be elected. */
+    /** Hands the mastership over and leaves the election permanently. The future completes when another node can be elected. */
     CompletableFuture<Void> resign(String cause) {
         if (resignCause == null) {
             resignCause = cause;
@@ -161,7 +161,7 @@ final class MastershipHolder implements Mastership, LeaseRenewer.LeaseUser {
     @Override
     public void onTick(StoreSession session, long tick) {
         if (tick == LeaseRenewer.TICKS_PER_STANDBY_RENEWAL) {
-            takeover.warmUp();
+            acquirer.warmUp();
         }
         switch (state.phase) {
             case UNPREPARED -> prepare(session);
@@ -190,17 +190,19 @@ final class MastershipHolder implements Mastership, LeaseRenewer.LeaseUser {
     // ---- as a candidate
 
     private void prepare(StoreSession session) {
-        transition(ElectionPhase.PREPARING, takeover.prepare(session), prepared -> {
+        transition(ElectionPhase.PREPARING, acquirer.prepare(session), prepared -> {
             enter(prepared ? ElectionPhase.WAITING : ElectionPhase.UNPREPARED); // The next tick retries.
             if (prepared) {
                 watch.start();
                 heartbeat(session);
-                stand();
+                enterElection();
             }
         });
     }
 
-    /** Keeps a candidate's lease valid, so that it can act at once when it wins, and detects that its record was deleted. */
+    /**
+     * Keeps a candidate's lease valid, so that the candidate can act immediately after winning. Also detects a deleted candidate record.
+     */
     private void heartbeat(StoreSession session) {
         List<StoreWrite> guards = candidacy.guards();
         onResult(
@@ -208,23 +210,23 @@ final class MastershipHolder implements Mastership, LeaseRenewer.LeaseUser {
                         guards.isEmpty()
                                 ? List.of(StoreWrite.exists(store.paths().root()))
                                 : guards),
-                answer -> {
-                    if (answer.result() == ResultCode.MISSING && guards.isEmpty()) {
+                response -> {
+                    if (response.result() == ResultCode.MISSING && guards.isEmpty()) {
                         enter(ElectionPhase.UNPREPARED); // The store is empty.
-                    } else if (answer.result() == ResultCode.MISSING
+                    } else if (response.result() == ResultCode.MISSING
                             && candidacy.guards().equals(guards)) {
                         log.info(
                                 "[{}] The candidate record of node {} was deleted; re-entering the election",
                                 store.cluster(),
                                 nodeId());
-                        stand();
+                        enterElection();
                     }
                 });
     }
 
-    private void stand() {
+    private void enterElection() {
         if (resignCause == null) {
-            entitlement = null;
+            conditions = null;
             candidacy.enterElection();
             evaluate();
             watch.refresh();
@@ -233,7 +235,7 @@ final class MastershipHolder implements Mastership, LeaseRenewer.LeaseUser {
 
     private void withdraw(ElectionPhase next) {
         enter(next);
-        entitlement = null;
+        conditions = null;
         candidacy.withdraw();
     }
 
@@ -246,7 +248,7 @@ final class MastershipHolder implements Mastership, LeaseRenewer.LeaseUser {
             return;
         }
         Candidacy.ElectionDecision decision = candidacy.evaluate(term() != null);
-        entitlement = decision instanceof Candidacy.Lead lead ? lead.conditions() : null;
+        conditions = decision instanceof Candidacy.Lead lead ? lead.conditions() : null;
         if (decision instanceof Candidacy.StepDown handOver) {
             handOver(handOver.cause());
         }
@@ -255,17 +257,17 @@ final class MastershipHolder implements Mastership, LeaseRenewer.LeaseUser {
 
     void tryAcquire() {
         StoreSession session = lease.connectedSession();
-        if (state.phase == ElectionPhase.WAITING && resignCause == null && session != null && entitlement != null) {
+        if (state.phase == ElectionPhase.WAITING && resignCause == null && session != null && conditions != null) {
             transition(
                     ElectionPhase.ACQUIRING,
-                    takeover.attempt(session, entitlement, endedEpoch, lease.isNewNode()),
+                    acquirer.attempt(session, conditions, endedEpoch, lease.isNewNode()),
                     this::onAttempt);
         }
     }
 
     private void onAttempt(AcquireResult attempt) {
-        if (attempt instanceof Acquired taken) {
-            lead(taken.term(), taken.master());
+        if (attempt instanceof Acquired acquired) {
+            lead(acquired.term(), acquired.master());
             return;
         }
         enter(attempt == NotAcquired.EMPTY_STORE ? ElectionPhase.UNPREPARED : ElectionPhase.WAITING);
@@ -274,19 +276,19 @@ final class MastershipHolder implements Mastership, LeaseRenewer.LeaseUser {
         } else if (attempt instanceof WriteDenied refusal) {
             reportRefusal("cannot become master", refusal.detail());
             withdraw(ElectionPhase.REFUSED);
-            loop.schedule(store.sessionTimeout(), inThisState(this::standAgain));
+            loop.schedule(store.sessionTimeout(), inThisState(this::reenterElection));
         } else if (attempt == NotAcquired.TRY_AGAIN) {
             tryAcquire();
         } else if (attempt == NotAcquired.CONDITION_FAILED) {
-            stand();
+            enterElection();
         }
     }
 
-    /** Returns whether a master record that names this node must be deleted, because this node will not lead with it. */
+    /** Returns whether a master record that names this node must be deleted, because this node will not lead with that record. */
     boolean isLeftover(StoreRecord master, StoreSession session) {
         return switch (state.phase) {
             case WAITING ->
-                entitlement == null
+                conditions == null
                         || master.owner() != session.id()
                         || MasterTransactions.epochOf(master) <= endedEpoch;
             case REFUSED, RESIGNED -> true;
@@ -313,20 +315,20 @@ final class MastershipHolder implements Mastership, LeaseRenewer.LeaseUser {
         lease.establish(term.session(), this::renew);
     }
 
-    /** Renews the lease, on condition that this node is still master and still entitled. */
+    /** Renews the lease, on condition that this node is still master and the {@link MastershipConditions} still hold. */
     void renew() {
         MasterTerm term = term();
         if (term != null) {
-            lease.renew(records.renewal(cluster.view().self(), term), answer -> {
+            lease.renew(transactions.renewal(cluster.view().self(), term), response -> {
                 if (term == term()) {
-                    onRenewal(term, answer);
+                    onRenewal(term, response);
                 }
             });
         }
     }
 
-    private void onRenewal(MasterTerm term, StoreResponse answer) {
-        switch (answer.result()) {
+    private void onRenewal(MasterTerm term, StoreResponse response) {
+        switch (response.result()) {
             case DONE -> {
                 if (state.phase == ElectionPhase.LEADING) {
                     notifier.notifyGained(term);
@@ -334,15 +336,15 @@ final class MastershipHolder implements Mastership, LeaseRenewer.LeaseUser {
             }
             case SESSION_ENDED -> lease.endSession();
             case MISSING, CHANGED -> {
-                boolean entitled =
-                        answer.failedIndex() >= term.conditions().toKeep().size();
-                onDeposed(entitled ? "the record of the master is gone" : "its entitlement was deleted");
+                boolean conditionsHold =
+                        response.failedIndex() >= term.conditions().toKeep().size();
+                onDeposed(conditionsHold ? "the master record was deleted" : "the candidate record was deleted");
             }
             case REFUSED ->
-                onResult(takeover.replaceLease(term.session()), replaced -> {
+                onResult(acquirer.replaceLease(term.session()), replaced -> {
                     if (!replaced) {
-                        reportRefusal("cannot stay master", answer.detail());
-                        release(term, store.name() + " refuses its signs of life");
+                        reportRefusal("cannot stay master", response.detail());
+                        release(term, store.name() + " denies the lease renewal");
                     }
                 });
             case UNKNOWN, EXISTS -> {}
@@ -384,7 +386,7 @@ final class MastershipHolder implements Mastership, LeaseRenewer.LeaseUser {
         // Without a connection the session expires soon anyway, so a shutdown need not wait long.
         loop.schedule(
                 lease.connectedSession() == null ? RELEASE_WAIT_UNCONNECTED : RELEASE_WAIT,
-                inThisState(this::standAgain));
+                inThisState(this::reenterElection));
         deleteRecords();
     }
 
@@ -392,20 +394,20 @@ final class MastershipHolder implements Mastership, LeaseRenewer.LeaseUser {
         StoreSession session = lease.connectedSession();
         MasterTerm term = state.term;
         if (session != null && term != null) { // Otherwise the next connection retries, or the session expires.
-            onResult(records.release(session, cluster.view().self(), term, releaseCause), answer -> {
-                if (answer.result() != ResultCode.UNKNOWN) {
-                    standAgain();
+            onResult(transactions.release(session, cluster.view().self(), term, releaseCause), response -> {
+                if (response.result() != ResultCode.UNKNOWN) {
+                    reenterElection();
                 }
             });
         }
     }
 
-    private void standAgain() {
+    private void reenterElection() {
         if (resignCause != null) {
             finishResigning();
         } else {
             enter(ElectionPhase.WAITING);
-            stand();
+            enterElection();
         }
     }
 
@@ -426,7 +428,7 @@ final class MastershipHolder implements Mastership, LeaseRenewer.LeaseUser {
 
     private void finishResigning() {
         withdraw(ElectionPhase.RESIGNED);
-        watch.refresh(); // Deletes the master record of an attempt whose answer was lost.
+        watch.refresh(); // Deletes the master record of an attempt whose response was lost.
         resigned.complete(null);
     }
 
@@ -452,21 +454,25 @@ final class MastershipHolder implements Mastership, LeaseRenewer.LeaseUser {
         return () -> runIn(expected, action);
     }
 
-    /** Runs the action unless the state has changed. An exception restarts the election instead of leaving it half done. */
+    /** Runs the action unless the state has changed. After an exception the election restarts, because the step may be half done. */
     private void runIn(MastershipState expected, Runnable action) {
         try {
             if (state == expected) {
                 action.run();
             }
         } catch (RuntimeException e) {
-            log.error("[{}] Unexpected error in the election; node {} re-enters it", store.cluster(), nodeId(), e);
+            log.error(
+                    "[{}] Unexpected error in the election; node {} re-enters the election",
+                    store.cluster(),
+                    nodeId(),
+                    e);
             reset("had an error");
         }
     }
 
     private void reportRefusal(String consequence, String detail) {
-        String text = "this node " + consequence + ", because " + store.name() + " refuses to write below "
-                + store.paths().root() + " (" + detail + "): check the rights on its records, and quotas";
+        String text = "This node " + consequence + ", because " + store.name() + " refuses to write below "
+                + store.paths().root() + " (" + detail + "): check the permissions and quotas of these records";
         if (store.problems().show(PROBLEM, text)) {
             log.warn("[{}] {}", store.cluster(), text);
         }
@@ -481,6 +487,6 @@ final class MastershipHolder implements Mastership, LeaseRenewer.LeaseUser {
         MasterTerm term = term();
         return state.phase
                 + (term == null ? "" : " in epoch " + term.epoch())
-                + (entitlement == null ? ", not entitled" : ", entitled");
+                + (conditions == null ? ", may not lead" : ", may lead");
     }
 }

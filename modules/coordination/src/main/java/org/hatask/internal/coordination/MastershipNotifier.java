@@ -31,7 +31,7 @@ final class MastershipNotifier {
         this.listener = listener;
     }
 
-    /** Announces the term, unless it is announced already or its lease is not valid yet. */
+    /** Notifies the listener of the gain, unless that has already happened or the lease is not valid yet. */
     void notifyGained(MasterTerm term) {
         if (announced == null && term.session().hasValidLease()) {
             announced = term;
@@ -48,7 +48,7 @@ final class MastershipNotifier {
         }
     }
 
-    /** Announces the loss of the announced term, if there is one. */
+    /** Notifies the listener of the loss, if the listener was notified of a gain. */
     void notifyLost(String cause) {
         MasterTerm ended = announced;
         if (ended != null) {
@@ -57,7 +57,7 @@ final class MastershipNotifier {
         }
     }
 
-    /** Announces a hand-over. The future completes when no MASTER task runs any more. */
+    /** Notifies the listener of a hand-over. The future completes when no MASTER task runs any more. */
     CompletableFuture<?> notifyHandOver(String cause) {
         if (announced != null) {
             try {

@@ -3,10 +3,7 @@ package org.hatask.internal.coordination;
 import java.math.BigInteger;
 import java.util.Comparator;
 
-/**
- * The order of node ids: where both are of the form text, number, text, ... number by number, so that n9 comes before n10;
- * else as text.
- */
+/** Orders node ids naturally: sequences of digits are compared as numbers and all other characters as text, so n9 precedes n10. */
 final class NodeIdOrder implements Comparator<String> {
 
     static final NodeIdOrder INSTANCE = new NodeIdOrder();

@@ -7,9 +7,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What operators have ordered, as it stands in {@code /assigned}. Belongs to the loop. A record that cannot be
- * read changes nothing; one that was wiped is written anew from what is remembered here, so that a drained node stays
- * drained and nobody is promoted by accident.
+ * Caches the operator commands in {@code /assigned}. An unreadable record is ignored. An emptied record is restored from the cache, so that
+ * a drained node stays drained and no node is promoted by accident. The loop owns the state.
  */
 final class OperatorCommandsWatch {
 
@@ -21,9 +20,7 @@ final class OperatorCommandsWatch {
     private final RecordCache cache;
     private OperatorCommands known = OperatorCommands.NONE;
 
-    /**
-     * @param changed told on the loop when there is something new
-     */
+    /** @param changed called on the loop after the record has changed */
     OperatorCommandsWatch(Store store, Runnable changed) {
         this.store = store;
         this.path = store.paths().assigned();
@@ -31,9 +28,9 @@ final class OperatorCommandsWatch {
         this.cache = new RecordCache(store, path, false, this::refresh);
     }
 
-    /** Writes the orders, provided that what stands there still has their version. */
-    static StoreWrite write(String path, OperatorCommands orders) {
-        return StoreWrite.set(path, RecordCodec.write(orders.withVersion(0)), orders.version());
+    /** Returns the write that stores the commands, on condition that the record still has their version. */
+    static StoreWrite write(String path, OperatorCommands commands) {
+        return StoreWrite.set(path, RecordCodec.write(commands.withVersion(0)), commands.version());
     }
 
     private void refresh() {
@@ -45,7 +42,7 @@ final class OperatorCommandsWatch {
         cache.start();
     }
 
-    /** Whether they are known at all. */
+    /** Returns whether the record has been read at least once. */
     boolean isLoaded() {
         return cache.isLoaded();
     }
@@ -58,16 +55,18 @@ final class OperatorCommandsWatch {
     void read() {
         Optional<StoreRecord> data = cache.get(path);
         if (data.isEmpty() || !cache.isLoaded()) {
-            return; // Gone with a wiped ensemble: whoever creates it anew is told of below.
+            return; // The store may have been emptied. The cache triggers a refresh when a node creates the record
+            // again.
         }
         int version = data.get().version();
         Optional<OperatorCommands> read =
-                RecordCodec.readCommands(data.get().value()).map(orders -> orders.withVersion(version));
+                RecordCodec.readCommands(data.get().value()).map(commands -> commands.withVersion(version));
         if (read.isEmpty()) {
             store.problems()
                     .logInvalidRecord(
                             data.get(),
-                            "cannot be read; what operators ordered before stays in force. The next order replaces it");
+                            "cannot be read. Earlier operator commands stay in force, and the next command"
+                                    + " replaces the record");
             known = known.withVersion(version);
         } else if (data.get().value().length == 0 && !known.hasNoEffect()) {
             restore(version);
@@ -79,7 +78,10 @@ final class OperatorCommandsWatch {
     private void restore(int version) {
         StoreSession current = store.session();
         if (current != null) {
-            log.warn("[{}] {} was wiped: writing it anew as remembered here", store.cluster(), path);
+            log.warn(
+                    "[{}] {} was emptied; restoring the operator commands from this node's cache",
+                    store.cluster(),
+                    path);
             var unused = current.write(List.of(write(path, known.withVersion(version))));
         }
     }

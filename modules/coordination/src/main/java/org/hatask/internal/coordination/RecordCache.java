@@ -3,7 +3,10 @@ package org.hatask.internal.coordination;
 import java.util.List;
 import java.util.Optional;
 
-/** A {@link Store.LocalCopy} with a lifecycle: it may be started and closed repeatedly, and reports whether it is loaded. The loop owns the state. */
+/**
+ * A {@link Store.LocalCopy} with a lifecycle. The cache tolerates repeated calls of start and close, and reports whether loading has
+ * finished. The loop owns the state.
+ */
 public final class RecordCache {
 
     private enum CacheState {
@@ -18,7 +21,7 @@ public final class RecordCache {
 
     /**
      * @param children whether to cache the records directly below the path instead of the record at the path
-     * @param changed called on the loop when the cache has been loaded, and after every change, also before it is loaded
+     * @param changed called on the loop when loading has finished, and after every change, even during loading
      */
     public RecordCache(Store store, String path, boolean children, Runnable changed) {
         this.copy = store.localCopy(path, children, () -> onLoaded(changed), changed);

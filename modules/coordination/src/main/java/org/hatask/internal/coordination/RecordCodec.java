@@ -31,23 +31,23 @@ import org.hatask.internal.text.OneLine;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What stands in the store: JSON with ISO-8601 instants. Unknown fields are ignored, so that versions can be mixed; what
- * cannot be understood is empty, never an exception, since anybody may write anything there.
+ * Reads and writes the store's records as JSON with ISO-8601 instants. Unknown fields are ignored, so that different versions can run
+ * together. Any client may have written a record, so invalid content gives an empty result and never an exception.
  */
 public final class RecordCodec {
 
-    /** A longer record was written by nobody of ours. */
+    /** The size limit of a record. Nodes never write larger records. */
     public static final int MAX_BYTES = 512 * 1024;
 
     private static final int MAX_DEPTH = 16;
     private static final int MAX_TEXT = 4096;
 
-    /** Ids and incarnations. They go into paths, messages of the link and the log. */
+    /** The format of node ids and incarnations, which appear in paths, link messages and logs. */
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9._:-]{1,128}");
 
     private static final Pattern CONTEXT_PATH = Pattern.compile("(/[A-Za-z0-9._~%-]*)*");
 
-    private static final Instant END_OF_TIME = Instant.parse("9999-01-01T00:00:00Z");
+    private static final Instant MAX_INSTANT = Instant.parse("9999-01-01T00:00:00Z");
     private static final Duration LONGEST_GAP = Duration.ofDays(36_500);
 
     private static final ObjectMapper JSON = JsonMapper.builder(JsonFactory.builder()
@@ -67,12 +67,12 @@ public final class RecordCodec {
     /**
      * The content of {@code /lease}.
      *
-     * @param nodeId who holds or last held the mastership
-     * @param incarnation its incarnation
-     * @param epoch its epoch
-     * @param state whether it gave it up in order
-     * @param cause why it gave it up, or null
-     * @param candidate the node that entitles it, below {@code /election}, or null where there is none
+     * @param nodeId the current or last master
+     * @param incarnation the master's incarnation
+     * @param epoch the master's epoch
+     * @param state whether the master has released the mastership
+     * @param cause why the mastership was released, or null
+     * @param candidate the path of the master's candidate record below {@code /election}, or null if there is none
      */
     public record LeaseRecord(
             String nodeId,
@@ -88,10 +88,10 @@ public final class RecordCodec {
     }
 
     /**
-     * The content of {@code /epoch}; the epoch itself is the znode's version.
+     * The content of {@code /epoch}. The authoritative epoch is the version of that record.
      *
-     * @param epoch the same number for the human eye
-     * @param nodeId whose epoch it is
+     * @param epoch a copy of the epoch for human readers
+     * @param nodeId the node that wrote the record
      */
     public record EpochRecord(long epoch, String nodeId) {}
 
@@ -99,28 +99,28 @@ public final class RecordCodec {
         try {
             return JSON.writeValueAsBytes(value);
         } catch (JsonProcessingException e) {
-            throw new IllegalStateException("cannot write " + value.getClass().getSimpleName() + " as JSON", e);
+            throw new IllegalStateException("Cannot write " + value.getClass().getSimpleName() + " as JSON", e);
         }
     }
 
-    // Jackson fills absent components with null, whatever their annotation says.
+    // Jackson sets absent components to null, regardless of their nullness annotation.
 
     @SuppressWarnings("ConstantValue")
     public static Optional<Node> readNode(byte @Nullable [] json) {
         return tree(json)
                 .filter(ObjectNode.class::isInstance)
-                .map(record -> withoutOddTasks((ObjectNode) record))
+                .map(record -> withoutInvalidTasks((ObjectNode) record))
                 .flatMap(record -> convert(record, Node.class))
                 .filter(node -> isValidName(node.id())
                         && isValidName(node.incarnation())
                         && node.uri() != null
-                        && isAddress(node.uri())
+                        && isValidAddress(node.uri())
                         && node.state() != null
                         && node.weight() >= 1
-                        && isMoment(node.startedAt()));
+                        && isValidInstant(node.startedAt()));
     }
 
-    /** Whether it is the record of this process as a member. */
+    /** Returns whether the member record belongs to the given incarnation. */
     public static boolean isMemberRecordOf(StoreRecord member, String incarnation) {
         return readNode(member.value())
                 .filter(node -> node.incarnation().equals(incarnation))
@@ -134,7 +134,7 @@ public final class RecordCodec {
                         && isValidName(master.incarnation())
                         && master.epoch() > 0
                         && master.epoch() <= Integer.MAX_VALUE
-                        && isMoment(master.since())
+                        && isValidInstant(master.since())
                         && master.cause() != null);
     }
 
@@ -145,28 +145,31 @@ public final class RecordCodec {
                         isValidName(lease.nodeId()) && isValidName(lease.incarnation()) && lease.state() != null);
     }
 
-    /** Without a version, which is the znode's. Empty when it cannot be understood; nothing ordered where nothing stands. */
+    /**
+     * Reads the operator commands. The caller must set the version from the record. An empty record contains no commands, and an invalid
+     * record gives an empty result.
+     */
     @SuppressWarnings("ConstantValue")
     public static Optional<OperatorCommands> readCommands(byte @Nullable [] json) {
         if (json == null || json.length == 0) {
             return Optional.of(OperatorCommands.NONE);
         }
         return read(json, OperatorCommands.class)
-                .filter(orders -> orders.actions().stream()
+                .filter(commands -> commands.actions().stream()
                                 .allMatch(action -> action.id() != null
                                         && action.kind() != null
                                         && action.node() != null
                                         && action.by() != null
-                                        && isMoment(action.at())
+                                        && isValidInstant(action.at())
                                         && action.result() != null)
-                        && (orders.appointment() == null
-                                || orders.appointment().by() != null
-                                        && isMoment(orders.appointment().at()))
-                        && orders.drained().values().stream()
-                                .allMatch(drain -> drain.by() != null && isMoment(drain.at())));
+                        && (commands.appointment() == null
+                                || commands.appointment().by() != null
+                                        && isValidInstant(commands.appointment().at()))
+                        && commands.drained().values().stream()
+                                .allMatch(drain -> drain.by() != null && isValidInstant(drain.at())));
     }
 
-    /** What can be understood of it: a history is not worth failing for. */
+    /** Reads the history and skips invalid entries, because a damaged history must not stop the election. */
     @SuppressWarnings("ConstantValue")
     public static List<MasterChange> readHistory(byte @Nullable [] json) {
         return read(json, MasterChange[].class).stream()
@@ -174,24 +177,24 @@ public final class RecordCodec {
                 .filter(Objects::nonNull)
                 .filter(change -> isValidName(change.nodeId())
                         && isValidName(change.incarnation())
-                        && isMoment(change.since())
+                        && isValidInstant(change.since())
                         && change.cause() != null
                         && (change.gap() == null || change.gap().abs().compareTo(LONGEST_GAP) < 0))
                 .toList();
     }
 
-    /** Whether it can be the id or the incarnation of a node. */
+    /** Returns whether the text is a valid node id or incarnation. */
     public static boolean isValidName(@Nullable String text) {
         return text != null && NAME.matcher(text).matches();
     }
 
-    /** Whether one can reckon with it. */
-    private static boolean isMoment(@Nullable Instant instant) {
-        return instant != null && !instant.isBefore(Instant.EPOCH) && instant.isBefore(END_OF_TIME);
+    /** Returns whether the instant is in a range that cannot overflow in calculations. */
+    private static boolean isValidInstant(@Nullable Instant instant) {
+        return instant != null && !instant.isBefore(Instant.EPOCH) && instant.isBefore(MAX_INSTANT);
     }
 
-    /** Where a node can listen. Nothing else may stand there: whoever could add a query could have any node ask for any page. */
-    private static boolean isAddress(URI uri) {
+    /** Returns whether the URI is a plain HTTP address. With a query, a forged record could make every node request an arbitrary page. */
+    private static boolean isValidAddress(URI uri) {
         boolean web = "http".equals(uri.getScheme()) || "https".equals(uri.getScheme());
         return web
                 && uri.getHost() != null
@@ -204,8 +207,8 @@ public final class RecordCodec {
                 && CONTEXT_PATH.matcher(uri.getRawPath()).matches();
     }
 
-    /** A list of tasks that cannot be understood, or is too long, is as good as none: the node can still be asked. */
-    private static ObjectNode withoutOddTasks(ObjectNode node) {
+    /** Removes an invalid or oversized task list. The node stays usable, because callers do not depend on the list. */
+    private static ObjectNode withoutInvalidTasks(ObjectNode node) {
         JsonNode tasks = node.path("tasks");
         boolean readable = tasks.isObject() && NodeTasks.fitsInRecord(tasks::fieldNames);
         for (JsonNode hash : tasks) {
@@ -217,12 +220,12 @@ public final class RecordCodec {
         return node;
     }
 
-    /** Whatever has been written as this type; its parts may be absent. */
+    /** Reads a record of any type without validation. Components of the result may be null. */
     public static <T> Optional<T> read(byte @Nullable [] json, Class<T> type) {
         return tree(json).flatMap(record -> convert(record, type));
     }
 
-    /** The record with nothing in its texts that could harm a log. */
+    /** Parses a record and removes control characters from all texts, so that the texts are safe to log. */
     private static Optional<JsonNode> tree(byte @Nullable [] json) {
         if (json == null || json.length == 0 || json.length > MAX_BYTES) {
             return Optional.empty();

@@ -7,19 +7,19 @@ import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.Node;
 import org.jspecify.annotations.Nullable;
 
-/** A queue of records that end with the sessions of those who stand in it, in the order in which they were made. */
+/** A {@link CandidateQueue} of ephemeral records, ordered by creation. The loop owns the state. */
 public final class RecordQueue implements CandidateQueue {
 
-    private static final byte[] NOTHING = {};
+    private static final byte[] EMPTY = {};
     private static final char SEPARATOR = '~';
 
     private final Store store;
     private final RecordCache cache;
     private final String prefix;
     private final Runnable changed;
-    private final List<EphemeralRecord> former = new ArrayList<>();
-    private @Nullable EphemeralRecord place;
-    private int entered;
+    private final List<EphemeralRecord> formerRecords = new ArrayList<>();
+    private @Nullable EphemeralRecord ownRecord;
+    private int entryCount;
 
     public RecordQueue(Store store, ClusterState state, Runnable changed) {
         this.store = store;
@@ -33,39 +33,39 @@ public final class RecordQueue implements CandidateQueue {
     public void enter() {
         leave();
         cache.start();
-        EphemeralRecord fresh = new EphemeralRecord(store, prefix + ++entered, new EphemeralRecord.RecordListener() {
+        EphemeralRecord fresh = new EphemeralRecord(store, prefix + ++entryCount, new EphemeralRecord.RecordListener() {
             @Override
             public void onReconciled() {
                 changed.run();
             }
         });
-        place = fresh;
-        fresh.setDesired(NOTHING);
+        ownRecord = fresh;
+        fresh.setDesired(EMPTY);
     }
 
     @Override
     public boolean isEntered() {
-        return place != null;
+        return ownRecord != null;
     }
 
     @Override
     public @Nullable String path() {
-        EphemeralRecord own = place;
+        EphemeralRecord own = ownRecord;
         return own != null && own.exists() ? own.path() : null;
     }
 
     @Override
     public boolean isFirst() {
-        return before() == 0;
+        return position() == 0;
     }
 
     @Override
     public boolean isInFront() {
-        return before() < FRONT_SIZE;
+        return position() < FRONT_SIZE;
     }
 
-    /** How many stand before this node; negative while that is not known. */
-    private int before() {
+    /** Returns the number of candidates that precede this node, or -1 if the position is unknown. */
+    private int position() {
         String own = path();
         List<String> all = cache.all().stream()
                 .filter(entry -> entry.owner() != 0)
@@ -77,19 +77,19 @@ public final class RecordQueue implements CandidateQueue {
 
     @Override
     public void check() {
-        former.removeIf(EphemeralRecord::isAbsent);
-        former.forEach(EphemeralRecord::reconcile);
-        if (place != null && !place.exists()) {
-            place.reconcile();
+        formerRecords.removeIf(EphemeralRecord::isAbsent);
+        formerRecords.forEach(EphemeralRecord::reconcile);
+        if (ownRecord != null && !ownRecord.exists()) {
+            ownRecord.reconcile();
         }
     }
 
     @Override
     public void leave() {
-        EphemeralRecord own = place;
-        place = null;
+        EphemeralRecord own = ownRecord;
+        ownRecord = null;
         if (own != null) {
-            former.add(own);
+            formerRecords.add(own);
             own.setDesired(null);
         }
     }

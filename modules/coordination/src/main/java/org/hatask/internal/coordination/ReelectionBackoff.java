@@ -3,8 +3,8 @@ package org.hatask.internal.coordination;
 import java.time.Duration;
 
 /**
- * How long a node that was deposed although it lives leaves the mastership to others. Twice as long each time, unless it has been
- * left alone for as long as it last waited. Not thread-safe.
+ * Tracks how long a node that was deposed while alive stays out of the election. The time doubles if the node is deposed again within the
+ * length of the last backoff after that backoff has ended. Not thread-safe.
  */
 final class ReelectionBackoff {
 

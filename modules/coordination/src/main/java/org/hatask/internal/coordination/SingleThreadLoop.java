@@ -24,7 +24,7 @@ public final class SingleThreadLoop implements Loop, AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(SingleThreadLoop.class);
 
-    private static final Duration IDLE = Duration.ofSeconds(10);
+    private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(10);
 
     private final ScheduledThreadPoolExecutor executor;
     private final FirstError error;
@@ -62,8 +62,8 @@ public final class SingleThreadLoop implements Loop, AutoCloseable {
                 error.report(failure);
             }
         };
-        // Some have nothing to do for days. While something is scheduled the thread stays.
-        executor.setKeepAliveTime(IDLE.toNanos(), TimeUnit.NANOSECONDS);
+        // Some loops are idle for days, so the thread may time out. The thread stays alive while a task is scheduled.
+        executor.setKeepAliveTime(IDLE_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS);
         executor.allowCoreThreadTimeOut(true);
         executor.setRemoveOnCancelPolicy(true);
         executor.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
@@ -75,7 +75,7 @@ public final class SingleThreadLoop implements Loop, AutoCloseable {
         try {
             executor.execute(task);
         } catch (RejectedExecutionException closed) {
-            log.trace("dropped after close");
+            log.trace("Dropped a task because the loop is closed");
         }
     }
 
@@ -84,7 +84,7 @@ public final class SingleThreadLoop implements Loop, AutoCloseable {
         try {
             executor.schedule(task, Math.max(0, delay.toNanos()), TimeUnit.NANOSECONDS);
         } catch (RejectedExecutionException closed) {
-            log.trace("dropped after close");
+            log.trace("Dropped a task because the loop is closed");
         }
     }
 

@@ -8,31 +8,31 @@ import org.hatask.internal.cluster.ClusterState;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What coordination needs of the database that it rests on: records with a version at paths, which are written all or none under
- * conditions; sessions, with which the records they own end; and being told of changes. Everything else is the core's, so that it
- * is the same over every store.
+ * The interface between the coordination logic and a coordination store, such as ZooKeeper or a database. A store provides versioned
+ * records at paths, atomic conditional writes, sessions with ephemeral records, and change notifications. All other logic is shared, so the
+ * cluster behaves the same with every store.
  *
- * <p>Thread-safe. What it tells is told on any thread, unless it says otherwise; answers are futures, to be continued on the
+ * <p>Thread-safe. Callbacks run on any thread unless a method specifies otherwise. Responses are futures, which callers continue on the
  * {@link #loop()}.
  */
 public interface Store {
 
-    /** What operators call it, such as {@code ZooKeeper}. */
+    /** Returns the name of the store for messages, such as {@code ZooKeeper}. */
     String name();
 
-    /** Name of the cluster, for the log. */
+    /** Returns the cluster name, for the log. */
     String cluster();
 
-    /** Where the cluster keeps what. */
+    /** Returns the paths of the cluster's records. */
     StorePaths paths();
 
-    /** The node's thread for all that concerns this store. */
+    /** Returns the thread that runs this node's coordination work. */
     Loop loop();
 
-    /** How long a session lives after the last sign of life, as asked for. */
+    /** Returns the requested time for which a session survives after its last heartbeat. */
     Duration sessionTimeout();
 
-    /** How long after an acknowledged write another one proves that the session lives; zero where one is enough. */
+    /** Returns the delay after an acknowledged write before a second write can confirm the lease; zero if one write is enough. */
     Duration confirmationDelay();
 
     /** Returns the longest time between two polls for changes; zero if the store notifies its clients. Called on the loop. */
@@ -40,17 +40,17 @@ public interface Store {
         return Duration.ZERO;
     }
 
-    /** The session while the store can be reached, else null. After an interruption it is the same object if it still lives. */
+    /** Returns the session while the store is reachable, otherwise null. A session that survives an interruption keeps its identity. */
     @Nullable
     StoreSession session();
 
     void addListener(SessionListener listener);
 
     /**
-     * Tells on the {@link #loop()} what becomes of the session.
+     * Registers callbacks for the session, which run on the {@link #loop()}.
      *
-     * @param connected also after an interruption, with the session that may be the former one
-     * @param lost the session is gone, or must be taken as gone
+     * @param connected called on every connection and reconnection, with a new session or the previous one
+     * @param lost called when the session has expired or must be treated as expired
      */
     default void followSession(Consumer<StoreSession> connected, Runnable lost) {
         addListener(new SessionListener() {
@@ -67,45 +67,46 @@ public interface Store {
     }
 
     /**
-     * A copy of the record at {@code path}, or of all directly below it, kept up to date from {@link LocalCopy#start()} on.
+     * Creates a local copy of the record at {@code path}, or of its children. The copy is updated after {@link LocalCopy#start()}.
      *
-     * @param filled told on the loop when it is complete for the first time
-     * @param changed told on the loop of every change, also before
+     * @param children whether to copy the children instead of the record itself
+     * @param loaded called on the loop when the copy has been loaded for the first time
+     * @param changed called on the loop after every change, even during loading
      */
-    LocalCopy localCopy(String path, boolean below, Runnable filled, Runnable changed);
+    LocalCopy localCopy(String path, boolean children, Runnable loaded, Runnable changed);
 
     /**
-     * The queue of candidates.
+     * Creates the queue of candidates.
      *
-     * @param changed told on the loop when this node may have come to its front
+     * @param changed called on the loop when this node may have reached the front
      */
     CandidateQueue queue(ClusterState state, Runnable changed);
 
-    /** What operators should know. */
+    /** Returns the current problems, for display to operators. */
     CoordinationProblems problems();
 
-    /** Told on the store's thread: set a flag, hand over, return. */
+    /** Receives the session's events on the store's thread. Implementations must not block. */
     interface SessionListener {
 
-        /** Connected, with a session that may be the former one or a new one. */
+        /** Called on every connection and reconnection, with a new session or the previous one. */
         default void onConnected(StoreSession session) {}
 
-        /** No connection; the session may still live. */
+        /** Called when the connection is interrupted. The session may still be alive. */
         default void onInterrupted() {}
 
-        /** The session is gone, or must be taken as gone. */
+        /** Called when the session has expired or must be treated as expired. */
         default void onSessionLost() {}
     }
 
-    /** A local copy of records. Belongs to the loop. */
+    /** A local copy of records. The loop owns the state. */
     interface LocalCopy extends AutoCloseable {
 
         void start();
 
-        /** The record as far as it is known here. */
+        /** Returns the last known state of a record. */
         Optional<StoreRecord> get(String path);
 
-        /** All of them. */
+        /** Returns all records of the copy. */
         List<StoreRecord> all();
 
         @Override

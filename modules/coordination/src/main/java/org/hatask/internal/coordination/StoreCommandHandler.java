@@ -22,9 +22,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Executes operator commands as a compare-and-set on {@code /assigned}. The receiving node only stores the command, on condition that
- * the master has not changed. The affected nodes carry it out, and the resulting master records the result. A command therefore survives
- * the receiving node.
+ * Executes operator commands as a compare-and-set on {@code /assigned}. The receiving node only stores the command, on condition that the
+ * master has not changed. The affected nodes act on the stored command, and the resulting master records the result. A command therefore
+ * survives the receiving node.
  *
  * <p>The public methods are thread-safe; the work runs on the loop.
  */
@@ -33,27 +33,27 @@ public final class StoreCommandHandler implements CommandHandler {
     private static final Logger log = LoggerFactory.getLogger(StoreCommandHandler.class);
     private static final int MAX_TRIES = 20;
     private static final int MAX_TEXT = 1000;
-    private static final Duration PAUSE = Duration.ofMillis(250);
-    private static final Duration GIVE_UP = Duration.ofSeconds(15);
+    private static final Duration RETRY_PAUSE = Duration.ofMillis(250);
+    private static final Duration EXTRA_RESULT_WAIT = Duration.ofSeconds(15);
 
     private final Store store;
     private final Loop loop;
     private final StorePaths paths;
     private final ClusterState state;
     private final CommandRules rules;
-    private final Duration patience;
+    private final Duration resultWait;
 
     /**
-     * @param operated whether only the operator chooses the master
-     * @param patience how long a command waits for its result before it answers that it is still under way
+     * @param operatorChoosesMaster whether only operators choose the master
+     * @param resultWait how long a submission waits for the result before reporting that the command is still in progress
      */
-    public StoreCommandHandler(Store store, ClusterState state, boolean operated, Duration patience) {
+    public StoreCommandHandler(Store store, ClusterState state, boolean operatorChoosesMaster, Duration resultWait) {
         this.store = store;
         this.loop = store.loop();
         this.paths = store.paths();
         this.state = state;
-        this.rules = new CommandRules(operated);
-        this.patience = patience;
+        this.rules = new CommandRules(operatorChoosesMaster);
+        this.resultWait = resultWait;
     }
 
     @Override
@@ -61,7 +61,7 @@ public final class StoreCommandHandler implements CommandHandler {
         OperatorAction action =
                 OperatorAction.received(command, state.view().self().id(), loop.now());
         log.info(
-                "[{}] {} orders to {} {}{}",
+                "[{}] Operator {} requests {} of node {}{}",
                 store.cluster(),
                 command.by(),
                 action.kind(),
@@ -69,42 +69,42 @@ public final class StoreCommandHandler implements CommandHandler {
                 command.why() == null ? "" : ": " + command.why());
         CommandRequest request = new CommandRequest(command, action);
         loop.execute(request::attempt);
-        // The caller also gets an answer if this node stops meanwhile.
-        String unknown = "This node could not find out what became of it: look at /actuator/ha of another one.";
-        CompletableFuture<OperatorAction> answer = request.result.completeOnTimeout(
+        // The caller also gets a result if this node stops meanwhile.
+        String unknown = "The result of the command is unknown. Check /actuator/ha on another node.";
+        CompletableFuture<OperatorAction> response = request.result.completeOnTimeout(
                 action.withResult(CommandResult.FAILED, unknown, loop.now()),
-                patience.plus(GIVE_UP).toMillis(),
+                resultWait.plus(EXTRA_RESULT_WAIT).toMillis(),
                 TimeUnit.MILLISECONDS);
-        return answer.thenApply(ended -> {
+        return response.thenApply(finished -> {
             log.info(
                     "[{}] {} of {}: {}{}",
                     store.cluster(),
-                    ended.kind(),
-                    ended.node(),
-                    ended.result(),
-                    ended.message() == null ? "" : ", " + ended.message());
-            return ended;
+                    finished.kind(),
+                    finished.node(),
+                    finished.result(),
+                    finished.message() == null ? "" : ", " + finished.message());
+            return finished;
         });
     }
 
     /** The stored state on which a decision is based. */
     private record StoredCommands(OperatorCommands commands, long epoch) {}
 
-    /** Reads the stored state. Completes with empty if the store does not return it. */
+    /** Reads the stored state. Completes with empty if the read fails. */
     private CompletableFuture<Optional<StoredCommands>> read(StoreSession session) {
         return session.read(List.of(paths.assigned(), paths.epoch())).thenApplyAsync(this::parse, loop);
     }
 
     private Optional<StoredCommands> parse(StoreResponse read) {
-        StoreRecord orders = read.entry(0);
+        StoreRecord commands = read.entry(0);
         StoreRecord epoch = read.entry(1);
-        if (orders == null || epoch == null) {
+        if (commands == null || epoch == null) {
             return Optional.empty();
         }
         // A corrupt record is replaced by this node's last known copy.
-        OperatorCommands known = RecordCodec.readCommands(orders.value())
+        OperatorCommands known = RecordCodec.readCommands(commands.value())
                 .orElseGet(() -> state.view().commands());
-        return Optional.of(new StoredCommands(known.withVersion(orders.version()), epoch.version()));
+        return Optional.of(new StoredCommands(known.withVersion(commands.version()), epoch.version()));
     }
 
     /** One command, from its arrival to its result. The loop owns the state. */
@@ -131,24 +131,24 @@ public final class StoreCommandHandler implements CommandHandler {
                 finish(
                         CommandResult.REFUSED,
                         "This node is not connected to " + store.name()
-                                + " or no member. Nothing was changed; ask another node.");
+                                + " or is not a member. Nothing was changed; send the command to another node.");
             }
         }
 
         private void retry() {
             if (attempts < MAX_TRIES) {
-                loop.schedule(PAUSE, this::attempt);
+                loop.schedule(RETRY_PAUSE, this::attempt);
             } else {
                 finish(
                         CommandResult.FAILED,
                         store.name()
-                                + " did not answer. Whether the order was written is unknown: look at /actuator/ha.");
+                                + " did not respond. The command may or may not have been stored. Check /actuator/ha.");
             }
         }
 
         private void decide(StoreSession session, StoredCommands stored) {
             if (stored.commands().action(action.id()).isPresent()) {
-                awaitResult(action); // Stored by an attempt whose answer was lost.
+                awaitResult(action); // Stored by an attempt whose response was lost.
                 return;
             }
             ClusterView view = state.view();
@@ -158,7 +158,7 @@ public final class StoreCommandHandler implements CommandHandler {
                 return;
             }
             OperatorAction written = rules.takesEffectImmediately(command, view)
-                    ? action.withResult(CommandResult.DONE, "The order is in force.", loop.now())
+                    ? action.withResult(CommandResult.DONE, "The command is in force.", loop.now())
                     : action;
             OperatorCommands next = rules.apply(command, view, stored.commands(), written, loop.now())
                     .updateUnderWay(this::supersede);
@@ -168,25 +168,25 @@ public final class StoreCommandHandler implements CommandHandler {
                 writes.add(StoreWrite.exists(paths.member(command.node())));
             }
             writes.add(OperatorCommandsWatch.write(paths.assigned(), next));
-            onResult(session.write(writes), answer -> {
-                switch (answer.result()) {
+            onResult(session.write(writes), response -> {
+                switch (response.result()) {
                     case DONE -> awaitResult(written);
                     case CHANGED, MISSING -> onResult(read(session), now -> onConflict(stored, now.orElse(null)));
                     case UNKNOWN -> retry();
                     case EXISTS, REFUSED, SESSION_ENDED ->
                         finish(
                                 CommandResult.REFUSED,
-                                store.name() + " does not take the order (" + answer.detail()
+                                store.name() + " rejected the command (" + response.detail()
                                         + "). Nothing was changed.");
                 }
             });
         }
 
-        /** Fails an earlier promotion or demotion if this command replaces it. */
+        /** Fails an earlier promotion or demotion that this command replaces. */
         private OperatorAction supersede(OperatorAction earlier) {
             return movesMaster(action) && movesMaster(earlier) && !earlier.id().equals(action.id())
                     ? earlier.withResult(
-                            CommandResult.FAILED, "Replaced by a later order of " + action.by() + ".", loop.now())
+                            CommandResult.FAILED, "Replaced by a later command of " + action.by() + ".", loop.now())
                     : earlier;
         }
 
@@ -204,8 +204,8 @@ public final class StoreCommandHandler implements CommandHandler {
             if (unchanged && attempts < MAX_TRIES) {
                 attempt();
             } else {
-                refuse("Another order, another master or the end of the node came in the same moment. Nothing"
-                        + " was changed; look at /actuator/ha before you repeat it.");
+                refuse("Another command arrived, the master changed or the node left at the same time. Nothing was"
+                        + " changed. Check /actuator/ha before you repeat the command.");
             }
         }
 
@@ -215,9 +215,9 @@ public final class StoreCommandHandler implements CommandHandler {
                 return;
             }
             loop.schedule(
-                    patience,
-                    () -> result.complete(
-                            action.withProgress("It is ordered and goes on; /actuator/ha/history tells how it ends.")));
+                    resultWait,
+                    () -> result.complete(action.withProgress(
+                            "The command is stored and still in progress. See /actuator/ha/history for the result.")));
             checkResult();
         }
 
@@ -234,7 +234,7 @@ public final class StoreCommandHandler implements CommandHandler {
 
         private void refuse(String reason) {
             OperatorAction refused = action.withResult(CommandResult.REFUSED, reason, loop.now());
-            update(orders -> orders.with(refused), MAX_TRIES);
+            update(commands -> commands.with(refused), MAX_TRIES);
             result.complete(refused);
         }
 
@@ -292,38 +292,38 @@ public final class StoreCommandHandler implements CommandHandler {
             updateUnderWay(action -> action.kind() == CommandKind.DEMOTE
                             && action.node().equals(self)
                     ? action.withResult(
-                            CommandResult.DONE, "Nobody is master until an operator promotes a node.", loop.now())
+                            CommandResult.DONE, "There is no master until an operator promotes a node.", loop.now())
                     : action);
         }
     }
 
     private void updateUnderWay(UnaryOperator<OperatorAction> change) {
-        update(orders -> orders.updateUnderWay(change), MAX_TRIES);
+        update(commands -> commands.updateUnderWay(change), MAX_TRIES);
     }
 
     @Override
     public void onPromotionFailed(String problem) {
-        update(orders -> withFailedPromotion(orders, OneLine.of(problem, MAX_TEXT)), MAX_TRIES);
+        update(commands -> withFailedPromotion(commands, OneLine.of(problem, MAX_TEXT)), MAX_TRIES);
     }
 
     /** Appoints the previous master again, or marks this node's appointment as failed if there is none. */
-    private OperatorCommands withFailedPromotion(OperatorCommands orders, String reason) {
+    private OperatorCommands withFailedPromotion(OperatorCommands commands, String reason) {
         Node self = state.view().self();
-        OperatorCommands.Appointment failed = orders.appointment();
+        OperatorCommands.Appointment failed = commands.appointment();
         if (failed == null || !self.id().equals(failed.nodeId())) {
-            return orders;
+            return commands;
         }
         String previous = failed.previous();
         boolean revert = previous != null && !previous.equals(self.id());
-        OperatorCommands next = orders.withAppointment(
+        OperatorCommands next = commands.withAppointment(
                 revert
                         ? new OperatorCommands.Appointment(
                                 previous, null, null, null, null, null, loop.now(), "failed promotion of " + self.id())
                         : failed.withFailure(self, reason));
-        String message = self.id() + " could not take up its duties and is on standby again: " + reason
+        String message = self.id() + " could not start its master duties and is on standby again: " + reason
                 + (revert ? " " + previous + " is appointed as before." : "");
         return Optional.ofNullable(failed.actionId())
-                .flatMap(orders::action)
+                .flatMap(commands::action)
                 .map(action -> next.with(action.withResult(CommandResult.FAILED, message, loop.now())))
                 .orElse(next);
     }
@@ -350,10 +350,10 @@ public final class StoreCommandHandler implements CommandHandler {
         if (next.equals(stored)) {
             return;
         }
-        loop.onResult(session.write(List.of(OperatorCommandsWatch.write(paths.assigned(), next))), answer -> {
-            if (answer.result() == StoreResponse.ResultCode.CHANGED && tries > 1) {
+        loop.onResult(session.write(List.of(OperatorCommandsWatch.write(paths.assigned(), next))), response -> {
+            if (response.result() == StoreResponse.ResultCode.CHANGED && tries > 1) {
                 update(change, tries - 1);
-            } else if (!answer.isDone()) {
+            } else if (!response.isDone()) {
                 updateLater(change, tries);
             }
         });
@@ -361,10 +361,10 @@ public final class StoreCommandHandler implements CommandHandler {
 
     private void updateLater(UnaryOperator<OperatorCommands> change, int tries) {
         if (tries > 1) {
-            loop.schedule(PAUSE, () -> update(change, tries - 1));
+            loop.schedule(RETRY_PAUSE, () -> update(change, tries - 1));
         } else {
             log.warn(
-                    "[{}] The result of an operator command could not be written to {}; the history does not show it",
+                    "[{}] The result of an operator command could not be written to {}; the history lacks this result",
                     store.cluster(),
                     paths.assigned());
         }

@@ -12,44 +12,44 @@ import org.hatask.internal.coordination.StoreResponse.ResultCode;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All records of a cluster at one moment, for a store that keeps them as one: they are few and small. Immutable.
+ * A snapshot of all records of a cluster, for stores that keep the records as one unit. The records are few and small. Immutable.
  *
- * @param revision another one after every change, and a higher one
+ * @param revision increases with every change
  */
 public record StoreContents(long revision, SortedMap<String, StoreRecord> records) {
 
-    /** Before the first. */
+    /** The contents before the first write. */
     public static final StoreContents EMPTY = new StoreContents(0, Collections.emptySortedMap());
 
     /**
-     * What some writes would make of them.
+     * The result of applying a transaction.
      *
-     * @param result DONE, or why nothing may be done
-     * @param failedIndex index of the write whose condition does not hold, or -1
-     * @param modified whether any record is another one then
-     * @param touched whether a record is written again as it is, whatever its version: that is a sign of life
+     * @param result DONE, or the reason why nothing was written
+     * @param failedIndex the index of the write whose condition failed, or -1
+     * @param modified whether any record was created, changed or deleted
+     * @param touched whether a record was rewritten with the same value and without a version check, which is a heartbeat
      */
     public record ApplyResult(
             ResultCode result, int failedIndex, StoreContents contents, boolean modified, boolean touched) {}
 
-    /** The record at this path, or null. */
+    /** Returns the record at the path, or null. */
     public @Nullable StoreRecord get(String path) {
         return records.get(path);
     }
 
-    /** All records below this path. */
+    /** Returns all records below the path. */
     public List<StoreRecord> below(String parent) {
         return List.copyOf(records.subMap(parent + "/", parent + "0").values());
     }
 
-    /** Without what belongs to sessions that have ended. */
+    /** Returns the contents without the ephemeral records of sessions that are not in the given set. */
     public StoreContents retainSessions(Set<Long> sessions) {
         TreeMap<String, StoreRecord> living = new TreeMap<>(records);
         living.values().removeIf(entry -> entry.owner() != 0 && !sessions.contains(entry.owner()));
         return new StoreContents(revision, living);
     }
 
-    /** Paths of the records that are not the same in both. */
+    /** Returns the paths of the records that differ between the two snapshots. */
     public Set<String> differences(StoreContents other) {
         Set<String> differing = new HashSet<>(records.keySet());
         differing.addAll(other.records.keySet());
@@ -62,18 +62,20 @@ public record StoreContents(long revision, SortedMap<String, StoreRecord> record
     }
 
     /**
-     * @param session of who writes
-     * @param next the revision after it
-     * @param at the store's time
+     * Applies all writes, or none if a condition fails.
+     *
+     * @param session the id of the writing session
+     * @param nextRevision the revision of the resulting contents
+     * @param at the current time on the store's clock
      */
-    public ApplyResult apply(List<StoreWrite> writes, long session, long next, Instant at) {
+    public ApplyResult apply(List<StoreWrite> writes, long session, long nextRevision, Instant at) {
         TreeMap<String, StoreRecord> after = new TreeMap<>(records);
-        boolean changes = false;
-        boolean signs = false;
+        boolean modified = false;
+        boolean touched = false;
         for (int i = 0; i < writes.size(); i++) {
             StoreWrite write = writes.get(i);
             StoreRecord before = after.get(write.path());
-            ResultCode result = judge(write, before, after);
+            ResultCode result = checkCondition(write, before, after);
             if (result != ResultCode.DONE) {
                 return new ApplyResult(result, i, this, false, false);
             }
@@ -81,30 +83,33 @@ public record StoreContents(long revision, SortedMap<String, StoreRecord> record
             long owner = before == null ? 0 : before.owner();
             switch (write.kind()) {
                 case CHECK -> {}
-                case CREATE -> after.put(write.path(), new StoreRecord(write.path(), write.value(), 0, 0, next, at));
+                case CREATE ->
+                    after.put(write.path(), new StoreRecord(write.path(), write.value(), 0, 0, nextRevision, at));
                 case CREATE_EPHEMERAL ->
-                    after.put(write.path(), new StoreRecord(write.path(), write.value(), 0, session, next, at));
+                    after.put(write.path(), new StoreRecord(write.path(), write.value(), 0, session, nextRevision, at));
                 case DELETE -> after.remove(write.path());
                 case SET -> {
                     if (write.version() == StoreWrite.ANY_VERSION
                             && before != null
                             && Arrays.equals(before.value(), write.value())) {
-                        signs = true;
+                        touched = true;
                         after.put(
                                 write.path(),
                                 new StoreRecord(
                                         write.path(), write.value(), before.version(), owner, before.revision(), at));
                         continue;
                     }
-                    after.put(write.path(), new StoreRecord(write.path(), write.value(), version, owner, next, at));
+                    after.put(
+                            write.path(),
+                            new StoreRecord(write.path(), write.value(), version, owner, nextRevision, at));
                 }
             }
-            changes |= write.kind() != StoreWrite.WriteKind.CHECK;
+            modified |= write.kind() != StoreWrite.WriteKind.CHECK;
         }
-        return new ApplyResult(ResultCode.DONE, -1, new StoreContents(next, after), changes, signs);
+        return new ApplyResult(ResultCode.DONE, -1, new StoreContents(nextRevision, after), modified, touched);
     }
 
-    private static ResultCode judge(
+    private static ResultCode checkCondition(
             StoreWrite write, @Nullable StoreRecord before, SortedMap<String, StoreRecord> all) {
         return switch (write.kind()) {
             case CREATE, CREATE_EPHEMERAL -> {
@@ -116,8 +121,9 @@ public record StoreContents(long revision, SortedMap<String, StoreRecord> record
                 if (before == null) {
                     yield ResultCode.MISSING;
                 }
-                boolean fits = write.version() == StoreWrite.ANY_VERSION || write.version() == before.version();
-                yield fits ? ResultCode.DONE : ResultCode.CHANGED;
+                boolean versionMatches =
+                        write.version() == StoreWrite.ANY_VERSION || write.version() == before.version();
+                yield versionMatches ? ResultCode.DONE : ResultCode.CHANGED;
             }
         };
     }

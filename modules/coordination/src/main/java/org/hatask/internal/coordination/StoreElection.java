@@ -13,50 +13,50 @@ import org.hatask.internal.cluster.MastershipListener;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An election over a {@link Store}: one {@link MastershipHolder} with one way of choosing. Nodes that are not eligible, take no
- * tasks or were taken out by an operator only watch.
+ * The {@link MasterElection} on a {@link Store}. Combines a {@link MastershipHolder} with a {@link DeadMasterRemover}. Nodes that are not
+ * eligible, accept no tasks or are drained only watch the master.
  *
- * <p>When the master is killed, the next one stands after its session timeout, or as soon as others have seen that its process is
- * gone; when it is paused longer than that, it finds itself deposed before it runs anything; when it is cut off, it stops at the end
- * of its lease, before another begins.
+ * <ul>
+ *   <li>If the master is killed, another node takes over after the session timeout, or as soon as enough nodes report the death.
+ *   <li>If the master pauses for longer than the session timeout, the master detects the expired lease before starting another task.
+ *   <li>If the master loses the connection to the store, the master stops when the lease expires, before another node takes over.
+ * </ul>
  */
 public final class StoreElection implements MasterElection {
 
     private static final Duration RESIGN_WAIT = Duration.ofSeconds(4);
     private static final Duration CLOSE_WAIT = Duration.ofSeconds(1);
 
-    /** After which a node that has started usually knows the master. */
-    private static final Duration SETTLED = Duration.ofSeconds(3);
+    /** The time after the start by which a node has usually found the master. */
+    private static final Duration WARM_UP_DELAY = Duration.ofSeconds(3);
 
     private final Loop loop;
     private final ClusterState state;
     private final MastershipHolder holder;
-    private final DeadMasterRemover deposition;
+    private final DeadMasterRemover deadMasterRemover;
 
     /** How the master is chosen. */
     public enum ElectionStrategy {
-        /** Who has waited longest. */
+        /** The candidate that has waited longest. */
         OLDEST,
-        /** The node with the smallest id, which takes over in order when it returns. */
+        /** The node with the lowest id. When that node returns, the current master hands over. */
         LOWEST_NODE_ID,
-        /** Whom the operator has appointed, and nobody while that one is away. */
+        /** The node that an operator has appointed. There is no master while that node is down. */
         ASSIGNED
     }
 
-    /**
-     * @param listener told on the store's loop
-     */
+    /** @param listener called on the store's loop */
     public StoreElection(ElectionStrategy strategy, Store store, ClusterState state, MastershipListener listener) {
         this.loop = store.loop();
         this.state = state;
         this.holder = new MastershipHolder(strategy, store, state, listener);
-        this.deposition = new DeadMasterRemover(store, state);
+        this.deadMasterRemover = new DeadMasterRemover(store, state);
     }
 
     @Override
     public void start() {
         loop.execute(holder::start);
-        loop.schedule(SETTLED, deposition::warmUp);
+        loop.schedule(WARM_UP_DELAY, deadMasterRemover::warmUp);
     }
 
     @Override
@@ -64,7 +64,7 @@ public final class StoreElection implements MasterElection {
         return holder;
     }
 
-    /** Whether it would hold the mastership as soon as it won it. */
+    /** Returns whether this node could act as master immediately after winning the election. */
     public boolean hasValidLease() {
         return holder.hasValidLease();
     }
@@ -85,18 +85,18 @@ public final class StoreElection implements MasterElection {
     }
 
     @Override
-    public void preferOtherNodes(@Nullable String why) {
-        loop.execute(() -> holder.preferOtherNodes(why));
+    public void preferOtherNodes(@Nullable String reason) {
+        loop.execute(() -> holder.preferOtherNodes(reason));
     }
 
     @Override
     public void reportMasterDead(Master master) {
-        loop.execute(() -> deposition.reportDead(master));
+        loop.execute(() -> deadMasterRemover.reportDead(master));
     }
 
     @Override
     public void reportMasterAlive(Master master) {
-        loop.execute(() -> deposition.reportAlive(master));
+        loop.execute(() -> deadMasterRemover.reportAlive(master));
     }
 
     @Override
@@ -104,7 +104,7 @@ public final class StoreElection implements MasterElection {
         return holder.history();
     }
 
-    /** For the log. */
+    /** Describes the state of the election, for the log. */
     @Override
     public String toString() {
         return holder.toString();

@@ -16,12 +16,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The members as records of their sessions. The loop owns the state and writes the own record and the {@link ClusterState}.
+ * The {@link Membership} on a {@link Store}, in which each member owns an ephemeral record. The loop owns the state, and writes this node's
+ * record and the members in the {@link ClusterState}.
  *
- * <p>While the store is away the last known members stand. After it is back, a member that is missing is believed to be gone
- * only one session timeout later, since the others have to find their way back too; over a connection that was never
- * interrupted it is believed at once. When this process is killed or paused, its record goes with its session; continued, it
- * joins again by itself.
+ * <p>During a store outage the last known members stay in the view. After a reconnection, a missing member is removed only after one
+ * session timeout, because the other nodes have to reconnect too. Without an interruption, a missing member is removed immediately. If this
+ * process is killed or paused, its record expires with the session. A paused process joins again after resuming.
  */
 public final class StoreMembership implements Membership, EphemeralRecord.RecordListener {
 
@@ -29,34 +29,34 @@ public final class StoreMembership implements Membership, EphemeralRecord.Record
     private static final Duration LEAVE_WAIT = Duration.ofSeconds(3);
     private static final Duration CLOSE_WAIT = Duration.ofSeconds(1);
     private static final String PROBLEM = "membership";
-    private static final String ACCESS = "access";
+    private static final String ACCESS_PROBLEM = "access";
 
     private final Store store;
     private final Loop loop;
     private final StorePaths paths;
     private final ClusterState state;
     private final RecordCache cache;
-    private final OperatorCommandsWatch orders;
+    private final OperatorCommandsWatch commandsWatch;
     private final EphemeralRecord record;
 
-    /** Set on the store's thread before anything that happens on the new connection can be seen. */
+    /** Set on the store's thread, before any event of the next connection becomes visible. */
     private volatile boolean interrupted = true;
 
-    // All below belongs to the loop.
+    // The loop owns the following fields.
     private boolean started;
     private boolean closed;
     private boolean recomputeQueued;
 
-    /** Until when a member that is missing may still be on its way back; null when it may not. */
+    /** The end of the period in which missing members may still be reconnecting, in nanoseconds; null outside such a period. */
     private @Nullable Long graceEnd;
 
-    /** Whether this process was ever a member. */
+    /** Whether this process has ever been a member. */
     private boolean everJoined;
 
-    /** Completed when this node is no member any more; null as long as it does not want to leave. */
+    /** Completes when this node's record is deleted; null until {@link #leave()} is called. */
     private @Nullable CompletableFuture<Void> leaving;
 
-    private long refusedRevision;
+    private long loggedConflictRevision;
 
     public StoreMembership(Store store, ClusterState state) {
         this.store = store;
@@ -66,10 +66,10 @@ public final class StoreMembership implements Membership, EphemeralRecord.Record
         String id = state.view().self().id();
         if (id.isBlank() || id.contains("/") || id.equals(".") || id.equals("..")) {
             throw new IllegalArgumentException(
-                    "ha.node.id is '" + id + "': it must be a name that is not empty and has no slash");
+                    "ha.node.id is '" + id + "': the id must not be empty, '.' or '..', and must not contain a slash");
         }
         this.cache = new RecordCache(store, paths.members(), true, this::recomputeSoon);
-        this.orders = new OperatorCommandsWatch(store, this::recomputeSoon);
+        this.commandsWatch = new OperatorCommandsWatch(store, this::recomputeSoon);
         this.record = new EphemeralRecord(store, paths.member(id), this);
         store.addListener(new Store.SessionListener() {
             @Override
@@ -99,11 +99,11 @@ public final class StoreMembership implements Membership, EphemeralRecord.Record
         });
     }
 
-    /** A read that got lost between two interruptions, or a refused write, must not stay so. */
+    /** Recovers from reads that were lost during an interruption, and from denied writes. */
     private void tick() {
         if (!closed) {
             loop.schedule(store.sessionTimeout(), this::tick);
-            orders.read();
+            commandsWatch.read();
             recompute();
             record.reconcile();
         }
@@ -119,41 +119,42 @@ public final class StoreMembership implements Membership, EphemeralRecord.Record
         }
         interrupted = false;
         if (store.session() != current) {
-            interrupted = true; // Again, before this connection was looked at; the session goes first.
+            interrupted = true; // The connection was interrupted again. A store clears the session before notifying
+            // listeners.
         }
-        loop.onResult(current.createMissing(paths.persistent()), answer -> {
-            reportAccess(store, answer);
-            if (answer.isDone()) {
+        loop.onResult(current.createMissing(paths.persistent()), response -> {
+            reportAccess(store, response);
+            if (response.isDone()) {
                 cache.start();
-                orders.start();
+                commandsWatch.start();
             }
-            describe();
+            writeOwnRecord();
         });
     }
 
     /** Shows or clears the problem that the store denies access to the cluster's records. */
-    public static void reportAccess(Store store, StoreResponse answer) {
-        if (answer.result() == StoreResponse.ResultCode.REFUSED) {
+    public static void reportAccess(Store store, StoreResponse response) {
+        if (response.result() == StoreResponse.ResultCode.REFUSED) {
             String text =
-                    store.name() + " refuses access below " + store.paths().root() + " (" + answer.detail()
+                    store.name() + " refuses access below " + store.paths().root() + " (" + response.detail()
                             + "): check ha.zookeeper.auth against the ACLs of the existing nodes";
-            if (store.problems().show(ACCESS, text)) {
+            if (store.problems().show(ACCESS_PROBLEM, text)) {
                 log.warn("[{}] {}", store.cluster(), text);
             }
-        } else if (answer.isDone()) {
-            store.problems().clear(ACCESS);
+        } else if (response.isDone()) {
+            store.problems().clear(ACCESS_PROBLEM);
         }
     }
 
-    // ---- the own record
+    // ---- this node's record
 
     @Override
     public void publishSelf() {
-        loop.execute(this::describe);
+        loop.execute(this::writeOwnRecord);
     }
 
-    /** Has the own record say what this node says of itself. */
-    private void describe() {
+    /** Writes the current description of this node to the member record. */
+    private void writeOwnRecord() {
         if (started && !closed && leaving == null) {
             record.setDesired(RecordCodec.write(state.view().self().undrained()));
         }
@@ -164,30 +165,32 @@ public final class StoreMembership implements Membership, EphemeralRecord.Record
         Node self = state.view().self();
         Optional<Node> other = RecordCodec.readNode(found.value());
         boolean ownFormerSession = other.isPresent() && other.get().isSameProcessAs(self);
-        // Whoever had our address before we came cannot live any more, for we have it now. But who takes the place of a
-        // member has an address that is not his alone, and both would go on replacing each other.
+        // An earlier process with this node's address must be dead, because this process now has the address. That only
+        // holds before the
+        // first join. A process that replaces a living member shares the address, and the two would replace each other
+        // in a loop.
         boolean formerSelf =
                 !everJoined && other.isPresent() && other.get().uri().equals(self.uri());
-        // Members are owned by their sessions, so nobody lives behind one that is not; but our place is taken by it.
-        boolean nobody = found.owner() == 0;
-        if (nobody) {
-            store.problems().logInvalidRecord(found, "was made by no node of this cluster and is replaced");
+        // Member records are ephemeral. A persistent record has no living node, but blocks this node's id.
+        boolean ownerless = found.owner() == 0;
+        if (ownerless) {
+            store.problems().logInvalidRecord(found, "was not written by a node of this cluster and is replaced");
         }
-        if (ownFormerSession || formerSelf || nobody) {
+        if (ownFormerSession || formerSelf || ownerless) {
             return true;
         }
-        refuse(self, other, found);
+        reportIdConflict(self, other, found);
         return false;
     }
 
-    private void refuse(Node self, Optional<Node> other, StoreRecord found) {
+    private void reportIdConflict(Node self, Optional<Node> other, StoreRecord found) {
         String holder = other.map(node -> "the node at " + node.uri() + " (incarnation " + node.incarnation() + ")")
                 .orElse("a record that cannot be read");
-        String text = "node id '" + self.id() + "' is in use by " + holder + ", so this node at " + self.uri()
-                + " does not join; set ha.node.id to a name of its own, or stop the other";
+        String text = "Node id '" + self.id() + "' is in use by " + holder + ", so this node at " + self.uri()
+                + " does not join; set ha.node.id to a unique name, or stop the other node";
         store.problems().show(PROBLEM, text);
-        if (found.revision() != refusedRevision) {
-            refusedRevision = found.revision();
+        if (found.revision() != loggedConflictRevision) {
+            loggedConflictRevision = found.revision();
             log.error("[{}] {}", store.cluster(), text);
         }
     }
@@ -197,7 +200,7 @@ public final class StoreMembership implements Membership, EphemeralRecord.Record
         CompletableFuture<Void> left = leaving;
         if (left == null) {
             store.problems().clear(PROBLEM);
-            store.problems().clear(ACCESS);
+            store.problems().clear(ACCESS_PROBLEM);
             everJoined = true;
             recomputeSoon();
         } else {
@@ -206,8 +209,8 @@ public final class StoreMembership implements Membership, EphemeralRecord.Record
     }
 
     @Override
-    public void onRefused(StoreResponse answer) {
-        reportAccess(store, answer);
+    public void onRefused(StoreResponse response) {
+        reportAccess(store, response);
     }
 
     // ---- all members
@@ -219,17 +222,17 @@ public final class StoreMembership implements Membership, EphemeralRecord.Record
         }
     }
 
-    /** Makes the new picture from what the copy holds and what must not be forgotten yet. */
+    /** Publishes the members from the cache, and keeps missing members that may still be reconnecting. */
     private void recompute() {
         recomputeQueued = false;
-        if (!cache.isLoaded() || !orders.isLoaded() || closed) {
+        if (!cache.isLoaded() || !commandsWatch.isLoaded() || closed) {
             return;
         }
-        Map<String, Node> picture = new TreeMap<>();
+        Map<String, Node> members = new TreeMap<>();
         Set<String> seen = new HashSet<>();
         for (StoreRecord entry : cache.all()) {
             seen.add(entry.path());
-            read(entry).ifPresent(node -> picture.put(node.id(), node));
+            read(entry).ifPresent(node -> members.put(node.id(), node));
         }
         store.problems().invalidRecords().retain(paths.members(), seen);
         Long end = graceEnd;
@@ -241,16 +244,16 @@ public final class StoreMembership implements Membership, EphemeralRecord.Record
             for (Node known : state.view().members()) {
                 boolean left = leaving != null && known.isSameProcessAs(self);
                 if (!left) {
-                    picture.putIfAbsent(known.id(), known);
+                    members.putIfAbsent(known.id(), known);
                 }
             }
         }
-        state.setMembers(picture.values(), orders.commands());
-        ownRecordChanged();
+        state.setMembers(members.values(), commandsWatch.commands());
+        repairOwnRecord();
     }
 
-    /** Somebody deleted or overwrote our record, or the one that kept us out is gone. */
-    private void ownRecordChanged() {
+    /** Repairs this node's record if the record was deleted or overwritten, or if a conflicting record has disappeared. */
+    private void repairOwnRecord() {
         Node self = state.view().self().undrained();
         Optional<Node> own = cache.get(record.path()).flatMap(entry -> RecordCodec.readNode(entry.value()));
         if (own.isEmpty() || !own.get().equals(self)) {
@@ -262,12 +265,12 @@ public final class StoreMembership implements Membership, EphemeralRecord.Record
         Optional<Node> node =
                 RecordCodec.readNode(entry.value()).filter(read -> entry.path().equals(paths.member(read.id())));
         if (node.isEmpty()) {
-            store.problems().logInvalidRecord(entry, "is no record of a member and is ignored");
+            store.problems().logInvalidRecord(entry, "is not a valid member record and is ignored");
         }
         return node;
     }
 
-    // ---- the end
+    // ---- leaving
 
     @Override
     public void leave() {
@@ -296,7 +299,7 @@ public final class StoreMembership implements Membership, EphemeralRecord.Record
                 () -> {
                     closed = true;
                     cache.close();
-                    orders.close();
+                    commandsWatch.close();
                 },
                 CLOSE_WAIT);
     }

@@ -4,10 +4,10 @@ import java.util.List;
 import java.util.regex.Pattern;
 import org.hatask.internal.cluster.Assignment;
 
-/** Where a cluster keeps what in the store. Absolute: every client, ours or a human's, sees the same. */
+/** The paths of a cluster's records in the store. The paths are absolute, so they are the same in external tools. */
 public final class StorePaths {
 
-    /** The parent of all clusters. */
+    /** The parent of the records of all clusters. */
     public static final String SHARED = "/ha";
 
     private static final Pattern NAME = Pattern.compile("[!-~&&[^/]]{3,500}");
@@ -30,12 +30,12 @@ public final class StorePaths {
         return members() + "/" + nodeId;
     }
 
-    /** The candidates. */
+    /** Returns the parent of the candidate records. */
     public String election() {
         return root + "/election";
     }
 
-    /** Whether it can be the record of a candidate. */
+    /** Returns whether the path is valid for a candidate record. */
     boolean isCandidate(String path) {
         String parent = election() + "/";
         return path.startsWith(parent)
@@ -46,17 +46,17 @@ public final class StorePaths {
         return root + "/master";
     }
 
-    /** Its version is the epoch. */
+    /** Returns the record whose version is the current epoch. */
     public String epoch() {
         return root + "/epoch";
     }
 
-    /** What operators have decided: who shall be master, who is drained. */
+    /** Returns the record of the operator commands: the appointed master and the drained nodes. */
     public String assigned() {
         return root + "/assigned";
     }
 
-    /** Who has seen that a master's process is gone. */
+    /** Returns the parent of the witness records of {@link DeadMasterRemover}. */
     public String gone() {
         return root + "/gone";
     }
@@ -70,32 +70,32 @@ public final class StorePaths {
         return root + "/history";
     }
 
-    /** What the master renews; its time of modification is the master's last sign of life by the store's clock. */
+    /** Returns the record that the master renews. Its modification time is the master's last heartbeat on the store's clock. */
     public String lease() {
         return root + "/lease";
     }
 
-    /** Who is master of which group. */
+    /** Returns the record of the {@link Assignment}. */
     public String groups() {
         return root + "/groups";
     }
 
-    /** Who can be master of groups, each as a record of a session. */
+    /** Returns the parent of the ephemeral records that register nodes as possible masters of partitions. */
     public String leaders() {
         return root + "/leaders";
     }
 
-    /** The record of one of them. */
+    /** Returns the registration record of a leader. */
     public String leader(Assignment.Leader leader) {
         return leaders() + "/" + leader;
     }
 
-    /** The declarations of the admitted versions. Each admitted session owns a record below it. */
+    /** Returns the record of the admitted versions' declarations. Each admitted session owns a child record. */
     public String declarations() {
         return root + "/declarations";
     }
 
-    /** What must exist before anything else, parents first. */
+    /** Returns the records that must exist before any other write, parents first. */
     public List<String> persistent() {
         return List.of(
                 SHARED,

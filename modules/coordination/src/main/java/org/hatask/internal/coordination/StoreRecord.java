@@ -3,13 +3,13 @@ package org.hatask.internal.coordination;
 import java.time.Instant;
 
 /**
- * A record of the {@link Store}.
+ * A record in the {@link Store}.
  *
- * @param value its content
- * @param version 0 when it was made, and one more with every change of its content
- * @param owner the session it ends with, 0 when it stays
- * @param revision another one for every state of every record
- * @param changedAt by the store's clock
+ * @param value the content
+ * @param version 0 after the creation; increases by one with every change of the content
+ * @param owner the id of the session that owns an ephemeral record; 0 for a persistent record
+ * @param revision unique for every state of every record
+ * @param changedAt the time of the last write, on the store's clock
  */
 @SuppressWarnings("ArrayRecordComponent")
 public record StoreRecord(String path, byte[] value, int version, long owner, long revision, Instant changedAt) {}

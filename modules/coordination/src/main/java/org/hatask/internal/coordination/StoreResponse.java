@@ -6,14 +6,14 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What came of a request to the {@link Store}.
+ * The response to a request to the {@link Store}.
  *
- * @param result of all of it
- * @param failedIndex index of the write whose condition did not hold, or -1
- * @param entries what was read, null where there is no such record or it may not be read; empty for writes and without an answer
- * @param unreadable indexes of what may not be read
- * @param at the store's time of what was written, or null
- * @param detail the store's own word for the result, for operators
+ * @param result the result of the whole request
+ * @param failedIndex the index of the write whose condition failed, or -1
+ * @param entries the records that were read, with null for a missing or unreadable record; empty for writes and failed requests
+ * @param unreadable the indexes of the records to which the store denied access
+ * @param at the time of the write on the store's clock, or null
+ * @param detail the store's own name for the result, for operators
  */
 public record StoreResponse(
         ResultCode result,
@@ -23,35 +23,35 @@ public record StoreResponse(
         @Nullable Instant at,
         String detail) {
 
-    /** To writes that were carried out. */
+    /** Creates the response to a successful write. */
     public static StoreResponse done(@Nullable Instant at) {
         return new StoreResponse(ResultCode.DONE, -1, List.of(), Set.of(), at, "");
     }
 
-    /** To what was read. */
+    /** Creates the response to a successful read. */
     public static StoreResponse read(List<@Nullable StoreRecord> entries, Set<Integer> unreadable) {
         return new StoreResponse(ResultCode.DONE, -1, entries, unreadable, null, "");
     }
 
-    /** To what was not done, or not for certain. */
+    /** Creates the response to a request that failed or whose outcome is unknown. */
     public static StoreResponse failure(ResultCode result, int failed, String detail) {
         return new StoreResponse(result, failed, List.of(), Set.of(), null, detail);
     }
 
-    /** How a request ended. */
+    /** The result of a request. */
     public enum ResultCode {
         DONE,
-        /** Nothing was done: a record does not exist. */
+        /** Nothing was written, because a record does not exist. */
         MISSING,
-        /** Nothing was done: a record exists already. */
+        /** Nothing was written, because a record already exists. */
         EXISTS,
-        /** Nothing was done: a record has another version. */
+        /** Nothing was written, because a record has a different version. */
         CHANGED,
-        /** Nothing was done: the store does not allow it. */
+        /** The store denied the request. */
         REFUSED,
-        /** No answer came. Perhaps it was done. */
+        /** No response arrived. The request may have been executed. */
         UNKNOWN,
-        /** No answer came, and the session is over. */
+        /** No response arrived, and the session has ended. */
         SESSION_ENDED
     }
 
@@ -59,17 +59,17 @@ public record StoreResponse(
         return result == ResultCode.DONE;
     }
 
-    /** Whether nobody knows what became of it. */
+    /** Returns whether the store may or may not have executed the request. */
     public boolean isOutcomeUnknown() {
         return result == ResultCode.UNKNOWN || result == ResultCode.SESSION_ENDED;
     }
 
-    /** Whether there certainly is no such record. */
+    /** Returns whether the store has confirmed that the record at this index does not exist. */
     public boolean isMissing(int index) {
         return index < entries.size() && entries.get(index) == null && !unreadable.contains(index);
     }
 
-    /** What was read there, or null. */
+    /** Returns the record that was read at this index, or null. */
     public @Nullable StoreRecord entry(int index) {
         return index < entries.size() ? entries.get(index) : null;
     }

@@ -6,48 +6,49 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A session with the {@link Store}. It ends by itself when nothing was heard of this process for its timeout, and what it owns goes
- * with it. Requests are carried out in the order in which they were made; none of them is ever repeated, so that what came of one
- * is known, or known to be unknown. Thread-safe; futures complete on the store's thread.
+ * A session with the {@link Store}. The session expires if the store receives no heartbeat for the timeout, and the store then deletes the
+ * session's ephemeral records. Requests are executed in submission order and are never retried, so each response reports either the real
+ * outcome or that the outcome is unknown. Thread-safe; futures complete on the store's thread.
  */
 public interface StoreSession {
 
-    /** Owner of the records that were made with it; never 0. */
+    /** Returns the id that ephemeral records have as their owner; never 0. */
     long id();
 
-    /** How long it lives after the last sign of life, as granted. */
+    /** Returns the negotiated time for which the session survives after its last heartbeat. */
     Duration timeout();
 
     /**
-     * How long it certainly lives yet, whatever happens; zero when that is over or was never proved. By this process's monotonic
-     * clock, so that whoever wakes from a pause asks and knows.
+     * Returns how long the session is guaranteed to stay alive; zero if the lease has expired or was never established. The time is
+     * measured on this process's monotonic clock, so the result is also correct directly after a pause.
      */
     Duration leaseRemaining();
 
-    /** Whether a write was acknowledged that was sent after the last interruption. */
+    /** Returns whether the store has acknowledged a write that was sent after the last interruption. */
     boolean isConfirmed();
 
-    /** Whether it certainly lives, and this node is in touch with the store. */
+    /** Returns whether the session is guaranteed to be alive and this node is in contact with the store. */
     default boolean hasValidLease() {
         return isConfirmed() && !leaseRemaining().isZero();
     }
 
-    /** All or none. Every one that is acknowledged is a sign of life. */
+    /** Executes all writes or none. Every acknowledged transaction renews the lease. */
     CompletableFuture<StoreResponse> write(List<StoreWrite> writes);
 
-    /** The records at these paths, all of the same moment. */
+    /** Reads the records at the paths as one consistent snapshot. */
     CompletableFuture<StoreResponse> read(List<String> paths);
 
     /**
-     * Names of the records directly below; completes with null when they cannot be read.
+     * Reads the names of a record's children. Completes with null if the read fails.
      *
-     * @param changed told once, on any thread, when they change; the same object is told once for all of its questions
+     * @param changed called once, on any thread, when the names change. An instance that was passed to several calls is still called only
+     *     once
      */
     CompletableFuture<@Nullable List<String>> listChildren(String path, @Nullable Runnable changed);
 
-    /** Tells once when the record has been deleted. */
-    void watchDeletion(String path, Runnable ended);
+    /** Calls the callback once when the record has been deleted. */
+    void watchDeletion(String path, Runnable onDeleted);
 
-    /** Makes what is missing, in order, each empty and owned by nobody. Completes with the first answer that is a problem, or with DONE. */
+    /** Creates the missing records in the given order, empty and persistent. Completes with the first failure, or with DONE. */
     CompletableFuture<StoreResponse> createMissing(List<String> paths);
 }

@@ -1,34 +1,34 @@
 package org.hatask.internal.coordination;
 
 /**
- * One of the writes that are done all or none. A condition that does not hold fails them all.
+ * One write of a transaction. If the condition of any write fails, the whole transaction fails.
  *
- * @param path of the record
- * @param value the new content; nothing where there is none
- * @param version that the record must have, or {@link #ANY_VERSION}
+ * @param path the path of the record
+ * @param value the new content; empty for checks and deletions
+ * @param version the version that the record must have, or {@link #ANY_VERSION}
  */
 @SuppressWarnings("ArrayRecordComponent")
 public record StoreWrite(WriteKind kind, String path, byte[] value, int version) {
 
-    /** It must exist, and that is all. */
+    /** Requires only that the record exists. */
     public static final int ANY_VERSION = -1;
 
-    private static final byte[] NOTHING = {};
+    private static final byte[] EMPTY = {};
 
-    /** What is done. */
+    /** The operation of a write. */
     public enum WriteKind {
-        /** Nothing, but the record must be as said. */
+        /** Only checks the record's existence and version. */
         CHECK,
-        /** A record that stays until it is deleted; must not exist. */
+        /** Creates a persistent record, which must not exist yet. */
         CREATE,
-        /** A record that ends with the session; must not exist. */
+        /** Creates a record that is deleted when the session ends. The record must not exist yet. */
         CREATE_EPHEMERAL,
         SET,
         DELETE
     }
 
     public static StoreWrite check(String path, int version) {
-        return new StoreWrite(WriteKind.CHECK, path, NOTHING, version);
+        return new StoreWrite(WriteKind.CHECK, path, EMPTY, version);
     }
 
     public static StoreWrite exists(String path) {
@@ -48,6 +48,6 @@ public record StoreWrite(WriteKind kind, String path, byte[] value, int version)
     }
 
     public static StoreWrite delete(String path, int version) {
-        return new StoreWrite(WriteKind.DELETE, path, NOTHING, version);
+        return new StoreWrite(WriteKind.DELETE, path, EMPTY, version);
     }
 }

@@ -1,6 +1,6 @@
 /**
- * Who is in the cluster and who leads it: one core over a {@link org.hatask.internal.coordination.Store}, of which each kind has an
- * adapter in a package of its own.
+ * Membership, master election and operator commands. The logic is shared by all stores and uses only the
+ * {@link org.hatask.internal.coordination.Store} interface. Each store has an adapter in a package of its own.
  */
 @NullMarked
 package org.hatask.internal.coordination;

@@ -5,7 +5,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Remembers an {@link Error} that interrupted a step of a state machine. The state may be half updated and no later step is certain to
- * repair it, so the part has failed permanently. Thread-safe.
+ * repair the state, so the component has failed permanently. Thread-safe.
  */
 public final class FirstError implements Supervised {
 
@@ -27,7 +27,7 @@ public final class FirstError implements Supervised {
         return failure instanceof CompletionException && cause != null ? cause : failure;
     }
 
-    /** Logs the failure, if there is one, and remembers it if it is an {@link Error}. Never throws. */
+    /** Logs the failure, if there is one, and remembers the first {@link Error}. Never throws. */
     public void report(@Nullable Throwable failure) {
         if (failure != null) {
             HeapGuard.awaitAvailable();

@@ -9,8 +9,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The scheduler for the engine's timers and loops. Unlike its superclass, it logs whatever a {@link Runnable} throws, keeps running a
- * periodic task that has thrown, pauses while the {@link HeapGuard} is exhausted, and replaces a thread that died during the exhaustion.
+ * The scheduler for the engine's timers and loops. Unlike the superclass, this scheduler logs every exception of a {@link Runnable} and
+ * keeps running a periodic task that has thrown. The scheduler also pauses while the heap is exhausted (see {@link HeapGuard}), and
+ * replaces a thread that died during the exhaustion.
  */
 public class GuardedScheduler extends ScheduledThreadPoolExecutor {
 
@@ -25,7 +26,7 @@ public class GuardedScheduler extends ScheduledThreadPoolExecutor {
         setThreadFactory(worker -> factory.newThread(() -> runWorker(worker)));
     }
 
-    /** Runs a worker and replaces it if it dies. The superclass tries only once, which fails on a full heap. */
+    /** Runs a worker and replaces a worker that dies. The superclass tries only once, which fails on a full heap. */
     private void runWorker(Runnable worker) {
         try {
             worker.run();
@@ -63,7 +64,7 @@ public class GuardedScheduler extends ScheduledThreadPoolExecutor {
         }
     }
 
-    /** Makes the task run at most once. A schedule call that failed to start a thread has already queued it. */
+    /** Makes the task run at most once. A schedule call that failed to start a thread has already queued the task. */
     private Runnable once(Runnable task) {
         AtomicBoolean started = new AtomicBoolean();
         return () -> {
@@ -97,7 +98,7 @@ public class GuardedScheduler extends ScheduledThreadPoolExecutor {
         logFailure(error);
     }
 
-    /** Logs an unexpected failure of the current thread as soon as the heap has room. Never throws. */
+    /** Logs an unexpected failure of the current thread as soon as heap memory is available. Never throws. */
     public static void logFailure(Throwable error) {
         HeapGuard.awaitAvailable();
         try {

@@ -5,11 +5,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Turns an exhausted heap into a pause. An {@link OutOfMemoryError} can occur at any allocation and leave state half updated, whereas
- * the engine is designed to survive pauses. So engine threads call {@link #awaitAvailable()} before each step.
+ * Turns an exhausted heap into a pause. An {@link OutOfMemoryError} can occur at any allocation and leave state half updated, whereas the
+ * engine is designed to survive pauses. Engine threads therefore call {@link #awaitAvailable()} before each step.
  *
- * <p>The JVM clears soft references before it throws an {@code OutOfMemoryError}. A softly referenced reserve therefore signals the
- * shortage, and its memory lets the steps that are already running finish. The state is static because a JVM has one heap. Thread-safe.
+ * <p>The JVM clears soft references before throwing an {@code OutOfMemoryError}. A softly referenced reserve therefore signals the
+ * shortage, and the freed memory lets the running steps finish. The state is static because a JVM has one heap. Thread-safe.
  */
 public final class HeapGuard {
 
@@ -30,7 +30,7 @@ public final class HeapGuard {
     private static long failedNanos;
 
     static {
-        // Links the methods that awaitRoom calls in advance, because linking allocates memory.
+        // Links the methods that awaitAvailable calls in advance, because linking allocates memory.
         LockSupport.parkNanos(0);
         Thread.currentThread().isInterrupted();
         failedNanos = System.nanoTime();
@@ -63,8 +63,9 @@ public final class HeapGuard {
         if (failed && System.nanoTime() - failedNanos < RETRY_NANOS) {
             return false;
         }
-        // The heap may be free again before any engine thread runs.
-        // The objects that filled it still count as used until the next garbage collection.
+        // The heap may be free again before any engine thread runs. The objects that filled the heap still count as
+        // used until the next
+        // garbage collection.
         exhausted |= isNearlyFull();
         try {
             reserve = new SoftReference<>(new byte[(int) (RESERVE_BYTES / CHUNK_BYTES)][CHUNK_BYTES]);

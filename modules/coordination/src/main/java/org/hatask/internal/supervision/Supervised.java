@@ -13,9 +13,9 @@ public interface Supervised {
     int STALL_CHECKS = 30;
 
     /**
-     * Checks this part and repairs it if possible. Called once a second on the supervisor's thread; must not wait for a store.
+     * Checks this part and makes repairs if possible. Called once a second on the supervisor's thread; must not wait for a store.
      *
-     * @return why this part has failed permanently, or null if it works. An unreachable store is not a failure
+     * @return why this part has failed permanently, or null if the part works. An unreachable store is not a failure
      */
     @Nullable
     String check();

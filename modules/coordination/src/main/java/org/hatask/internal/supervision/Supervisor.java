@@ -10,17 +10,17 @@ import org.slf4j.LoggerFactory;
 import org.springframework.context.SmartLifecycle;
 
 /**
- * Checks the parts of one node's engine. When a part has failed permanently, the node leaves the cluster and reports that it is broken, so
- * that other nodes take over and the platform restarts the process.
+ * Checks the parts of one node's engine. When a part has failed permanently, the node leaves the cluster and reports the liveness state
+ * BROKEN, so that other nodes take over and the platform restarts the process.
  *
- * <p>The supervisor's thread owns the state. It is a plain thread whose loop allocates nothing, and it repeats a step that throws.
+ * <p>The supervisor's thread owns the state. That thread is a plain thread whose loop allocates nothing and repeats a step that throws.
  */
 public final class Supervisor implements SmartLifecycle {
 
     /**
-     * Why the engine has failed.
+     * Describes why the engine has failed.
      *
-     * @param reason the part and what happened to it
+     * @param reason the failed part and the cause
      * @param since when the supervisor detected the failure
      */
     public record EngineFailure(String reason, Instant since) {}
@@ -49,7 +49,7 @@ public final class Supervisor implements SmartLifecycle {
         this.periodNanos = period.toNanos();
     }
 
-    /** Returns why the engine has failed, or null while it works. Thread-safe. */
+    /** Returns why the engine has failed, or null while the engine works. Thread-safe. */
     public @Nullable EngineFailure failure() {
         return failure;
     }

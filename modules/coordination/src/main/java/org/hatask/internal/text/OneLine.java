@@ -1,7 +1,7 @@
 package org.hatask.internal.text;
 
 /**
- * Cleans text from a store, a peer or an operator before it reaches a log or a page. Clean text has no line break, escape sequence or
+ * Cleans text from a store, a peer or an operator before the text reaches a log or a page. Clean text has no line break, escape sequence or
  * change of writing direction.
  */
 public final class OneLine {

@@ -77,8 +77,7 @@ class EligibilityTest {
 
         assertThat(standing(N1, List.of(twin, N2), OperatorCommands.NONE, false))
                 .isEqualTo(new Eligibility(
-                        EligibilityStatus.BARRED,
-                        "the place of n1 among the members is taken by another process at http://n1:80"));
+                        EligibilityStatus.BARRED, "node id n1 is in use by another process at http://n1:80"));
     }
 
     @Test

@@ -53,7 +53,7 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
 
     /** Why a master that cannot reach the store any more has lost its mastership, as a pattern. */
     protected String lossWithoutStore() {
-        return "its lease ended";
+        return "the lease expired";
     }
 
     protected abstract void stopStore() throws Exception;
@@ -352,7 +352,7 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
 
         awaitHeld(n2);
         assertThat(n1.isMaster()).isFalse();
-        assertThat(n1.events.get(1)).startsWith("lost 1: the place of n1 among the members is taken");
+        assertThat(n1.events.get(1)).startsWith("lost 1: node id n1 is in use");
     }
 
     // ---- a master that is not well
@@ -618,7 +618,7 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
         assertThat(refusal(n1, CommandKind.PROMOTE, "n2", 7L))
                 .contains("epoch 7")
                 .contains("in epoch 1");
-        assertThat(refusal(n1, CommandKind.DEMOTE, "n2", null)).contains("that is n1");
+        assertThat(refusal(n1, CommandKind.DEMOTE, "n2", null)).contains("the master is n1");
         assertThat(refusal(n1, CommandKind.RESUME, "n2", null)).contains("not drained");
         assertThat(n1.order(CommandKind.DRAIN, "n2").result()).isEqualTo(CommandResult.DONE);
         await().until(() -> n1.stateOf("n2") == NodeState.DRAINED);

@@ -344,7 +344,7 @@ class MasterRoleTest {
                 happened.add("take up " + epoch);
                 if (!again[0]) {
                     again[0] = true;
-                    role[0].onLost(epoch, "its lease ended before it could be renewed");
+                    role[0].onLost(epoch, "the lease expired before a renewal succeeded");
                     role[0].onGained(epoch);
                 } else {
                     assertThat(attempt()).isInstanceOf(Outcome.Refused.class);
@@ -374,7 +374,7 @@ class MasterRoleTest {
         held.set(3);
         role.onGained(3);
         runDuties();
-        role.onLost(3, "its lease ended before it could be renewed");
+        role.onLost(3, "the lease expired before a renewal succeeded");
         role.onGained(3);
         runDuties();
 

@@ -92,7 +92,7 @@ class LatchElectionTest extends ZooKeeperElectionTest {
             System.out.println("held for " + millis + " ms more over a connection that answers pings only");
             assertThat(states).containsOnly(Coordination.Connectivity.CONNECTED);
             await().until(() -> n1.events.size() >= 2);
-            assertThat(n1.events.get(1)).startsWith("lost 1: its lease ended");
+            assertThat(n1.events.get(1)).startsWith("lost 1: the lease expired");
             way.cut();
             awaitHeld(n1);
             n1.close();

@@ -122,7 +122,7 @@ class ZooKeeperMembershipTest {
         awaitJoined(first);
         TestNode second = start("n1", 2);
         await().untilAsserted(() -> assertThat(second.store.status().problem())
-                .contains("node id 'n1' is in use by the node at http://127.0.0.1:1")
+                .contains("Node id 'n1' is in use by the node at http://127.0.0.1:1")
                 .contains("ha.node.id"));
         assertThat(second.state.view().isJoined()).isFalse();
         assertThat(first.state.view().isJoined()).isTrue();

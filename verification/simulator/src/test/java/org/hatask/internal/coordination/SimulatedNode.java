@@ -285,8 +285,8 @@ final class SimulatedNode implements MastershipListener {
         teller.accept(node.id() + " lost " + epoch + ": " + cause);
         boolean forced = cause.startsWith("was deposed")
                 || cause.startsWith("lost its session")
-                || cause.startsWith("its lease ended")
-                || cause.endsWith("refuses its signs of life");
+                || cause.startsWith("the lease expired")
+                || cause.endsWith("denies the lease renewal");
         if (runs != 0 && !forced) {
             wrong.accept(node.id() + " handed epoch " + epoch + " over while its tasks ran: " + cause);
         }

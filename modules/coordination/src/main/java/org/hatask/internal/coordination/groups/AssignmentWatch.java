@@ -101,7 +101,7 @@ final class AssignmentWatch {
         for (StoreRecord entry : registrations.all()) {
             Leader leader = leader(entry).orElse(null);
             if (leader == null || entry.owner() == 0) {
-                store.problems().logInvalidRecord(entry, "was made by no node of this cluster and is ignored");
+                store.problems().logInvalidRecord(entry, "was not written by a node of this cluster and is ignored");
                 continue;
             }
             Node node = members.get(leader.incarnation());
@@ -157,7 +157,7 @@ final class AssignmentWatch {
 
     /**
      * Writes the assignment back after the store was emptied or rolled back. Otherwise a new node would find no masters, and would assign
-     * the partitions a second time if it became master of the cluster.
+     * the partitions a second time after becoming master of the cluster.
      */
     private void restore() {
         StoreSession session = store.session();
@@ -171,8 +171,8 @@ final class AssignmentWatch {
     }
 
     /**
-     * Replaces {@code expected} by {@code next}, on condition that it is still the newest assignment, that every new master is still
-     * registered, and that the additional guards hold.
+     * Replaces {@code expected} by {@code next}. The write requires that {@code expected} is still the newest assignment, that every new
+     * master is still registered, and that the additional guards hold.
      *
      * @return completes on the loop, with whether the write was confirmed; after a failed write the record has been read again
      */
@@ -184,7 +184,8 @@ final class AssignmentWatch {
         newMasters(next).forEach(master -> writes.add(StoreWrite.exists(paths.leader(master))));
         writes.add(StoreWrite.set(paths.groups(), GroupRecordCodec.write(next), version));
         int nextVersion = version + 1;
-        return session.write(writes).thenComposeAsync(answer -> onWritten(session, answer, next, nextVersion), loop);
+        return session.write(writes)
+                .thenComposeAsync(response -> onWritten(session, response, next, nextVersion), loop);
     }
 
     private Set<Leader> newMasters(Assignment next) {
@@ -203,14 +204,14 @@ final class AssignmentWatch {
     }
 
     private CompletableFuture<Boolean> onWritten(
-            StoreSession session, StoreResponse answer, Assignment next, int nextVersion) {
-        if (answer.isDone()) {
+            StoreSession session, StoreResponse response, Assignment next, int nextVersion) {
+        if (response.isDone()) {
             update(next, nextVersion);
             return CompletableFuture.completedFuture(true);
         }
-        CompletableFuture<StoreResponse> created = answer.result() == StoreResponse.ResultCode.MISSING
+        CompletableFuture<StoreResponse> created = response.result() == StoreResponse.ResultCode.MISSING
                 ? session.createMissing(paths.persistent())
-                : CompletableFuture.completedFuture(answer);
+                : CompletableFuture.completedFuture(response);
         return created.thenCompose(any -> session.read(List.of(paths.groups())))
                 .thenAcceptAsync(read -> Optional.ofNullable(read.entry(0)).ifPresent(this::update), loop)
                 .thenApply(any -> false);

@@ -39,12 +39,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps a node out of the cluster while its {@link Placements} conflict with those of a living node. Membership, election and groups
- * use the store through this class, which hides each new session until the session is admitted. A rejected node therefore cannot become
- * a member or a master, neither at startup nor when it returns from a pause.
+ * Keeps a node out of the cluster while its {@link Placements} conflict with those of a living node. Membership, election and groups use
+ * the store through this class, which hides each new session until the session is admitted. A rejected node therefore cannot become a
+ * member or a master, neither at startup nor after a pause.
  *
- * <p>An admitted session owns a {@link Ticket}, which lasts as long as any lease of that session. The ticket is created in one
- * transaction with a compare-and-set of the {@link DeclarationRecord}, so only one of two conflicting nodes can win.
+ * <p>An admitted session owns a {@link Ticket}, which lasts as long as any lease of that session. The ticket is created in one transaction
+ * with a compare-and-set of the {@link DeclarationRecord}, so only one of two conflicting nodes can win.
  *
  * <p>The loop owns the state.
  */
@@ -189,12 +189,12 @@ public final class DeclarationGate implements Store {
         });
     }
 
-    private void retryAfter(StoreResponse answer) {
-        StoreMembership.reportAccess(store, answer);
-        if (answer.result() == StoreResponse.ResultCode.REFUSED) {
+    private void retryAfter(StoreResponse response) {
+        StoreMembership.reportAccess(store, response);
+        if (response.result() == StoreResponse.ResultCode.REFUSED) {
             decided.complete(null);
             retryLater();
-        } else if (answer.isOutcomeUnknown()) {
+        } else if (response.isOutcomeUnknown()) {
             retryLater();
         } else {
             attempt();
@@ -245,16 +245,16 @@ public final class DeclarationGate implements Store {
         }
         // A living node of the same version already keeps conflicting nodes out. The record then stays unchanged, so
         // that many nodes can join at once without failing each other's compare-and-set.
-        Optional<Ticket> twin = tickets.stream()
+        Optional<Ticket> sameVersion = tickets.stream()
                 .filter(other -> other.version().equals(ticket.version()))
                 .findFirst();
-        if (twin.isPresent() && stored.versions().containsKey(ticket.version())) {
+        if (sameVersion.isPresent() && stored.versions().containsKey(ticket.version())) {
             createTicket(
                     session,
                     ticket,
                     stored,
                     StoreWrite.check(entry.path(), entry.version()),
-                    StoreWrite.exists(twin.get().path(paths)));
+                    StoreWrite.exists(sameVersion.get().path(paths)));
             return;
         }
         Set<String> living = tickets.stream().map(Ticket::version).collect(Collectors.toSet());
@@ -283,7 +283,7 @@ public final class DeclarationGate implements Store {
         });
     }
 
-    /** A partition's floor is its epoch if an admitted node is its master. Otherwise it is the lowest epoch that has not been used. */
+    /** A partition's floor is its epoch if an admitted node is its master. Otherwise the floor is the lowest unused epoch. */
     private static ToLongFunction<Partition> floors(StoreResponse epochs, List<Ticket> tickets) {
         Set<String> living = tickets.stream().map(Ticket::incarnation).collect(Collectors.toSet());
         long clusterFloor = Optional.ofNullable(epochs.entry(1))
@@ -334,12 +334,12 @@ public final class DeclarationGate implements Store {
         return true;
     }
 
-    private void reject(String problem, String cure) {
-        rejection = new Rejection(problem, cure);
+    private void reject(String problem, String remedy) {
+        rejection = new Rejection(problem, remedy);
         state.setRejected(true);
-        if (problems().show(PROBLEM, problem + " " + cure)) {
+        if (problems().show(PROBLEM, problem + " " + remedy)) {
             if (decided.isDone()) {
-                log.error("{} {} This node executes no tasks until the conflict is resolved", problem, cure);
+                log.error("{} {} This node executes no tasks until the conflict is resolved", problem, remedy);
             } else {
                 log.warn("{} Waiting in case those nodes have just stopped", problem);
             }
@@ -421,8 +421,8 @@ public final class DeclarationGate implements Store {
     }
 
     @Override
-    public LocalCopy localCopy(String path, boolean below, Runnable filled, Runnable changed) {
-        return store.localCopy(path, below, filled, changed);
+    public LocalCopy localCopy(String path, boolean children, Runnable loaded, Runnable changed) {
+        return store.localCopy(path, children, loaded, changed);
     }
 
     @Override

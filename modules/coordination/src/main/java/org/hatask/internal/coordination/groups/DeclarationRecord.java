@@ -37,7 +37,7 @@ record DeclarationRecord(Map<String, Version> versions, Map<String, List<Long>> 
     }
 
     /**
-     * Stored {@link Placements}. Task names are hashed to keep the record small; a node only looks up the names that it has itself.
+     * Stored {@link Placements}. Task names are hashed to keep the record small; a node only looks up the names of its own tasks.
      *
      * @param tasks the hashes of the task names, by placement
      */
@@ -86,7 +86,7 @@ record DeclarationRecord(Map<String, Version> versions, Map<String, List<Long>> 
             return conflicts;
         }
 
-        /** Returns whether {@code next} has every MASTER task of this version, and passes the same fences for it. */
+        /** Returns whether {@code next} has every MASTER task of this version, with the same fences. */
         private boolean isContinuedBy(Version next) {
             return next.groups.entrySet().containsAll(groups.entrySet())
                     && tasks.entrySet().stream()
@@ -101,7 +101,7 @@ record DeclarationRecord(Map<String, Version> versions, Map<String, List<Long>> 
         }
     }
 
-    /** Returns the record, or empty if it is damaged. */
+    /** Returns the record, or empty if the record is damaged. */
     static Optional<DeclarationRecord> read(byte[] json) {
         return json.length == 0
                 ? Optional.of(EMPTY)

@@ -5,14 +5,14 @@ import java.util.Set;
 import org.hatask.internal.cluster.Assignment.Leader;
 
 /**
- * A node with a session, with which it can be master of groups.
+ * A node that is registered as a possible master of partitions.
  *
- * @param weight how much of the work it takes, compared with others
- * @param acceptsPartitions whether it may get more
- * @param leaving whether it is to give away what it has
- * @param leadsCluster whether it is the master of the cluster, which counts as a group
- * @param groups those that it knows, with the number of their partitions
- * @param drained those that it is not to lead, by an operator's order
+ * @param weight the node's share of the work relative to other nodes
+ * @param acceptsPartitions whether the node may receive more partitions
+ * @param leaving whether the node must hand over all partitions
+ * @param leadsCluster whether the node is master of the cluster, which counts as the load of one group
+ * @param groups the groups that the node declares, with their partition counts
+ * @param drained the groups for which an operator has drained the node
  */
 record GroupCandidate(
         Leader leader,

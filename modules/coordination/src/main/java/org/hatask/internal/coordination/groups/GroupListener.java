@@ -4,37 +4,37 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.hatask.internal.cluster.Partition;
 
-/** Hears of what this node is master of beside the cluster, in order, on the loop, which it must not block. */
+/** Receives the changes of the partitions that this node owns. Called in order on the loop; implementations must not block. */
 public interface GroupListener {
 
     /**
-     * This node became master of these.
+     * Called when this node has become master of partitions.
      *
-     * @param epochs by partition
+     * @param epochs the epoch of each gained partition
      */
     void onGained(Map<Partition, Long> epochs);
 
     /**
-     * It is not any more. What still runs for them must be told to stop.
+     * Called when this node has lost partitions. The listener must stop their running tasks.
      *
-     * @param epochs by partition
+     * @param epochs the epoch of each lost partition
      */
     void onLost(Map<Partition, Long> epochs, String cause);
 
     /**
-     * Starts the hand-over of a partition. This node stays its master until the returned future completes.
+     * Starts the hand-over of a partition. This node stays master of the partition until the returned future completes.
      *
-     * @return completes, with whatever, when no task of this partition runs or can start any more
+     * @return a future that completes, normally or exceptionally, when no task of the partition is running or can start
      */
     CompletableFuture<?> onHandOver(Partition partition, long epoch);
 
-    /** Whether a task of this partition runs that will not end soon, so that a move which can wait does. */
+    /** Returns whether a long task of the partition is running, so that a move for load balancing should be postponed. */
     boolean isBusy(Partition partition);
 
     /**
-     * As {@link #onHandOver}, for a move that only spreads the work: no task is interrupted for it.
+     * Starts a hand-over for load balancing. Unlike {@link #onHandOver}, this method never interrupts a task.
      *
-     * @return completes soon, with whether no task of this partition runs any more; if one does, this node goes on leading
+     * @return a future that completes soon, with true if no task of the partition is running. After false, this node stays master
      */
     CompletableFuture<Boolean> onRebalance(Partition partition, long epoch);
 }

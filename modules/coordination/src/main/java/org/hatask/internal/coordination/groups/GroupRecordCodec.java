@@ -16,18 +16,18 @@ import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.coordination.RecordCodec;
 import org.jspecify.annotations.Nullable;
 
-/** What stands in the store of groups and their masters. Thousands of partitions are to fit into a record that all nodes read. */
+/** Reads and writes the records of groups. The format is compact, because every node reads one record with thousands of partitions. */
 final class GroupRecordCodec {
 
-    private static final int NOBODY = -1;
+    private static final int NO_MASTER = -1;
 
     private GroupRecordCodec() {}
 
     /**
-     * The assignment, with each leader named once.
+     * The stored form of an {@link Assignment}, which contains the name of each leader only once.
      *
-     * @param leaders by name
-     * @param groups by name
+     * @param leaders the names of the leaders
+     * @param groups the groups by name
      */
     private record StoredAssignment(
             @Nullable Long revision,
@@ -37,10 +37,12 @@ final class GroupRecordCodec {
             @Nullable Map<String, Set<String>> drained) {}
 
     /**
-     * @param masters by partition: indexes of leaders
-     * @param epochs by partition
-     * @param next by partition, where there is one: to whom it is to be handed over
-     * @param orders by partition, where there is one: why an operator wants it where it is
+     * The stored form of one group.
+     *
+     * @param masters the index of each partition's master in the list of leaders
+     * @param epochs the epoch of each partition
+     * @param next the index of the planned successor, for the partitions that have one
+     * @param orders the operator's reason, for the partitions that an operator has placed
      */
     private record StoredGroup(
             int @Nullable [] masters,
@@ -69,7 +71,7 @@ final class GroupRecordCodec {
         Map<Integer, String> orders = new TreeMap<>();
         for (int number = 0; number < masters.length; number++) {
             PartitionState state = states.get(number);
-            masters[number] = state.master() == null ? NOBODY : Objects.requireNonNull(indexes.get(state.master()));
+            masters[number] = state.master() == null ? NO_MASTER : Objects.requireNonNull(indexes.get(state.master()));
             epochs[number] = state.epoch();
             if (state.next() != null) {
                 next.put(number, indexes.get(state.next()));
@@ -81,7 +83,7 @@ final class GroupRecordCodec {
         return new StoredGroup(masters, epochs, next.isEmpty() ? null : next, orders.isEmpty() ? null : orders);
     }
 
-    /** Empty when it is none. */
+    /** Reads an assignment. Returns empty if the record is invalid. */
     static Optional<Assignment> read(byte[] json) {
         return RecordCodec.read(json, StoredAssignment.class).flatMap(written -> {
             try {
@@ -92,7 +94,7 @@ final class GroupRecordCodec {
         });
     }
 
-    /** Whatever is missing or wrong ends in one of the exceptions that are caught above. */
+    /** Converts the stored form. Missing or invalid parts cause one of the exceptions that the caller catches. */
     private static Assignment read(StoredAssignment written) {
         List<Leader> leaders = Objects.requireNonNull(written.leaders()).stream()
                 .map(name -> parseLeader(Objects.requireNonNull(name)).orElseThrow(IllegalArgumentException::new))
@@ -123,11 +125,11 @@ final class GroupRecordCodec {
         Map<Integer, String> orders = group.orders() == null ? Map.of() : group.orders();
         List<PartitionState> states = new ArrayList<>();
         for (int number = 0; number < masters.length; number++) {
-            Integer heir = next.get(number);
+            Integer successor = next.get(number);
             states.add(new PartitionState(
-                    masters[number] == NOBODY ? null : leaders.get(masters[number]),
+                    masters[number] == NO_MASTER ? null : leaders.get(masters[number]),
                     epochs[number],
-                    heir == null ? null : leaders.get(heir),
+                    successor == null ? null : leaders.get(successor),
                     orders.get(number)));
         }
         return states;
@@ -135,17 +137,17 @@ final class GroupRecordCodec {
 
     static Optional<Leader> parseLeader(String name) {
         String[] parts = name.split(String.valueOf(Leader.SEPARATOR), -1);
-        boolean isOne = parts.length == 3
+        boolean isValid = parts.length == 3
                 && RecordCodec.isValidName(parts[0])
                 && RecordCodec.isValidName(parts[1])
                 && parts[2].matches("[1-9][0-9]{0,8}");
-        return isOne ? Optional.of(new Leader(parts[0], parts[1], Integer.parseInt(parts[2]))) : Optional.empty();
+        return isValid ? Optional.of(new Leader(parts[0], parts[1], Integer.parseInt(parts[2]))) : Optional.empty();
     }
 
     /**
-     * Content of a leader's record.
+     * The content of a leader's registration record.
      *
-     * @param groups that it knows, with the number of their partitions
+     * @param groups the groups that the node declares, with their partition counts
      */
     private record StoredRegistration(@Nullable Map<String, @Nullable Integer> groups) {}
 

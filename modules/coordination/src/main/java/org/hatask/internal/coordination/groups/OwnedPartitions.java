@@ -17,8 +17,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tracks the partitions that this node leads and notifies the {@link GroupListener}. A partition is only handed over after its tasks
- * have finished. Another node can get it earlier only after this node's session has expired, and the lease expires before that.
+ * Tracks the partitions that this node leads and notifies the {@link GroupListener}. A partition is only handed over after its tasks have
+ * finished. Another node can get the partition earlier only after this node's session has expired, and the lease expires before that.
  *
  * <p>The loop owns the state. {@link #heldEpoch} and {@link #admitsTasks} are thread-safe.
  */
@@ -48,7 +48,7 @@ final class OwnedPartitions {
         private final long epoch;
         private volatile OwnershipPhase phase = OwnershipPhase.LEADING;
 
-        /** Whether the listener was notified of the gain. No task starts earlier, because the listener would not stop it. */
+        /** Whether the listener was notified of the gain. No task starts earlier, because the listener would not stop such a task. */
         private volatile boolean announced;
 
         Ownership(long epoch) {
@@ -120,7 +120,7 @@ final class OwnedPartitions {
             return state == null || state.epoch() != ownership.epoch;
         };
         lose(revoked.and((partition, ownership) -> ownership.phase == OwnershipPhase.DRAINED), "it was handed over");
-        lose(revoked, "another one was made master");
+        lose(revoked, "another node was made master");
         assigned.forEach((partition, state) -> {
             Ownership ownership = owned.computeIfAbsent(partition, any -> new Ownership(state.epoch()));
             if ((leaving || state.next() != null) && ownership.phase == OwnershipPhase.LEADING) {
@@ -138,7 +138,7 @@ final class OwnedPartitions {
     /**
      * Lets the running tasks finish. If the listener fails, tasks may still run, so this node stays master and retries.
      *
-     * @param canWait whether the move only balances the load, so that it is postponed while a long task runs
+     * @param canWait whether the move only balances the load, and is therefore postponed while a long task runs
      */
     private void drain(Partition partition, Ownership ownership, boolean canWait) {
         if (!ownership.announced) {
@@ -209,7 +209,7 @@ final class OwnedPartitions {
         publish();
     }
 
-    /** Stops new tasks before it notifies the listener, so that the listener finds every task that has started. */
+    /** Stops new tasks before notifying the listener, so that the listener finds every task that has started. */
     private void lose(BiPredicate<Partition, Ownership> condition, String cause) {
         Map<Partition, Ownership> lost = new HashMap<>(owned);
         lost.entrySet().removeIf(entry -> !condition.test(entry.getKey(), entry.getValue()));

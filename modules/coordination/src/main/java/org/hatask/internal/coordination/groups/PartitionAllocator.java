@@ -20,84 +20,87 @@ import org.hatask.internal.cluster.Partition;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides who is to be master of which partition, from what is so now and who could be it:
+ * Computes the next {@link Assignment} from the current assignment and the candidates. A partition only moves for these reasons:
  *
  * <ol>
- *   <li>what has no master, or one that is gone, gets one at once;
- *   <li>what an operator wants elsewhere, or has a master that may not lead it any more, is to be handed over;
- *   <li>a node that has more than its share hands over what is too much, a few partitions at a time.
+ *   <li>A partition without a living master gets a master immediately.
+ *   <li>A partition is handed over if an operator has requested the move, or if the master may no longer lead the partition.
+ *   <li>A node with more than its share hands over the surplus, a few partitions at a time.
  * </ol>
  *
- * <p>Each group with keys is spread by itself; those without are spread together. Nothing moves but for these reasons. Used once.
+ * <p>Each partitioned group is balanced separately, and all groups with a single partition are balanced together. An instance computes one
+ * result and is then discarded.
  */
 final class PartitionAllocator {
 
-    /** So many partitions of a group are handed over at the same time to spread the work. */
+    /** The maximum number of partitions in a balancing pool that are moved at the same time for load balancing. */
     static final int MAX_CONCURRENT_MOVES = 8;
 
-    /** What groups without keys are spread as. */
-    private static final String TOGETHER = "";
+    /** The name of the balancing pool that all groups with a single partition share. */
+    private static final String SHARED_POOL = "";
 
-    private final Assignment now;
-    private final Map<Leader, GroupCandidate> present;
+    private final Assignment current;
+    private final Map<Leader, GroupCandidate> candidatesByLeader;
     private final Map<String, List<PartitionState>> groups = new TreeMap<>();
 
-    /** By name of a group with keys, or {@link #TOGETHER}: what each is to lead. */
+    /** The number of partitions of each leader after the planned moves, by balancing pool: a group name or {@link #SHARED_POOL}. */
     private final Map<String, Map<Leader, Integer>> loads = new HashMap<>();
 
     private final Set<String> causes = new TreeSet<>();
     private final long epoch;
 
     /**
-     * @param candidates all that are there; who is named in {@code now} and is none of them is certainly gone
-     * @param firstEpoch that a new master may have
+     * @param candidates all registered nodes; a leader in {@code current} that is not a candidate must be confirmed as gone
+     * @param firstEpoch the lowest epoch that a new master may get
      */
-    PartitionAllocator(Assignment now, Collection<GroupCandidate> candidates, long firstEpoch) {
-        this.now = now;
-        this.epoch = Math.max(now.lastEpoch() + 1, firstEpoch);
-        this.present = candidates.stream().collect(Collectors.toMap(GroupCandidate::leader, candidate -> candidate));
-        now.groups().forEach((group, states) -> groups.put(group, new ArrayList<>(states)));
+    PartitionAllocator(Assignment current, Collection<GroupCandidate> candidates, long firstEpoch) {
+        this.current = current;
+        this.epoch = Math.max(current.lastEpoch() + 1, firstEpoch);
+        this.candidatesByLeader =
+                candidates.stream().collect(Collectors.toMap(GroupCandidate::leader, candidate -> candidate));
+        current.groups().forEach((group, states) -> groups.put(group, new ArrayList<>(states)));
     }
 
     private void countLoads() {
         groups.forEach((group, states) -> states.forEach(state -> count(group, target(state), 1)));
-        present.values().stream().filter(GroupCandidate::leadsCluster).forEach(candidate -> loads.computeIfAbsent(
-                        TOGETHER, any -> new HashMap<>())
-                .merge(candidate.leader(), 1, Integer::sum));
+        candidatesByLeader.values().stream()
+                .filter(GroupCandidate::leadsCluster)
+                .forEach(candidate -> loads.computeIfAbsent(SHARED_POOL, any -> new HashMap<>())
+                        .merge(candidate.leader(), 1, Integer::sum));
     }
 
-    /** What is to be written, which is {@code now} itself when nothing is to change. */
+    /** Returns the assignment to write, or the current instance if nothing has to change. */
     Assignment next(Instant at) {
         adaptGroups();
         countLoads();
         groups.forEach((group, states) -> states.replaceAll(state -> withMaster(group, state)));
-        groups.forEach((group, states) -> states.replaceAll(state -> withHeir(group, state)));
-        Set<String> spreads = new TreeSet<>();
-        groups.keySet().forEach(group -> spreads.add(spreadAs(group)));
-        spreads.forEach(this::spread);
-        if (groups.equals(now.groups())) {
-            return now;
+        groups.forEach((group, states) -> states.replaceAll(state -> withSuccessor(group, state)));
+        Set<String> pools = new TreeSet<>();
+        groups.keySet().forEach(group -> pools.add(poolOf(group)));
+        pools.forEach(this::balance);
+        if (groups.equals(current.groups())) {
+            return current;
         }
-        return causes.isEmpty() ? now.with(groups) : changed(String.join(", ", causes), at);
+        return causes.isEmpty() ? current.with(groups) : changed(String.join(", ", causes), at);
     }
 
     /**
-     * What is to be written when a master gives partitions away in which nothing runs any more: to whom it was told, or who has the
-     * least to do, or itself when there is nobody else.
+     * Returns the assignment after a master has drained the given partitions. Each partition goes to the planned successor, or else to the
+     * least loaded node. If no other node is available, the master keeps the partition in a new epoch.
      *
-     * @param leaves whether it is not to have them again
+     * @param leaves whether the master is leaving, and must therefore not get the partitions back
      */
     Assignment handOver(Collection<Partition> partitions, Leader master, boolean leaves, Instant at) {
         countLoads();
         for (Partition partition : partitions) {
             List<PartitionState> states = Objects.requireNonNull(groups.get(partition.group()));
             PartitionState state = states.get(partition.number());
-            boolean named = state.next() != null && mayInherit(partition.group(), state.next());
+            boolean hasSuccessor = state.next() != null && isValidSuccessor(partition.group(), state.next());
             if (state.operatorReason() != null) {
                 causes.add(state.operatorReason());
             }
-            Leader heir = named ? state.next() : lightest(partition.group(), master);
-            Leader next = heir == null && !leaves ? master : heir;
+            Leader successor = hasSuccessor ? state.next() : leastLoaded(partition.group(), master);
+            Leader next = successor == null && !leaves ? master : successor;
             states.set(partition.number(), change(partition.group(), state, state.withMaster(next, epoch)));
         }
         return changed(
@@ -105,15 +108,16 @@ final class PartitionAllocator {
     }
 
     private Assignment changed(String cause, Instant at) {
-        return now.with(groups, epoch, new Assignment.EpochChange(at, cause));
+        return current.with(groups, epoch, new Assignment.EpochChange(at, cause));
     }
 
     /** Adds, resizes and removes groups to match the living candidates. The {@link DeclarationGate} admits one count at a time. */
     private void adaptGroups() {
         Map<String, TreeSet<Integer>> sizes = new TreeMap<>();
-        present.values().forEach(candidate -> candidate.groups().forEach((group, size) -> sizes.computeIfAbsent(
-                        group, any -> new TreeSet<>())
-                .add(size)));
+        candidatesByLeader.values().forEach(candidate -> candidate
+                .groups()
+                .forEach((group, size) ->
+                        sizes.computeIfAbsent(group, any -> new TreeSet<>()).add(size)));
         groups.keySet().retainAll(sizes.keySet());
         sizes.forEach((group, declared) -> {
             List<PartitionState> states = groups.get(group);
@@ -123,8 +127,8 @@ final class PartitionAllocator {
         });
     }
 
-    private String spreadAs(String group) {
-        return size(group) == 1 ? TOGETHER : group;
+    private String poolOf(String group) {
+        return size(group) == 1 ? SHARED_POOL : group;
     }
 
     private int size(String group) {
@@ -135,14 +139,14 @@ final class PartitionAllocator {
         return state.next() != null ? state.next() : state.master();
     }
 
-    private void count(String group, @Nullable Leader leader, int more) {
+    private void count(String group, @Nullable Leader leader, int delta) {
         if (leader != null) {
-            loads.computeIfAbsent(spreadAs(group), any -> new HashMap<>()).merge(leader, more, Integer::sum);
+            loads.computeIfAbsent(poolOf(group), any -> new HashMap<>()).merge(leader, delta, Integer::sum);
         }
     }
 
-    private int load(String spread, GroupCandidate candidate) {
-        return loads.getOrDefault(spread, Map.of()).getOrDefault(candidate.leader(), 0);
+    private int load(String pool, GroupCandidate candidate) {
+        return loads.getOrDefault(pool, Map.of()).getOrDefault(candidate.leader(), 0);
     }
 
     private PartitionState change(String group, PartitionState before, PartitionState after) {
@@ -151,44 +155,45 @@ final class PartitionAllocator {
         return after;
     }
 
-    /** A move may wait long for a task, while its heir goes or is drained. */
-    private boolean mayInherit(String group, Leader heir) {
-        GroupCandidate candidate = present.get(heir);
+    /** Returns whether a planned successor is still valid. A move can wait long for a task, and the successor may leave or be drained. */
+    private boolean isValidSuccessor(String group, Leader successor) {
+        GroupCandidate candidate = candidatesByLeader.get(successor);
         return candidate != null && !candidate.mustLeave(group, size(group));
     }
 
     private PartitionState withMaster(String group, PartitionState state) {
         Leader next = state.next();
-        PartitionState known =
-                next == null || mayInherit(group, next) ? state : change(group, state, state.withNext(null, null));
+        PartitionState known = next == null || isValidSuccessor(group, next)
+                ? state
+                : change(group, state, state.withNext(null, null));
         Leader master = known.master();
-        if (master != null && present.containsKey(master)) {
+        if (master != null && candidatesByLeader.containsKey(master)) {
             return known;
         }
-        Leader heir = known.next() != null ? known.next() : lightest(group, null);
-        if (heir == null && master == null) {
+        Leader successor = known.next() != null ? known.next() : leastLoaded(group, null);
+        if (successor == null && master == null) {
             return known;
         }
         causes.add(master == null ? "there was no master" : master.nodeId() + " is gone");
-        return change(group, known, known.withMaster(heir, epoch));
+        return change(group, known, known.withMaster(successor, epoch));
     }
 
     /**
-     * What is to be written when an operator wants another master.
+     * Returns the assignment with a move that an operator has requested.
      *
-     * @param node who is to be it; null for anybody else
-     * @param order why, for people
-     * @return null when nobody could be it
+     * @param node the id of the new master, or null for any other node
+     * @param operatorReason describes the command, for the history
+     * @return the next assignment, or null if no suitable node exists
      */
     @Nullable
-    Assignment move(Partition partition, @Nullable String node, String order) {
+    Assignment move(Partition partition, @Nullable String node, String operatorReason) {
         countLoads();
         String group = partition.group();
         List<PartitionState> states = Objects.requireNonNull(groups.get(group));
         PartitionState state = states.get(partition.number());
         Leader next = node == null
-                ? lightest(group, state.master())
-                : present.values().stream()
+                ? leastLoaded(group, state.master())
+                : candidatesByLeader.values().stream()
                         .filter(candidate ->
                                 candidate.leader().nodeId().equals(node) && candidate.mayLead(group, states.size()))
                         .map(GroupCandidate::leader)
@@ -197,64 +202,64 @@ final class PartitionAllocator {
         if (next == null) {
             return null;
         }
-        states.set(partition.number(), state.withNext(next.equals(state.master()) ? null : next, order));
-        return now.with(groups);
+        states.set(partition.number(), state.withNext(next.equals(state.master()) ? null : next, operatorReason));
+        return current.with(groups);
     }
 
-    /** Whether a node other than this one could lead the group. */
+    /** Returns whether any node other than the given one could lead the group. */
     boolean canAnotherNodeLead(String group, String nodeId) {
-        return present.values().stream()
+        return candidatesByLeader.values().stream()
                 .anyMatch(candidate ->
                         !candidate.leader().nodeId().equals(nodeId) && candidate.mayLead(group, size(group)));
     }
 
-    private PartitionState withHeir(String group, PartitionState state) {
+    private PartitionState withSuccessor(String group, PartitionState state) {
         Leader master = state.master();
-        GroupCandidate candidate = master == null ? null : present.get(master);
+        GroupCandidate candidate = master == null ? null : candidatesByLeader.get(master);
         if (candidate == null || state.next() != null || !candidate.mustLeave(group, size(group))) {
             return state;
         }
-        Leader heir = lightest(group, master);
-        return heir == null ? state : change(group, state, state.withNext(heir, null));
+        Leader successor = leastLoaded(group, master);
+        return successor == null ? state : change(group, state, state.withNext(successor, null));
     }
 
-    /** Who has the least to do for its weight, with one more. */
-    private @Nullable Leader lightest(String group, @Nullable Leader but) {
-        String spread = spreadAs(group);
-        return present.values().stream()
-                .filter(candidate -> !candidate.leader().equals(but) && candidate.mayLead(group, size(group)))
+    /** Returns the node that would have the lowest load relative to its weight after receiving one more partition. */
+    private @Nullable Leader leastLoaded(String group, @Nullable Leader excluded) {
+        String pool = poolOf(group);
+        return candidatesByLeader.values().stream()
+                .filter(candidate -> !candidate.leader().equals(excluded) && candidate.mayLead(group, size(group)))
                 .min(Comparator.<GroupCandidate>comparingDouble(
-                                candidate -> (load(spread, candidate) + 1.0) / candidate.weight())
+                                candidate -> (load(pool, candidate) + 1.0) / candidate.weight())
                         .thenComparing(candidate -> candidate.leader().nodeId()))
                 .map(GroupCandidate::leader)
                 .orElse(null);
     }
 
-    private void spread(String spread) {
-        List<String> members = groups.keySet().stream()
-                .filter(group -> spreadAs(group).equals(spread))
+    private void balance(String pool) {
+        List<String> poolGroups = groups.keySet().stream()
+                .filter(group -> poolOf(group).equals(pool))
                 .toList();
-        long moving = members.stream()
+        long moving = poolGroups.stream()
                 .flatMap(group -> groups.getOrDefault(group, List.of()).stream())
                 .filter(state -> state.next() != null)
                 .count();
-        while (moving < MAX_CONCURRENT_MOVES && moveOne(spread, members)) {
+        while (moving < MAX_CONCURRENT_MOVES && moveOne(pool, poolGroups)) {
             moving++;
         }
     }
 
-    /** From who has the most for its weight to who has the least, if that is better for both. */
-    private boolean moveOne(String spread, List<String> members) {
-        List<GroupCandidate> byLoad = present.values().stream()
+    /** Plans one move from a node with a high relative load to a node with a low one, if the move improves the balance. */
+    private boolean moveOne(String pool, List<String> poolGroups) {
+        List<GroupCandidate> byLoad = candidatesByLeader.values().stream()
                 .sorted(Comparator.<GroupCandidate>comparingDouble(
-                                candidate -> (double) load(spread, candidate) / candidate.weight())
+                                candidate -> (double) load(pool, candidate) / candidate.weight())
                         .thenComparing(candidate -> candidate.leader().nodeId()))
                 .toList();
-        for (int most = byLoad.size() - 1; most > 0; most--) {
-            GroupCandidate from = byLoad.get(most);
+        for (int index = byLoad.size() - 1; index > 0; index--) {
+            GroupCandidate from = byLoad.get(index);
             for (GroupCandidate to : byLoad) {
-                boolean better = (long) load(spread, from) * to.weight() > (load(spread, to) + 1L) * from.weight();
-                for (String group : better ? members : List.<String>of()) {
+                boolean better = (long) load(pool, from) * to.weight() > (load(pool, to) + 1L) * from.weight();
+                for (String group : better ? poolGroups : List.<String>of()) {
                     if (to.mayLead(group, size(group)) && moveOne(group, from.leader(), to.leader())) {
                         return true;
                     }
@@ -264,7 +269,7 @@ final class PartitionAllocator {
         return false;
     }
 
-    /** The one that has been there for the shortest time. */
+    /** Plans to move the partition that the source node has received most recently. */
     private boolean moveOne(String group, Leader from, Leader to) {
         List<PartitionState> states = Objects.requireNonNull(groups.get(group));
         int newest = -1;

@@ -30,7 +30,7 @@ final class PartitionAssigner {
 
     private static final Logger log = LoggerFactory.getLogger(PartitionAssigner.class);
 
-    /** A partition's epoch includes the cluster's epoch, so that it is never reused, even if the store loses the assignment. */
+    /** A partition's epoch includes the cluster's epoch, so that no epoch is reused, even if the store loses the assignment. */
     private static final long EPOCHS_PER_CLUSTER_EPOCH = 1_000_000;
 
     private enum AssignerState {
@@ -113,8 +113,8 @@ final class PartitionAssigner {
 
     /**
      * Confirms with the store that the missing leaders are gone, because the local cache may be stale. A store that was emptied has also
-     * lost the records of living leaders, so it must have existed for a session timeout, by which time their leases have expired. In the
-     * first epoch there are no earlier leaders.
+     * lost the records of living leaders. The store's records must therefore be a session timeout old, by which time the leases of those
+     * leaders have expired. In the first epoch there are no earlier leaders.
      */
     private CompletableFuture<Boolean> confirmGone(StoreSession session, Set<Leader> missing, long epoch) {
         List<String> records = new ArrayList<>(List.of(paths.leaders(), paths.lease()));
@@ -139,7 +139,7 @@ final class PartitionAssigner {
         }
         log.info("[{}] The process of node {} has died; reassigning its partitions", store.cluster(), node.id());
         registrations.forEach(entry -> delete(session, entry));
-        // Other nodes would keep waiting for the dead node as long as it is a member.
+        // Other nodes would keep waiting for the dead node as long as the member record exists.
         loop.onResult(session.read(List.of(paths.member(node.id()))), read -> {
             StoreRecord member = read.entry(0);
             if (member != null && RecordCodec.isMemberRecordOf(member, node.incarnation())) {

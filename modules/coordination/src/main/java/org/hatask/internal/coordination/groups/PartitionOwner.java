@@ -15,8 +15,8 @@ import org.hatask.internal.coordination.StoreSession;
 import org.hatask.internal.coordination.StoreWrite;
 
 /**
- * The role that every node has: registers as a candidate, leads the partitions that are assigned to it, and writes their hand-over once
- * their tasks have finished. The loop owns the state.
+ * The role that every node has: registers as a candidate, leads the assigned partitions, and writes their hand-over once their tasks have
+ * finished. The loop owns the state.
  */
 final class PartitionOwner {
 
@@ -66,7 +66,7 @@ final class PartitionOwner {
         registration.declare(groups);
     }
 
-    /** Marks all partitions for hand-over. {@link #reconcile} starts it. */
+    /** Marks all partitions for hand-over. {@link #reconcile} starts the hand-over. */
     void leave() {
         if (state == OwnerState.ACTIVE) {
             state = OwnerState.LEAVING;
@@ -79,7 +79,7 @@ final class PartitionOwner {
 
     void onSessionLost() {
         registration.reset();
-        partitions.loseAll("the session of this node is over");
+        partitions.loseAll("the session of this node has ended");
         finishLeaving();
     }
 
@@ -96,7 +96,7 @@ final class PartitionOwner {
         handOver();
     }
 
-    /** A node that has just started may still fail, so it waits if there are other candidates. */
+    /** A node that has just started may still fail, so the node waits if there are other candidates. */
     private boolean mayRegister() {
         return state == OwnerState.ACTIVE
                 && registration.hasGroups()
@@ -112,13 +112,13 @@ final class PartitionOwner {
         if (self == null) {
             return;
         }
-        lease.renew(List.of(StoreWrite.exists(store.paths().leader(self))), answer -> {
+        lease.renew(List.of(StoreWrite.exists(store.paths().leader(self))), response -> {
             if (!self.equals(registration.leader())) {
                 return;
             }
-            if (answer.result() == ResultCode.MISSING) {
+            if (response.result() == ResultCode.MISSING) {
                 registration.reset();
-                partitions.loseAll("it was deposed: the record of this node is gone");
+                partitions.loseAll("this node was deposed: its registration record was deleted");
             } else {
                 partitions.notifyGained();
             }

@@ -13,8 +13,8 @@ import org.hatask.internal.coordination.StoreWrite;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The record that makes this node a candidate for partitions. Its name is never reused. If the record is missing from a store that has
- * lost no data, its node has therefore lost all partitions for good. The loop owns the state.
+ * The record that makes this node a candidate for partitions. The record's name is never reused. If the record is missing from a store that
+ * has lost no data, the node has therefore lost all partitions permanently. The loop owns the state.
  */
 final class Registration {
 
@@ -56,13 +56,13 @@ final class Registration {
         return !groups.isEmpty();
     }
 
-    /** Returns the name under which this node leads partitions, or null if it is not registered. */
+    /** Returns the name under which this node leads partitions, or null if this node is not registered. */
     @Nullable
     Leader leader() {
         return state == RegistrationState.REGISTERED ? leader : null;
     }
 
-    /** Forgets the record, after it was deleted or its session was lost. */
+    /** Returns to the unregistered state, after the record was deleted or the session was lost. */
     void reset() {
         state = RegistrationState.UNREGISTERED;
     }
@@ -74,23 +74,25 @@ final class Registration {
         }
         session = current;
         leader = new Leader(self.id(), self.incarnation(), ++attempts);
-        onAnswer(current.write(List.of(StoreWrite.createEphemeral(path(), GroupRecordCodec.write(groups)))), answer -> {
-            switch (answer.result()) {
-                case DONE -> confirm();
-                // If the record exists unnoticed, it receives partitions that no node leads.
-                case UNKNOWN -> verify(current);
-                case MISSING -> {
-                    reset();
-                    var unused = current.createMissing(store.paths().persistent()); // The store was emptied.
-                }
-                case REFUSED, EXISTS, CHANGED, SESSION_ENDED -> reset();
-            }
-        });
+        onResponse(
+                current.write(List.of(StoreWrite.createEphemeral(path(), GroupRecordCodec.write(groups)))),
+                response -> {
+                    switch (response.result()) {
+                        case DONE -> confirm();
+                        // A record that exists unnoticed would receive partitions that no node leads.
+                        case UNKNOWN -> verify(current);
+                        case MISSING -> {
+                            reset();
+                            var unused = current.createMissing(store.paths().persistent()); // The store was emptied.
+                        }
+                        case REFUSED, EXISTS, CHANGED, SESSION_ENDED -> reset();
+                    }
+                });
         state = RegistrationState.PENDING;
     }
 
     private void verify(StoreSession current) {
-        onAnswer(current.read(List.of(path())), read -> {
+        onResponse(current.read(List.of(path())), read -> {
             if (read.entry(0) != null) {
                 confirm();
             } else if (read.isMissing(0) || read.result() == StoreResponse.ResultCode.SESSION_ENDED) {
@@ -107,12 +109,12 @@ final class Registration {
     }
 
     /** Runs the callback if the same attempt is still pending. An exception counts as an unknown result. */
-    private void onAnswer(CompletableFuture<StoreResponse> request, Consumer<StoreResponse> callback) {
+    private void onResponse(CompletableFuture<StoreResponse> request, Consumer<StoreResponse> callback) {
         int attempt = attempts;
-        store.loop().onCompletion(request, (answer, failure) -> {
+        store.loop().onCompletion(request, (response, failure) -> {
             if (isPending(attempt)) {
                 callback.accept(
-                        answer != null ? answer : StoreResponse.failure(StoreResponse.ResultCode.UNKNOWN, -1, ""));
+                        response != null ? response : StoreResponse.failure(StoreResponse.ResultCode.UNKNOWN, -1, ""));
             }
         });
     }

@@ -24,8 +24,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Commands of operators that concern one group. The node that receives one writes it into the assignment, by which the masters go
- * already; so it does not matter whether that node lives on. Thread-safe.
+ * Executes operator commands for a single group. The receiving node writes the command into the {@link Assignment}, which all masters
+ * follow, so the command survives the receiving node. Thread-safe.
  */
 public final class StoreGroupCommandHandler implements GroupCommandHandler {
 
@@ -37,23 +37,21 @@ public final class StoreGroupCommandHandler implements GroupCommandHandler {
     private final StoreGroups groups;
     private final Loop loop;
     private final String clusterName;
-    private final Duration patience;
+    private final Duration resultWait;
 
-    /** The command cannot be carried out; says why, and what to do. */
+    /** Signals that a command is not allowed. The message gives the reason and the remedy. */
     private static final class CommandRefusedException extends RuntimeException {
-        CommandRefusedException(String why) {
-            super(why, null, false, false);
+        CommandRefusedException(String reason) {
+            super(reason, null, false, false);
         }
     }
 
-    /**
-     * @param patience how long an order waits to be brought about before it answers that it is under way
-     */
-    public StoreGroupCommandHandler(StoreGroups groups, String clusterName, Duration patience) {
+    /** @param resultWait how long a submission waits for the result before reporting that the command is still in progress */
+    public StoreGroupCommandHandler(StoreGroups groups, String clusterName, Duration resultWait) {
         this.groups = groups;
         this.loop = groups.store.loop();
         this.clusterName = clusterName;
-        this.patience = patience;
+        this.resultWait = resultWait;
     }
 
     @Override
@@ -61,20 +59,26 @@ public final class StoreGroupCommandHandler implements GroupCommandHandler {
         OperatorAction action =
                 OperatorAction.received(command, groups.state.view().self().id(), loop.now());
         String group = OneLine.of(target, MAX_NAME);
-        String order = command.kind().name().toLowerCase(Locale.ROOT) + " of " + command.node() + " by " + command.by()
-                + (command.why() == null ? "" : " (" + command.why() + ")");
-        CompletableFuture<OperatorAction> answer = new CompletableFuture<>();
-        loop.execute(() -> attempt(command, action, group, order, MAX_TRIES, answer));
-        return answer.completeOnTimeout(
+        String description = command.kind().name().toLowerCase(Locale.ROOT) + " of " + command.node() + " by "
+                + command.by() + (command.why() == null ? "" : " (" + command.why() + ")");
+        CompletableFuture<OperatorAction> result = new CompletableFuture<>();
+        loop.execute(() -> attempt(command, action, group, description, MAX_TRIES, result));
+        return result.completeOnTimeout(
                         action.withResult(
                                 CommandResult.UNDER_WAY,
-                                "It goes on; /actuator/ha/groups tells how it ends.",
+                                "The command is still in progress. See /actuator/ha/groups for the result.",
                                 loop.now()),
-                        patience.toMillis(),
+                        resultWait.toMillis(),
                         TimeUnit.MILLISECONDS)
-                .thenApply(ended -> {
-                    log.info("[{}] {} for {}: {}, {}", clusterName, order, group, ended.result(), ended.message());
-                    return ended;
+                .thenApply(finished -> {
+                    log.info(
+                            "[{}] {} for {}: {}, {}",
+                            clusterName,
+                            description,
+                            group,
+                            finished.result(),
+                            finished.message());
+                    return finished;
                 });
     }
 
@@ -82,103 +86,106 @@ public final class StoreGroupCommandHandler implements GroupCommandHandler {
             Command command,
             OperatorAction action,
             String target,
-            String order,
+            String description,
             int tries,
-            CompletableFuture<OperatorAction> answer) {
-        Assignment now = groups.state.view().assignment();
+            CompletableFuture<OperatorAction> result) {
+        Assignment current = groups.state.view().assignment();
         try {
-            Partition partition = partition(now, target, action.kind());
+            Partition partition = partition(current, target, action.kind());
             Assignment next =
                     switch (action.kind()) {
-                        case PROMOTE -> promoted(seen(command, now, partition), partition, action.node(), order);
-                        case DEMOTE -> demoted(seen(command, now, partition), partition, action.node(), order);
-                        case DRAIN, RESUME -> drained(now, partition.group(), action);
+                        case PROMOTE ->
+                            promote(checkEpoch(command, current, partition), partition, action.node(), description);
+                        case DEMOTE ->
+                            demote(checkEpoch(command, current, partition), partition, action.node(), description);
+                        case DRAIN, RESUME -> drainOrResume(current, partition.group(), action);
                     };
-            loop.onResult(groups.write(now, next), done -> {
+            loop.onResult(groups.write(current, next), done -> {
                 if (done) {
-                    awaitEnd(action, partition, answer);
-                } else if (tries > 1 && !answer.isDone()) {
-                    loop.schedule(RETRY_PAUSE, () -> attempt(command, action, target, order, tries - 1, answer));
+                    awaitResult(action, partition, result);
+                } else if (tries > 1 && !result.isDone()) {
+                    loop.schedule(RETRY_PAUSE, () -> attempt(command, action, target, description, tries - 1, result));
                 } else {
-                    answer.complete(action.withResult(
+                    result.complete(action.withResult(
                             CommandResult.FAILED,
-                            "It could not be written. Nothing was changed; try again.",
+                            "The command could not be stored. Nothing was changed; try again.",
                             loop.now()));
                 }
             });
         } catch (CommandRefusedException e) {
-            answer.complete(action.withResult(CommandResult.REFUSED, String.valueOf(e.getMessage()), loop.now()));
+            result.complete(action.withResult(CommandResult.REFUSED, String.valueOf(e.getMessage()), loop.now()));
         }
     }
 
-    private static Partition partition(Assignment now, String target, CommandKind kind) {
+    private static Partition partition(Assignment current, String target, CommandKind kind) {
         int slash = target.lastIndexOf('/');
         String group = slash < 0 ? target : target.substring(0, slash);
-        List<PartitionState> states = now.groups().get(group);
+        List<PartitionState> states = current.groups().get(group);
         if (states == null) {
             throw new CommandRefusedException("There is no group '" + group + "'; groups: "
-                    + String.join(", ", now.groups().keySet()) + ".");
+                    + String.join(", ", current.groups().keySet()) + ".");
         }
-        boolean ofNode = kind == CommandKind.DRAIN || kind == CommandKind.RESUME;
-        if (slash < 0 && (ofNode || states.size() == 1)) {
+        boolean wholeGroup = kind == CommandKind.DRAIN || kind == CommandKind.RESUME;
+        if (slash < 0 && (wholeGroup || states.size() == 1)) {
             return new Partition(group, 0);
         }
         String number = target.substring(slash + 1);
-        if (ofNode || slash < 0 || !number.matches("[0-9]{1,5}") || Integer.parseInt(number) >= states.size()) {
+        if (wholeGroup || slash < 0 || !number.matches("[0-9]{1,5}") || Integer.parseInt(number) >= states.size()) {
             throw new CommandRefusedException("Group " + group + " has " + states.size() + " partitions: "
-                    + (ofNode ? "name the group alone." : "name one, such as " + group + "/0."));
+                    + (wholeGroup
+                            ? "this command applies to the whole group, so omit the partition number."
+                            : "name one, such as " + group + "/0."));
         }
         return new Partition(group, Integer.parseInt(number));
     }
 
-    /** The assignment, if the operator has seen the epoch that this partition has there. */
-    private static Assignment seen(Command command, Assignment now, Partition partition) {
-        Long seen = command.epoch();
-        long epoch = now.state(partition).epoch();
-        if (seen != null && seen != epoch) {
-            throw new CommandRefusedException("The command speaks of epoch " + seen + " and " + partition
-                    + " is in epoch " + epoch + ": look at /actuator/ha/groups again before you repeat it.");
+    /** Returns the assignment, or refuses the command if the partition's epoch differs from the epoch that the operator expects. */
+    private static Assignment checkEpoch(Command command, Assignment current, Partition partition) {
+        Long expectedEpoch = command.epoch();
+        long epoch = current.state(partition).epoch();
+        if (expectedEpoch != null && expectedEpoch != epoch) {
+            throw new CommandRefusedException("The command expects epoch " + expectedEpoch + ", but " + partition
+                    + " is in epoch " + epoch + ". Check /actuator/ha/groups before you repeat the command.");
         }
-        return now;
+        return current;
     }
 
-    private Assignment promoted(Assignment now, Partition partition, String node, String order) {
-        Assignment next = groups.assignments.allocator(now).move(partition, node, order);
+    private Assignment promote(Assignment current, Partition partition, String node, String description) {
+        Assignment next = groups.assignments.allocator(current).move(partition, node, description);
         if (next == null) {
             throw new CommandRefusedException("Node " + node + " cannot be master of " + partition
-                    + ": it is no member, drained, about to stop, or does not have the group.");
+                    + ": the node is not a member, is drained, is stopping, or does not declare the group.");
         }
         return next;
     }
 
-    private Assignment demoted(Assignment now, Partition partition, String node, String order) {
-        Assignment.Leader master = now.state(partition).master();
+    private Assignment demote(Assignment current, Partition partition, String node, String description) {
+        Assignment.Leader master = current.state(partition).master();
         if (master == null || !master.nodeId().equals(node)) {
             throw new CommandRefusedException("Node " + node + " is not master of " + partition + "; "
-                    + (master == null ? "nobody is." : "that is " + master.nodeId() + "."));
+                    + (master == null ? "there is no master." : "the master is " + master.nodeId() + "."));
         }
-        Assignment next = groups.assignments.allocator(now).move(partition, null, order);
+        Assignment next = groups.assignments.allocator(current).move(partition, null, description);
         if (next == null) {
             throw new CommandRefusedException("No other node could be master of " + partition + ".");
         }
         return next;
     }
 
-    private Assignment drained(Assignment now, String group, OperatorAction action) {
+    private Assignment drainOrResume(Assignment current, String group, OperatorAction action) {
         boolean drains = action.kind() == CommandKind.DRAIN;
-        if (now.isDrained(group, action.node()) == drains) {
-            throw new CommandRefusedException(
-                    "Node " + action.node() + (drains ? " is drained already." : " is not drained.")
-                            + " This is about group " + group + " alone.");
+        if (current.isDrained(group, action.node()) == drains) {
+            throw new CommandRefusedException("Node " + action.node()
+                    + (drains ? " is drained already" : " is not drained") + " for group " + group + ".");
         }
         if (drains && groups.state.view().member(action.node()).isEmpty()) {
             throw new CommandRefusedException("There is no member " + action.node() + " now.");
         }
-        if (drains && !groups.assignments.allocator(now).canAnotherNodeLead(group, action.node())) {
+        if (drains && !groups.assignments.allocator(current).canAnotherNodeLead(group, action.node())) {
             throw new CommandRefusedException(
                     "No other node could lead group " + group + ": start or resume one first.");
         }
-        Map<String, Set<String>> next = new HashMap<>(now.drained());
+        Map<String, Set<String>> next = new HashMap<>(current.drained());
         Set<String> nodes = new TreeSet<>(next.getOrDefault(group, Set.of()));
         if (drains) {
             nodes.add(action.node());
@@ -187,11 +194,11 @@ public final class StoreGroupCommandHandler implements GroupCommandHandler {
         }
         next.put(group, nodes);
         next.values().removeIf(Set::isEmpty);
-        return now.withDrained(next);
+        return current.withDrained(next);
     }
 
-    /** Without a thread. */
-    private void awaitEnd(OperatorAction action, Partition partition, CompletableFuture<OperatorAction> answer) {
+    /** Completes the result when the command has taken effect. Does not block a thread. */
+    private void awaitResult(OperatorAction action, Partition partition, CompletableFuture<OperatorAction> result) {
         ClusterView view = groups.state.view();
         Assignment.Leader master = view.assignment().state(partition).master();
         boolean isMaster = master != null && master.nodeId().equals(action.node());
@@ -202,14 +209,14 @@ public final class StoreGroupCommandHandler implements GroupCommandHandler {
                     case DRAIN, RESUME -> true;
                 };
         if (isDone) {
-            answer.complete(action.withResult(
+            result.complete(action.withResult(
                     CommandResult.DONE,
                     action.kind() == CommandKind.PROMOTE || action.kind() == CommandKind.DEMOTE
-                            ? (master == null ? "Nobody" : master.nodeId()) + " is master of " + partition + "."
-                            : "The order is in force.",
+                            ? (master == null ? "No node" : master.nodeId()) + " is master of " + partition + "."
+                            : "The command is in force.",
                     loop.now()));
-        } else if (!answer.isDone()) {
-            loop.onResult(view.changed(), changed -> awaitEnd(action, partition, answer));
+        } else if (!result.isDone()) {
+            loop.onResult(view.changed(), changed -> awaitResult(action, partition, result));
         }
     }
 }

@@ -38,8 +38,8 @@ public final class StoreGroups implements Mastership, AutoCloseable {
 
     /**
      * @param cluster the mastership of the cluster
-     * @param groups gives this node's groups with their partition counts; called by {@link #start()}. A node without groups still assigns
-     *     the groups of other nodes while it is master of the cluster
+     * @param groups supplies this node's groups with their partition counts; called by {@link #start()}. A master of the cluster without
+     *     groups still assigns the groups of other nodes
      */
     public StoreGroups(
             Store store,
@@ -125,7 +125,7 @@ public final class StoreGroups implements Mastership, AutoCloseable {
         loop.executeAndWait(close, CLOSE_WAIT);
     }
 
-    /** Replaces {@code current} for an operator command, if it is still the newest assignment. Completes with whether it was replaced. */
+    /** Replaces {@code current} for an operator command, unless a newer assignment exists. Completes with whether the write succeeded. */
     CompletableFuture<Boolean> write(Assignment current, Assignment next) {
         StoreSession session = lease.connectedSession();
         return session == null ? CompletableFuture.completedFuture(false) : assignments.write(session, current, next);

@@ -1,4 +1,7 @@
-/** The masters of groups and of their partitions: who is to be one, and being it. */
+/**
+ * Assigns a master to each partition of each group, and tracks the partitions that this node owns. Also keeps nodes with conflicting task
+ * declarations out of the cluster.
+ */
 @NullMarked
 package org.hatask.internal.coordination.groups;
 

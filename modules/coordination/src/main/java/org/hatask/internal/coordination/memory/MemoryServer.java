@@ -11,8 +11,8 @@ import org.hatask.internal.coordination.StoreResponse.ResultCode;
 import org.hatask.internal.coordination.StoreWrite;
 
 /**
- * By what nodes coordinate that live in one process. A session lives until it is ended, however long nothing is heard of its node: so
- * whoever tests what follows does not wait. Its lock guards everything.
+ * An in-memory coordination store for nodes that run in one process. A session never times out and only ends on request, so tests do not
+ * have to wait for a timeout. This object's lock guards all state.
  */
 public final class MemoryServer {
 
@@ -26,17 +26,19 @@ public final class MemoryServer {
         return session;
     }
 
-    /** What the session owned goes with it. Its node knows that before another can take its place. */
+    /**
+     * Closes a session and deletes its ephemeral records. The session is marked first, so its lease ends before another node takes over.
+     */
     synchronized void closeSession(MemorySession session) {
         session.markClosed();
         if (sessions.remove(session.id()) != null) {
             contents = contents.retainSessions(sessions.keySet());
             session.store().scheduleRefresh();
-            tellAll();
+            notifySessions();
         }
     }
 
-    private void tellAll() {
+    private void notifySessions() {
         sessions.values().forEach(session -> session.store().scheduleRefresh());
     }
 
@@ -56,7 +58,7 @@ public final class MemoryServer {
         }
         contents = outcome.contents();
         if (outcome.modified()) {
-            tellAll();
+            notifySessions();
         }
         return StoreResponse.done(now);
     }

@@ -13,7 +13,7 @@ import org.hatask.internal.coordination.StoreSession;
 import org.hatask.internal.coordination.StoreWrite;
 import org.jspecify.annotations.Nullable;
 
-/** A session with a {@link MemoryServer}, which certainly lives until that says otherwise. */
+/** A session with a {@link MemoryServer}. The lease stays valid until the server closes the session. */
 final class MemorySession implements StoreSession {
 
     private final MemoryStore store;
@@ -81,10 +81,10 @@ final class MemorySession implements StoreSession {
 
     @Override
     public CompletableFuture<@Nullable List<String>> listChildren(String path, @Nullable Runnable changed) {
-        return store.execute(this, () -> namesNow(path, changed), () -> null);
+        return store.execute(this, () -> readChildren(path, changed), () -> null);
     }
 
-    private @Nullable List<String> namesNow(String path, @Nullable Runnable changed) {
+    private @Nullable List<String> readChildren(String path, @Nullable Runnable changed) {
         StoreContents now = store.watches().contents();
         if (now.get(path) == null) {
             return null;
@@ -98,11 +98,11 @@ final class MemorySession implements StoreSession {
     }
 
     @Override
-    public void watchDeletion(String path, Runnable ended) {
+    public void watchDeletion(String path, Runnable onDeleted) {
         var unused = store.execute(
                 this,
                 () -> {
-                    store.watches().watchDeletion(path, ended);
+                    store.watches().watchDeletion(path, onDeleted);
                     return true;
                 },
                 () -> false);
@@ -114,9 +114,10 @@ final class MemorySession implements StoreSession {
                 this,
                 () -> {
                     for (String path : paths) {
-                        StoreResponse made = store.server().write(this, List.of(StoreWrite.create(path, new byte[0])));
-                        if (!made.isDone() && made.result() != ResultCode.EXISTS) {
-                            return made;
+                        StoreResponse response =
+                                store.server().write(this, List.of(StoreWrite.create(path, new byte[0])));
+                        if (!response.isDone() && response.result() != ResultCode.EXISTS) {
+                            return response;
                         }
                     }
                     return StoreResponse.done(null);

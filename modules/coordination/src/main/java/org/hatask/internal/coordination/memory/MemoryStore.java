@@ -20,28 +20,28 @@ import org.hatask.internal.coordination.StoreSession;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node's way to a {@link MemoryServer}. The loop carries out all its requests; its monitor guards whether there is a session, as a test
- * ends that from outside.
+ * One node's client of a {@link MemoryServer}. The loop executes all requests. This object's lock guards the opening and closing of the
+ * session, because tests close the session from other threads.
  */
 public final class MemoryStore implements Store, Coordination {
 
-    /** Nothing ends after this time; it is how often the node looks whether all is as it should be. */
+    /** Sessions do not expire. This value only sets the intervals of the periodic checks. */
     private static final Duration SESSION_TIMEOUT = Duration.ofSeconds(1);
 
     private final String cluster;
     private final MemoryServer server;
     private final SingleThreadLoop loop = new SingleThreadLoop("ha-coordination");
-    private final ContentsWatcher watches = new ContentsWatcher(loop);
+    private final ContentsWatcher watcher = new ContentsWatcher(loop);
     private final List<SessionListener> listeners = new CopyOnWriteArrayList<>();
     private final StorePaths paths;
     private final CoordinationProblems problems;
-    private volatile ConnectivitySince condition = new ConnectivitySince(Connectivity.CONNECTING, Instant.now());
+    private volatile ConnectivitySince connectivity = new ConnectivitySince(Connectivity.CONNECTING, Instant.now());
     private volatile @Nullable MemorySession session;
-    private boolean disconnect;
+    private boolean disconnected;
 
     private record ConnectivitySince(Connectivity state, Instant since) {}
 
-    /** @param cluster its name, for the log */
+    /** @param cluster the cluster name, for the log */
     public MemoryStore(String cluster, MemoryServer server) {
         this.cluster = cluster;
         this.server = server;
@@ -54,13 +54,13 @@ public final class MemoryStore implements Store, Coordination {
         loop.execute(this::connect);
     }
 
-    /** The session ends at once, and there is no other before {@link #reconnect()}: what a node sees that is cut off from all others. */
+    /** Simulates a network partition: closes the session and opens no new session before {@link #reconnect()}. */
     public synchronized void disconnect() {
-        disconnect = true;
+        disconnected = true;
         endSession();
     }
 
-    /** The session ends, as if nothing had been heard of this node for too long. */
+    /** Closes the session, as if the session had expired. */
     public synchronized void endSession() {
         MemorySession current = session;
         if (current != null) {
@@ -68,54 +68,54 @@ public final class MemoryStore implements Store, Coordination {
         }
     }
 
-    /** The server can be reached again. */
+    /** Makes the server reachable again. */
     public synchronized void reconnect() {
-        disconnect = false;
+        disconnected = false;
         start();
     }
 
     private void connect() {
         MemorySession opened;
         synchronized (this) {
-            if (disconnect || session != null) {
+            if (disconnected || session != null) {
                 return;
             }
             opened = server.open(this);
             session = opened;
         }
-        condition = new ConnectivitySince(Connectivity.CONNECTED, loop.now());
-        watches.update(server.contents());
+        connectivity = new ConnectivitySince(Connectivity.CONNECTED, loop.now());
+        watcher.update(server.contents());
         listeners.forEach(listener -> listener.onConnected(opened));
     }
 
-    /** Something is another than before. */
+    /** Schedules a refresh after the server's contents or sessions have changed. */
     void scheduleRefresh() {
-        loop.execute(this::look);
+        loop.execute(this::refresh);
     }
 
-    private void look() {
+    private void refresh() {
         MemorySession current = session;
         if (current == null) {
             return;
         }
         if (current.isOpen()) {
-            watches.update(server.contents());
+            watcher.update(server.contents());
             return;
         }
         session = null;
-        condition = new ConnectivitySince(Connectivity.LOST, loop.now());
+        connectivity = new ConnectivitySince(Connectivity.LOST, loop.now());
         listeners.forEach(SessionListener::onInterrupted);
         listeners.forEach(SessionListener::onSessionLost);
         connect();
     }
 
-    /** Carries a request out after all before it, with what the server has at that moment. */
+    /** Executes a request after all earlier requests, on the server's current contents. */
     <T extends @Nullable Object> CompletableFuture<T> execute(
-            MemorySession by, Supplier<T> request, Supplier<T> ended) {
+            MemorySession requester, Supplier<T> request, Supplier<T> ifClosed) {
         return CompletableFuture.supplyAsync(
                 () -> {
-                    look();
-                    return session == by ? request.get() : ended.get();
+                    refresh();
+                    return session == requester ? request.get() : ifClosed.get();
                 },
                 loop);
     }
@@ -125,7 +125,7 @@ public final class MemoryStore implements Store, Coordination {
     }
 
     ContentsWatcher watches() {
-        return watches;
+        return watcher;
     }
 
     @Override
@@ -170,7 +170,7 @@ public final class MemoryStore implements Store, Coordination {
 
     @Override
     public LocalCopy localCopy(String path, boolean below, Runnable filled, Runnable changed) {
-        return watches.localCopy(path, below, filled, changed);
+        return watcher.localCopy(path, below, filled, changed);
     }
 
     @Override
@@ -185,7 +185,7 @@ public final class MemoryStore implements Store, Coordination {
 
     @Override
     public CoordinationStatus status() {
-        ConnectivitySince now = condition;
+        ConnectivitySince now = connectivity;
         return new CoordinationStatus(now.state(), now.since(), name(), SESSION_TIMEOUT, problems.summary());
     }
 

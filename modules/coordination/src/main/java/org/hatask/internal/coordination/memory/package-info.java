@@ -1,4 +1,4 @@
-/** The memory of a process as the store of coordination: for nodes that all live in it. */
+/** An in-memory coordination store, for clusters whose nodes all run in one process. */
 @NullMarked
 package org.hatask.internal.coordination.memory;
 
