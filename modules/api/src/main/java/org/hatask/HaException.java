@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 public class HaException extends RuntimeException {
 
     private final String problem;
-    private final @Nullable String cure;
+    private final @Nullable String remedy;
 
     public HaException(String message) {
         this(message, (Throwable) null);
@@ -15,7 +15,7 @@ public class HaException extends RuntimeException {
     public HaException(String message, @Nullable Throwable cause) {
         super(message, cause);
         this.problem = message;
-        this.cure = null;
+        this.remedy = null;
     }
 
     /**
@@ -23,12 +23,12 @@ public class HaException extends RuntimeException {
      * stack trace.
      *
      * @param problem what is wrong, and where
-     * @param cure what to do
+     * @param remedy what to do
      */
-    protected HaException(String problem, String cure, @Nullable Throwable cause) {
-        super(problem + " " + cure, cause);
+    protected HaException(String problem, String remedy, @Nullable Throwable cause) {
+        super(problem + " " + remedy, cause);
         this.problem = problem;
-        this.cure = cure;
+        this.remedy = remedy;
     }
 
     /** What is wrong. */
@@ -37,7 +37,7 @@ public class HaException extends RuntimeException {
     }
 
     /** What to do; null where there is nothing to say beside the problem. */
-    public @Nullable String cure() {
-        return cure;
+    public @Nullable String remedy() {
+        return remedy;
     }
 }

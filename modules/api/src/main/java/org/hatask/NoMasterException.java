@@ -1,15 +1,13 @@
 package org.hatask;
 
-import org.jspecify.annotations.Nullable;
+/**
+ * Reports that a {@link Role#MASTER} task was not started because no master accepted it. The call waits for a master for at most
+ * {@code ha.election.wait}, and fails at once if only an operator can promote one. The outcome is {@link TaskOutcome#NOT_RUN}.
+ */
+public class NoMasterException extends TaskException {
 
-/** A task for the master found none within {@code ha.election.wait}. Nothing was executed. */
-public class NoMasterException extends HaException {
-
-    public NoMasterException(String message) {
-        super(message);
-    }
-
-    public NoMasterException(String message, @Nullable Throwable cause) {
-        super(message, cause);
+    /** Creates an exception for a call that was not started. */
+    public NoMasterException(String message, String taskName, String taskId) {
+        super(message, taskName, taskId, null, TaskOutcome.NOT_RUN, null);
     }
 }

@@ -1,15 +1,13 @@
 package org.hatask;
 
-import org.jspecify.annotations.Nullable;
+/**
+ * Reports that a task was not started because no node with the required role accepted it in time, or because the calling node has
+ * stopped. The outcome is {@link TaskOutcome#NOT_RUN}.
+ */
+public class NoNodeAvailableException extends TaskException {
 
-/** No node could take the task in time. Nothing was executed. */
-public class NoNodeAvailableException extends HaException {
-
-    public NoNodeAvailableException(String message) {
-        super(message);
-    }
-
-    public NoNodeAvailableException(String message, @Nullable Throwable cause) {
-        super(message, cause);
+    /** Creates an exception for a call that was not started. */
+    public NoNodeAvailableException(String message, String taskName, String taskId) {
+        super(message, taskName, taskId, null, TaskOutcome.NOT_RUN, null);
     }
 }

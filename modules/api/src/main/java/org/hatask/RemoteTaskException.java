@@ -1,49 +1,47 @@
 package org.hatask;
 
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The method threw an exception on another node, and this node does not have its class, or another version of it. All others arrive as
- * what they were. As a cause it stands for one cause of this kind.
+ * Replaces an exception that a task threw and that cannot be recreated on the calling node, usually because that node does not have the
+ * class. All other exceptions arrive with their original type. The outcome is {@link TaskOutcome#RAN}.
+ *
+ * <p>An instance can also replace a cause or a suppressed exception of another exception. Its {@link #taskName()} is then empty, and
+ * {@link #typeNames()} contains no superclasses.
  */
-public class RemoteTaskException extends HaException {
+public class RemoteTaskException extends TaskException {
 
-    private final String nodeId;
     private final List<String> typeNames;
 
     /**
-     * @param typeNames class name of the exception followed by those of its superclasses; not empty
-     */
-    public RemoteTaskException(String message, String nodeId, List<String> typeNames) {
-        this(message, nodeId, typeNames, null);
-    }
-
-    /**
-     * Creates an exception with a cause.
+     * Creates a replacement for an exception.
      *
-     * @param message the text
-     * @param nodeId the node that executed the task
-     * @param typeNames the class name of the original exception, followed by those of its superclasses
+     * @param message the message, including that of the original exception
+     * @param taskName the name of the task
+     * @param nodeId the id of the node that executed the task
+     * @param typeNames the class name of the original exception, followed by the names of its superclasses; not empty
      * @param cause the cause of the original exception, or null
      */
-    public RemoteTaskException(String message, String nodeId, List<String> typeNames, @Nullable Throwable cause) {
-        super(message, cause);
-        this.nodeId = nodeId;
+    public RemoteTaskException(
+            String message, String taskName, String nodeId, List<String> typeNames, @Nullable Throwable cause) {
+        super(message, taskName, null, nodeId, TaskOutcome.RAN, cause);
         this.typeNames = List.copyOf(typeNames);
     }
 
-    /** The node that executed the method. */
+    /** Returns the id of the node that executed the task. Never returns null. */
+    @Override
     public String nodeId() {
-        return nodeId;
+        return Objects.requireNonNull(super.nodeId());
     }
 
-    /** Class name of the exception on the other node. */
+    /** Returns the fully qualified class name of the original exception. */
     public String typeName() {
         return typeNames.get(0);
     }
 
-    /** Class name of the exception on the other node, followed by those of its superclasses. */
+    /** Returns an unmodifiable list with the class name of the original exception, followed by the names of its superclasses. */
     public List<String> typeNames() {
         return typeNames;
     }

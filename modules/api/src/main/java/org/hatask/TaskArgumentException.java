@@ -3,12 +3,15 @@ package org.hatask;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An argument cannot travel, such as a stream in an attribute of type {@code Object}, or is too large. The method was not started
- * anywhere. The message names the argument and the field; it is the same whichever node would have executed the task.
+ * Reports that the arguments of a call are too large or cannot be serialized, for example because a field of type {@code Object} holds a
+ * stream. The message names the argument and the field. The outcome is {@link TaskOutcome#NOT_RUN}.
+ *
+ * <p>Arguments are copied for every call, so this exception also occurs when the task would have run on the calling node.
  */
-public class TaskArgumentException extends HaException {
+public class TaskArgumentException extends TaskException {
 
-    public TaskArgumentException(String message, @Nullable Throwable cause) {
-        super(message, cause);
+    /** Creates an exception for a call that was not started. */
+    public TaskArgumentException(String message, String taskName, @Nullable Throwable cause) {
+        super(message, taskName, null, null, TaskOutcome.NOT_RUN, cause);
     }
 }

@@ -1,29 +1,31 @@
 package org.hatask;
 
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The task was sent to a node and no answer came: the node died, the link broke, or time ran out. It may have been executed,
- * in part or whole. Thrown when the task has no {@link Retry} that would allow to run it again, or when that is used up.
+ * Reports that an attempt was sent to a node and did not finish normally: the node died, the link broke, the attempt timed out, or a
+ * shutdown or hand-over interrupted it. The outcome is {@link TaskOutcome#MAY_HAVE_RUN}.
+ *
+ * <p>The caller receives this exception only if no further attempt follows, for example because the task has no {@link Retry}.
  */
-public class TaskOutcomeUnknownException extends HaException {
+public class TaskOutcomeUnknownException extends TaskException {
 
-    private final String taskId;
-    private final String nodeId;
-
-    public TaskOutcomeUnknownException(String message, String taskId, String nodeId, @Nullable Throwable cause) {
-        super(message, cause);
-        this.taskId = taskId;
-        this.nodeId = nodeId;
+    /** Creates an exception for an attempt on the given node. */
+    public TaskOutcomeUnknownException(
+            String message, String taskName, String taskId, String nodeId, @Nullable Throwable cause) {
+        super(message, taskName, taskId, nodeId, TaskOutcome.MAY_HAVE_RUN, cause);
     }
 
-    /** Id of the execution, as {@link TaskContext#taskId()} gave it to the method. */
+    /** Returns the id of the call, which is the same as {@link TaskContext#taskId()}. Never returns null. */
+    @Override
     public String taskId() {
-        return taskId;
+        return Objects.requireNonNull(super.taskId());
     }
 
-    /** The node to which the last attempt was sent. */
+    /** Returns the id of the node that received the last attempt. Never returns null. */
+    @Override
     public String nodeId() {
-        return nodeId;
+        return Objects.requireNonNull(super.nodeId());
     }
 }

@@ -2,14 +2,30 @@ package org.hatask;
 
 import org.jspecify.annotations.Nullable;
 
-/** The task was not started: {@link OffRole#REJECT} on a node without the role, or every node refused it until the deadline. */
-public class TaskRejectedException extends HaException {
+/**
+ * Reports that HA Task refused to start a task. The message gives the reason. The most common reasons are:
+ *
+ * <ul>
+ *   <li>All nodes were busy until the timeout.
+ *   <li>No node has a task with this name and signature.
+ *   <li>The task has {@link OffRole#REJECT}, and the calling node does not have the role.
+ *   <li>The call would block an event loop or cause a deadlock.
+ *   <li>A durable task has expired or was {@linkplain TaskState#PARKED parked}.
+ * </ul>
+ *
+ * <p>For a direct call, the outcome is {@link TaskOutcome#NOT_RUN}. For a durable task, the outcome is
+ * {@link TaskOutcome#MAY_HAVE_RUN} if there was an earlier attempt, or if only the wait was rejected and the task will still run.
+ */
+public class TaskRejectedException extends TaskException {
 
-    public TaskRejectedException(String message) {
-        super(message);
+    /** Creates an exception for a call that was not started. */
+    public TaskRejectedException(String message, String taskName, @Nullable String taskId) {
+        this(message, taskName, taskId, null, TaskOutcome.NOT_RUN);
     }
 
-    public TaskRejectedException(String message, @Nullable Throwable cause) {
-        super(message, cause);
+    /** Creates an exception for a durable task, which may have had attempts. */
+    public TaskRejectedException(
+            String message, String taskName, @Nullable String taskId, @Nullable String nodeId, TaskOutcome outcome) {
+        super(message, taskName, taskId, nodeId, outcome, null);
     }
 }

@@ -3,12 +3,20 @@ package org.hatask;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The method ran and returned, but its result cannot travel to the caller, or is too large. It is not executed again, whatever
- * {@link Retry} says, since it has succeeded. Thrown on the node that executed it, too, so that tests on one node show it.
+ * Reports that the method returned, but its result is too large or cannot be serialized or deserialized. The outcome is
+ * {@link TaskOutcome#RAN}. The task has succeeded, so {@link Retry} does not apply.
+ *
+ * <p>Results are copied for every call, so a test with a single node also detects the problem.
  */
-public class TaskResultException extends HaException {
+public class TaskResultException extends TaskException {
 
-    public TaskResultException(String message, @Nullable Throwable cause) {
-        super(message, cause);
+    /** Creates an exception for a call whose result is lost. */
+    public TaskResultException(
+            String message,
+            String taskName,
+            @Nullable String taskId,
+            @Nullable String nodeId,
+            @Nullable Throwable cause) {
+        super(message, taskName, taskId, nodeId, TaskOutcome.RAN, cause);
     }
 }

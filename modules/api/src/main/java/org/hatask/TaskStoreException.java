@@ -9,7 +9,7 @@ public class TaskStoreException extends HaException {
         super(message, cause);
     }
 
-    protected TaskStoreException(String problem, String cure, @Nullable Throwable cause) {
-        super(problem, cure, cause);
+    protected TaskStoreException(String problem, String remedy, @Nullable Throwable cause) {
+        super(problem, remedy, cause);
     }
 }

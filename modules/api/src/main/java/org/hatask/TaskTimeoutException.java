@@ -2,10 +2,15 @@ package org.hatask;
 
 import org.jspecify.annotations.Nullable;
 
-/** The attempt took longer than its timeout and was told to stop. Whether and how far it ran is unknown. */
+/**
+ * Reports that the last attempt exceeded the task's {@linkplain HaTask#timeout() timeout}. The outcome is
+ * {@link TaskOutcome#MAY_HAVE_RUN}. HA Task interrupts the method, but a method that ignores the interrupt keeps running.
+ */
 public class TaskTimeoutException extends TaskOutcomeUnknownException {
 
-    public TaskTimeoutException(String message, String taskId, String nodeId, @Nullable Throwable cause) {
-        super(message, taskId, nodeId, cause);
+    /** Creates an exception for an attempt on the given node. */
+    public TaskTimeoutException(
+            String message, String taskName, String taskId, String nodeId, @Nullable Throwable cause) {
+        super(message, taskName, taskId, nodeId, cause);
     }
 }

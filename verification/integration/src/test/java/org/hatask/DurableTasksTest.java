@@ -325,7 +325,12 @@ class DurableTasksTest {
         assertThatThrownBy(() -> desk("n1").tooLong("t7").get(20, TimeUnit.SECONDS))
                 .isInstanceOf(ExecutionException.class)
                 .cause()
-                .isInstanceOf(TaskTimeoutException.class);
+                .isInstanceOfSatisfying(TaskTimeoutException.class, error -> {
+                    assertThat(error.taskName()).isEqualTo("desk.tooLong");
+                    assertThat(tasks("n1").find(error.taskId())).isPresent();
+                    assertThat(error.nodeId()).matches("n\\d");
+                    assertThat(error.outcome()).isEqualTo(TaskOutcome.MAY_HAVE_RUN);
+                });
     }
 
     @Test
@@ -428,7 +433,12 @@ class DurableTasksTest {
 
         assertThatThrownBy(() -> tasks("n2").result(late.id(), Void.class).get(20, TimeUnit.SECONDS))
                 .cause()
-                .isInstanceOf(TaskRejectedException.class)
+                .isInstanceOfSatisfying(TaskRejectedException.class, error -> {
+                    assertThat(error.taskName()).isEqualTo("desk.late");
+                    assertThat(error.taskId()).isEqualTo(late.id());
+                    assertThat(error.nodeId()).isNull();
+                    assertThat(error.outcome()).isEqualTo(TaskOutcome.NOT_RUN);
+                })
                 .hasMessageContaining("time to live");
         STORE.resume("desk.late");
         assertThat(RUNS).doesNotContainKey("t23");
@@ -506,7 +516,12 @@ class DurableTasksTest {
     void resultThatIsTooLargeIsAnErrorAndNotLostSilently() {
         assertThatThrownBy(() -> desk("n1").large().get(20, TimeUnit.SECONDS))
                 .cause()
-                .isInstanceOf(TaskResultException.class)
+                .isInstanceOfSatisfying(TaskResultException.class, error -> {
+                    assertThat(error.taskName()).isEqualTo("desk.large");
+                    assertThat(error.taskId()).isNotNull();
+                    assertThat(error.nodeId()).matches("n\\d");
+                    assertThat(error.outcome()).isEqualTo(TaskOutcome.RAN);
+                })
                 .hasMessageContaining("too large");
     }
 

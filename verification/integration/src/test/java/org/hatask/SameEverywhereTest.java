@@ -168,6 +168,11 @@ class SameEverywhereTest {
             RUNS.set(0);
             assertThatExceptionOfType(TaskResultException.class)
                     .isThrownBy(desk::returnsWhatCannotTravel)
+                    .satisfies(error -> {
+                        assertThat(error.taskId()).isNotNull();
+                        assertThat(error.nodeId()).isNotNull();
+                        assertThat(error.outcome()).isEqualTo(TaskOutcome.RAN);
+                    })
                     .satisfies(error -> messages.add(error.getMessage()));
             assertThat(RUNS).hasValue(1);
         }

@@ -10,6 +10,6 @@ final class HaFailureAnalyzer extends AbstractFailureAnalyzer<HaException> {
 
     @Override
     protected @Nullable FailureAnalysis analyze(Throwable rootFailure, HaException cause) {
-        return cause.cure() == null ? null : new FailureAnalysis(cause.problem(), cause.cure(), cause);
+        return cause.remedy() == null ? null : new FailureAnalysis(cause.problem(), cause.remedy(), cause);
     }
 }

@@ -40,7 +40,7 @@ class HaVersionsTest {
     void whatDoesNotFitIsToldWhatToTake(String boot, String starter, String cloudCommons, String cure) {
         assertThatThrownBy(() -> check(boot, starter, cloudCommons))
                 .isInstanceOfSatisfying(
-                        HaException.class, e -> assertThat(e.cure()).contains(cure));
+                        HaException.class, e -> assertThat(e.remedy()).contains(cure));
     }
 
     private static void check(String boot, String starter, @Nullable String cloudCommons) {

@@ -13,9 +13,9 @@ public class FenceBlockedException extends HaException {
      * Creates the exception.
      *
      * @param problem the fence, the caller's epoch and the cause
-     * @param cure the remedy
+     * @param remedy the remedy
      */
-    public FenceBlockedException(String problem, String cure, @Nullable Throwable cause) {
-        super(problem, cure, cause);
+    public FenceBlockedException(String problem, String remedy, @Nullable Throwable cause) {
+        super(problem, remedy, cause);
     }
 }

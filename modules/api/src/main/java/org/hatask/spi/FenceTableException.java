@@ -10,9 +10,9 @@ public class FenceTableException extends HaException {
      * Creates the exception.
      *
      * @param problem the table and the error of the database
-     * @param cure the remedy, with the statement that creates the table
+     * @param remedy the remedy, with the statement that creates the table
      */
-    public FenceTableException(String problem, String cure, @Nullable Throwable cause) {
-        super(problem, cure, cause);
+    public FenceTableException(String problem, String remedy, @Nullable Throwable cause) {
+        super(problem, remedy, cause);
     }
 }

@@ -12,7 +12,7 @@ public class StoreUnavailableException extends TaskStoreException {
     }
 
     /** Creates the exception with a problem, its remedy and an optional cause. */
-    protected StoreUnavailableException(String problem, String cure, @Nullable Throwable cause) {
-        super(problem, cure, cause);
+    protected StoreUnavailableException(String problem, String remedy, @Nullable Throwable cause) {
+        super(problem, remedy, cause);
     }
 }

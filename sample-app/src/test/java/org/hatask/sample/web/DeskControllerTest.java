@@ -96,8 +96,8 @@ class DeskControllerTest {
 
     @Test
     void clientIsToldToComeBackWhileThereIsNoMasterOrNode() throws Exception {
-        given(booking.book(eq("ACC-1"), any())).willThrow(new NoMasterException("none"));
-        given(pricing.price(any())).willThrow(new NoNodeAvailableException("none"));
+        given(booking.book(eq("ACC-1"), any())).willThrow(new NoMasterException("none", "task", "t1"));
+        given(pricing.price(any())).willThrow(new NoNodeAvailableException("none", "task", "t1"));
         mvc.perform(post("/accounts/ACC-1/trades")
                         .contentType(MediaType.APPLICATION_JSON)
                         .content(ORDER))
@@ -111,7 +111,7 @@ class DeskControllerTest {
 
     @Test
     void unknownOutcomeNamesNodeAndTask() throws Exception {
-        given(booking.settle()).willThrow(new TaskOutcomeUnknownException("lost", "t1", "n3", null));
+        given(booking.settle()).willThrow(new TaskOutcomeUnknownException("lost", "task", "t1", "n3", null));
         mvc.perform(post("/settlements"))
                 .andExpect(status().isGatewayTimeout())
                 .andExpect(jsonPath("$.node").value("n3"))
@@ -120,7 +120,7 @@ class DeskControllerTest {
 
     @Test
     void failureOnAnotherNodeNamesItAndTheException() throws Exception {
-        given(booking.report()).willThrow(new RemoteTaskException("boom", "n2", List.of("x.Boom")));
+        given(booking.report()).willThrow(new RemoteTaskException("boom", "task", "n2", List.of("x.Boom"), null));
         mvc.perform(get("/report"))
                 .andExpect(status().isInternalServerError())
                 .andExpect(jsonPath("$.node").value("n2"))

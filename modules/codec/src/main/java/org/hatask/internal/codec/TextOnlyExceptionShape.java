@@ -63,7 +63,7 @@ final class TextOnlyExceptionShape extends Shape {
         String node = in.origin() == null ? "" : in.origin();
         String type = name().replace(TEXT_ONLY, "");
         Throwable error =
-                new RemoteTaskException(type + (message == null ? "" : ": " + message), node, List.of(type), cause);
+                new RemoteTaskException(type + (message == null ? "" : ": " + message), "", node, List.of(type), cause);
         in.errors().set(index, error);
         in.register(number, error);
         return error;

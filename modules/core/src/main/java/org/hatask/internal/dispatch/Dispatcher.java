@@ -155,8 +155,11 @@ public final class Dispatcher implements AutoCloseable {
     private static int checkedDepth(TaskDefinition task) {
         int depth = Nesting.depthOfNextCall();
         if (depth > Nesting.MAX_DEPTH) {
-            throw new TaskRejectedException("Task " + task + " was not executed: calls of tasks are nested more than "
-                    + Nesting.MAX_DEPTH + " deep. End the recursion earlier, or use a loop or a durable task.");
+            throw new TaskRejectedException(
+                    "Task " + task + " was not executed: calls of tasks are nested more than " + Nesting.MAX_DEPTH
+                            + " deep. End the recursion earlier, or use a loop or a durable task.",
+                    task.name(),
+                    null);
         }
         return depth;
     }
@@ -226,7 +229,9 @@ public final class Dispatcher implements AutoCloseable {
                     "Task " + task + " was not executed: it was called while the application starts, by the"
                             + " thread that starts it, as from @PostConstruct. The node joins its cluster at the end of the start, so the"
                             + " call would wait for itself. Call it from an ApplicationRunner or an @EventListener of"
-                            + " ApplicationReadyEvent.");
+                            + " ApplicationReadyEvent.",
+                    task.name(),
+                    null);
         }
         try {
             wakeUp(stateOf(task), wait).get();
@@ -394,7 +399,7 @@ public final class Dispatcher implements AutoCloseable {
                 task,
                 ScheduledTimes.append(taskIds.next(), FiringProcessor.consumeFiring(task)),
                 memory.retry(),
-                executor.callerContext().capture(),
+                executor.callerContext().capture(task.name()),
                 onlyHere,
                 task.balance().key(arguments),
                 memory.decisions(),

@@ -23,6 +23,7 @@ import org.hatask.NodeLoss;
 import org.hatask.Role;
 import org.hatask.TaskOutcomeUnknownException;
 import org.hatask.TaskRejectedException;
+import org.hatask.TaskResultException;
 import org.hatask.TaskTimeoutException;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Node;
@@ -249,7 +250,9 @@ final class Execution {
         }
         if (environment.stopped().getAsBoolean()) {
             return failUndispatched(new NoNodeAvailableException(
-                    "Task " + task + " (" + taskId + ") was not executed: this node has stopped."));
+                    "Task " + task + " (" + taskId + ") was not executed: this node has stopped.",
+                    task.name(),
+                    taskId));
         }
         if (pauseUntil - now > 0) {
             return new Step.Wait(new CompletableFuture<>(), Duration.ofNanos(pauseUntil - now), null);
@@ -393,8 +396,8 @@ final class Execution {
                 ? environment.outlook().reasonNotToWait(view)
                 : Optional.empty();
         if (hopeless.isPresent()) {
-            return failUndispatched(
-                    new NoMasterException("Task " + task + " (" + taskId + ") was not executed. " + hopeless.get()));
+            return failUndispatched(new NoMasterException(
+                    "Task " + task + " (" + taskId + ") was not executed. " + hopeless.get(), task.name(), taskId));
         }
         boolean nobody = able.isEmpty();
         if (nobody) {
@@ -454,9 +457,12 @@ final class Execution {
         String why = Stream.of(lacking, lastObstacle == null ? "" : lastObstacle)
                 .filter(text -> !text.isEmpty())
                 .collect(Collectors.joining("; "));
-        return new TaskRejectedException("No node" + (task.role() == Role.ANY ? "" : " with the role " + task.role())
-                + " can execute task " + task + " (" + taskId + "): " + why
-                + (lacking.isEmpty() ? "" : ". Run the same version of the application there."));
+        return new TaskRejectedException(
+                "No node" + (task.role() == Role.ANY ? "" : " with the role " + task.role())
+                        + " can execute task " + task + " (" + taskId + "): " + why
+                        + (lacking.isEmpty() ? "" : ". Run the same version of the application there."),
+                task.name(),
+                taskId);
     }
 
     private HaException notAcceptedError(ClusterView view, boolean nobody, Duration waited) {
@@ -464,7 +470,9 @@ final class Execution {
         String after = " Waited " + waited.toMillis() + " ms.";
         if (nobody) {
             String why = call + RoleRouter.describeNoCandidate(view, task.role(), partition(view)) + after;
-            return task.role() == Role.MASTER ? new NoMasterException(why) : new NoNodeAvailableException(why);
+            return task.role() == Role.MASTER
+                    ? new NoMasterException(why, task.name(), taskId)
+                    : new NoNodeAvailableException(why, task.name(), taskId);
         }
         String why = call + "no node took it; the last obstacle: " + lastObstacle + "." + after;
         if (onlyBusy) {
@@ -472,9 +480,13 @@ final class Execution {
                     depth == 0
                             ? why
                             : why + " A task made this call, and waiting longer could deadlock."
-                                    + " Make fewer calls at a time, or raise the limit.");
+                                    + " Make fewer calls at a time, or raise the limit.",
+                    task.name(),
+                    taskId);
         }
-        return task.role() == Role.MASTER ? new NoMasterException(why) : new NoNodeAvailableException(why);
+        return task.role() == Role.MASTER
+                ? new NoMasterException(why, task.name(), taskId)
+                : new NoNodeAvailableException(why, task.name(), taskId);
     }
 
     private Step nextQueryStep(OutcomeQuery asked) {
@@ -595,7 +607,7 @@ final class Execution {
             placed.observed().finished(outcome, now - placed.sinceNanos());
         }
         if (outcome instanceof Outcome.Succeeded succeeded) {
-            onSuccess(succeeded);
+            onSuccess(node, succeeded);
         } else if (outcome instanceof Outcome.Failed failed) {
             boolean rerun = task.isRun() && mayRerun() && (failed.isInterruptedCall() || failed.isLostCall());
             reruns += rerun ? 1 : 0;
@@ -632,12 +644,19 @@ final class Execution {
     }
 
     /** What has run to its end is not run again, also when its caller does not get what it returned. */
-    private void onSuccess(Outcome.Succeeded outcome) {
+    private void onSuccess(Node node, Outcome.Succeeded outcome) {
         attempts++;
         if (outcome.resultError() == null) {
             end(new Step.Return(outcome.value()), CallResult.SUCCEEDED, null);
         } else {
-            end(new Step.Throw(outcome.resultError()), CallResult.FAILED, outcome.resultError());
+            // The codec that reported the loss has neither the id of the call nor the node.
+            HaException error = new TaskResultException(
+                    String.valueOf(outcome.resultError().getMessage()),
+                    task.name(),
+                    taskId,
+                    node.id(),
+                    outcome.resultError().getCause());
+            end(new Step.Throw(error), CallResult.FAILED, error);
         }
     }
 
@@ -691,8 +710,8 @@ final class Execution {
                         ? ". It is not started again, because it has onNodeLoss = FAIL."
                         : retry.allowsAnother(1) ? "." : ". It is not tried again: it has no retry.");
         HaException error = unknown.timedOut()
-                ? new TaskTimeoutException(message, taskId, node.id(), null)
-                : new TaskOutcomeUnknownException(message, taskId, node.id(), null);
+                ? new TaskTimeoutException(message, task.name(), taskId, node.id(), null)
+                : new TaskOutcomeUnknownException(message, task.name(), taskId, node.id(), null);
         // A durable task or scheduled run that fails with this exception counts as interrupted or lost, too.
         if (unknown.cause() == Outcome.Unknown.Cause.INTERRUPTED) {
             error.addSuppressed(new InterruptedException(unknown.reason()));

@@ -125,7 +125,9 @@ public final class HaTaskInterceptor implements MethodInterceptor {
             }
             throw new TaskRejectedException(
                     "Task " + task + " is for the role " + task.role() + " with offRole = REJECT, and node "
-                            + ha.cluster().view().self().id() + " has not that role");
+                            + ha.cluster().view().self().id() + " has not that role",
+                    task.name(),
+                    null);
         }
         if (Schedulers.isInNonBlockingThread() && (task.isDurable() || !task.async())) {
             throw blockingCallError(task);
@@ -150,12 +152,15 @@ public final class HaTaskInterceptor implements MethodInterceptor {
     }
 
     private static TaskRejectedException blockingCallError(TaskDefinition task) {
-        return new TaskRejectedException("Task " + task + " was not started: it was called on thread "
-                + Thread.currentThread().getName() + ", which serves many requests and must not wait"
-                + (task.isDurable()
-                        ? " until a durable task is recorded. Call it on another thread, as with"
-                        : ". Let the method return a Mono or a CompletableFuture, or call it on another thread, as with")
-                + " Mono.fromCallable(…).subscribeOn(Schedulers.boundedElastic()).");
+        return new TaskRejectedException(
+                "Task " + task + " was not started: it was called on thread "
+                        + Thread.currentThread().getName() + ", which serves many requests and must not wait"
+                        + (task.isDurable()
+                                ? " until a durable task is recorded. Call it on another thread, as with"
+                                : ". Let the method return a Mono or a CompletableFuture, or call it on another thread, as with")
+                        + " Mono.fromCallable(…).subscribeOn(Schedulers.boundedElastic()).",
+                task.name(),
+                null);
     }
 
     private @Nullable TaskDefinition taskOf(MethodInvocation invocation) {

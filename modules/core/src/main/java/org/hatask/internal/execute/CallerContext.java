@@ -9,7 +9,7 @@ public interface CallerContext {
     /** The application names nothing. */
     CallerContext NONE = new CallerContext() {
         @Override
-        public String capture() {
+        public String capture(String taskName) {
             return "";
         }
 
@@ -28,7 +28,7 @@ public interface CallerContext {
      *
      * @throws org.hatask.TaskRejectedException when it is longer than {@link #MAX_LENGTH}
      */
-    String capture();
+    String capture(String taskName);
 
     /** Sets the captured values on the current thread, before an attempt. */
     void restore(String captured);

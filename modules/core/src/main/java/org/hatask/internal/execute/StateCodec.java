@@ -106,6 +106,7 @@ public final class StateCodec implements ArgumentCodec {
             throw new TaskArgumentException(
                     "Task " + task + " was not started on any node, as what it gets cannot travel: " + e.getMessage()
                             + ".",
+                    task.name(),
                     e);
         }
     }
@@ -166,7 +167,7 @@ public final class StateCodec implements ArgumentCodec {
             return null;
         }
         if (json[0] == '"') {
-            throw new TaskResultException(readLostMessage(json), null);
+            throw new TaskResultException(readLostMessage(json), task.name(), null, null, null);
         }
         try {
             return isVoid(task) ? null : formats(task).result().read(json, null)[0];
@@ -175,6 +176,9 @@ public final class StateCodec implements ArgumentCodec {
                     "Task " + task
                             + " was executed and is not executed again, but what it returned cannot be read here: "
                             + e.getMessage() + ".",
+                    task.name(),
+                    null,
+                    null,
                     e);
         }
     }
@@ -251,6 +255,7 @@ public final class StateCodec implements ArgumentCodec {
         RemoteTaskException remote = new RemoteTaskException(
                 "Task " + task + " failed on node " + nodeId + " with " + types.get(0)
                         + (parts[1] == null ? "" : ": " + parts[1]),
+                task.name(),
                 nodeId,
                 types,
                 parts[2] instanceof RemoteTaskException unknown ? unknown.getCause() : null);

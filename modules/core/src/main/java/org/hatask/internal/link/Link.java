@@ -171,14 +171,16 @@ final class Link {
                 frame = FrameCodec.encode(call.frame(false)); // Better untraced than not at all.
             }
         } catch (IllegalArgumentException e) {
-            call.outcome().completeExceptionally(new TaskArgumentException(e.getMessage() + ".", e));
+            call.outcome()
+                    .completeExceptionally(new TaskArgumentException(
+                            e.getMessage() + ".", call.attempt().task().name(), e));
             return;
         }
         if (isTooLarge(frame)) {
             call.outcome()
                     .completeExceptionally(new TaskArgumentException(
-                            tooLargeMessage(
-                                    "The arguments of " + call.attempt().task().name(), frame.length),
+                            tooLargeMessage("The arguments of " + call.attempt().task().name(), frame.length),
+                            call.attempt().task().name(),
                             null));
             return;
         }
@@ -243,7 +245,12 @@ final class Link {
         } catch (RuntimeException | Error e) {
             return new Outcome.Succeeded(
                     null,
-                    new TaskResultException("Task " + task + " was executed, but reading what it returned fails", e));
+                    new TaskResultException(
+                            "Task " + task + " was executed, but reading what it returned fails",
+                            task.name(),
+                            null,
+                            null,
+                            e));
         }
     }
 

@@ -94,7 +94,7 @@ public final class PropagatedContext implements CallerContext {
     }
 
     @Override
-    public String capture() {
+    public String capture(String taskName) {
         ObjectNode values = null;
         for (ThreadLocalAccessor<?> accessor : registry.getThreadLocalAccessors()) {
             // Traces travel by themselves.
@@ -104,7 +104,7 @@ public final class PropagatedContext implements CallerContext {
                 put(values, String.valueOf(accessor.key()), value);
             }
         }
-        return values == null || values.isEmpty() ? "" : toJson(values);
+        return values == null || values.isEmpty() ? "" : toJson(taskName, values);
     }
 
     private void put(ObjectNode values, String key, Object value) {
@@ -120,7 +120,7 @@ public final class PropagatedContext implements CallerContext {
         }
     }
 
-    private static String toJson(ObjectNode values) {
+    private static String toJson(String taskName, ObjectNode values) {
         String text;
         try {
             // Within texts only, and the one character that is ASCII but not printable and not escaped.
@@ -129,9 +129,12 @@ public final class PropagatedContext implements CallerContext {
             throw new IllegalStateException(e);
         }
         if (text.length() > MAX_LENGTH) {
-            throw new TaskRejectedException("The context that travels with a task has " + text.length()
-                    + " characters, at most " + MAX_LENGTH + " are allowed. Values are: "
-                    + String.join(", ", (Iterable<String>) values::fieldNames));
+            throw new TaskRejectedException(
+                    "The context that travels with a task has " + text.length()
+                            + " characters, at most " + MAX_LENGTH + " are allowed. Values are: "
+                            + String.join(", ", (Iterable<String>) values::fieldNames),
+                    taskName,
+                    null);
         }
         return text;
     }

@@ -148,7 +148,7 @@ class DispatcherTest {
 
     @Test
     void argumentsThatCannotBeWrittenTellNothingOfTheNode() {
-        answer.completeExceptionally(new TaskArgumentException("too large", null));
+        answer.completeExceptionally(new TaskArgumentException("too large", "task", null));
 
         assertThatExceptionOfType(TaskArgumentException.class).isThrownBy(this::call);
         assertThatExceptionOfType(CompletionException.class)

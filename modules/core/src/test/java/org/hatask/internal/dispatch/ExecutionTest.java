@@ -304,7 +304,7 @@ class ExecutionTest {
     @Test
     void aRemoteExceptionIsRecognizedByTheNamesOfItsTypes() {
         Outcome.Failed remote = new Outcome.Failed(
-                new org.hatask.RemoteTaskException("x", "n2", List.of("com.acme.DiskException")),
+                new org.hatask.RemoteTaskException("x", "task", "n2", List.of("com.acme.DiskException"), null),
                 List.of("com.acme.DiskException", IOException.class.getName()));
 
         assertThat(allEndWith(execution("choosy"), remote)).hasSize(9);

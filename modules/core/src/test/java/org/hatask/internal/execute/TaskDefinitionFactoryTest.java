@@ -351,7 +351,7 @@ class TaskDefinitionFactoryTest {
                             .contains(type.getSimpleName())
                             .contains("bean 'desk'")
                             .contains(problem);
-                    assertThat(error.cure()).containsAnyOf("transient", "Return the value itself");
+                    assertThat(error.remedy()).containsAnyOf("transient", "Return the value itself");
                 });
     }
 
@@ -410,7 +410,7 @@ class TaskDefinitionFactoryTest {
                             .contains(type.getSimpleName() + ".task")
                             .contains("bean 'desk'")
                             .contains(problem);
-                    assertThat(error.cure()).contains(cure);
+                    assertThat(error.remedy()).contains(cure);
                 });
     }
 
@@ -621,7 +621,7 @@ class TaskDefinitionFactoryTest {
         assertThat(hashing.definitions("desk", MasterWithoutKey.class)).hasSize(1);
         assertThatExceptionOfType(InvalidTaskException.class)
                 .isThrownBy(() -> hashing.definitions("desk", AnyWithoutKey.class))
-                .satisfies(e -> assertThat(e.cure()).contains("ha.dispatch.balance"));
+                .satisfies(e -> assertThat(e.remedy()).contains("ha.dispatch.balance"));
     }
 
     static class OfWorkers {
@@ -691,7 +691,7 @@ class TaskDefinitionFactoryTest {
                 .isThrownBy(() -> factory.definitions("desk", type))
                 .satisfies(e -> {
                     assertThat(e.problem()).contains(problem);
-                    assertThat(e.cure()).contains(cure);
+                    assertThat(e.remedy()).contains(cure);
                 });
     }
 

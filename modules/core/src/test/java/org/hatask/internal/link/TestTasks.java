@@ -173,7 +173,7 @@ final class TestTasks {
         @Override
         public Object readResult(TaskDefinition task, byte[] json) {
             if (string(json).startsWith(LOST)) {
-                throw new TaskResultException(string(json), null);
+                throw new TaskResultException(string(json), task.name(), null, null, null);
             }
             breakOn("answer", string(json));
             if (string(json).equals("slow to read")) {

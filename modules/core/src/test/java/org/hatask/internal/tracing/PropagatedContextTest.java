@@ -44,7 +44,7 @@ class PropagatedContextTest {
     @MethodSource("values")
     void aValueArrivesAsItWasInALineThatAnyHeaderTakes(Object sent) {
         value.set(sent);
-        String captured = context.capture();
+        String captured = context.capture("task");
         value.remove();
 
         context.restore(captured);
@@ -64,14 +64,14 @@ class PropagatedContextTest {
 
     @Test
     void withoutAnyValueNothingTravels() {
-        assertThat(context.capture()).isEmpty();
+        assertThat(context.capture("task")).isEmpty();
     }
 
     @Test
     void whatIsNoSimpleValueStaysBehind() {
         value.set(new StringBuilder("user"));
 
-        assertThat(context.capture()).isEmpty();
+        assertThat(context.capture("task")).isEmpty();
     }
 
     @Test
@@ -79,7 +79,7 @@ class PropagatedContextTest {
         value.set("x".repeat(CallerContext.MAX_LENGTH));
 
         assertThatExceptionOfType(TaskRejectedException.class)
-                .isThrownBy(context::capture)
+                .isThrownBy(() -> context.capture("task"))
                 .withMessageContaining("value")
                 .withMessageContaining("at most 8000");
     }

@@ -18,8 +18,11 @@ import org.hatask.DurableTask;
 import org.hatask.HaException;
 import org.hatask.HaTasks;
 import org.hatask.TaskArgumentException;
+import org.hatask.TaskException;
+import org.hatask.TaskOutcome;
 import org.hatask.TaskOutcomeUnknownException;
 import org.hatask.TaskRejectedException;
+import org.hatask.TaskResultException;
 import org.hatask.TaskState;
 import org.hatask.TaskStoreException;
 import org.hatask.TaskSubmission;
@@ -165,7 +168,7 @@ public final class DurableTasks implements HaTasks, DurableCalls {
         try {
             codec.readArguments(task, json);
         } catch (CodecException e) {
-            throw new TaskArgumentException(String.valueOf(e.getMessage()), e);
+            throw new TaskArgumentException(String.valueOf(e.getMessage()), task.name(), e);
         }
         return new String(json, StandardCharsets.UTF_8);
     }
@@ -249,7 +252,7 @@ public final class DurableTasks implements HaTasks, DurableCalls {
                     id,
                     storedName(),
                     task.signature(),
-                    new RecordedCall(callerContext.capture(), arguments).text(),
+                    new RecordedCall(callerContext.capture(task.name()), arguments).text(),
                     now,
                     cluster.view().self().id(),
                     key,
@@ -413,7 +416,13 @@ public final class DurableTasks implements HaTasks, DurableCalls {
 
     private @Nullable Object readResult(TaskRecord record) {
         String json = record.result();
-        return json == null ? null : codec.readResult(definition(record), json.getBytes(StandardCharsets.UTF_8));
+        try {
+            return json == null ? null : codec.readResult(definition(record), json.getBytes(StandardCharsets.UTF_8));
+        } catch (TaskResultException e) {
+            // The codec has neither the id of the task nor the node.
+            throw new TaskResultException(
+                    String.valueOf(e.getMessage()), record.task(), record.id(), record.lastNode(), e.getCause());
+        }
     }
 
     private TaskDefinition definition(TaskRecord record) {
@@ -432,16 +441,22 @@ public final class DurableTasks implements HaTasks, DurableCalls {
         String message = "Task " + record + ": " + failure.message();
         return switch (failure.kind()) {
             case THREW -> readThrownException(record, failure, message, node);
-            case TIMED_OUT -> new TaskTimeoutException(message, record.id(), node, null);
-            case OUTCOME_UNKNOWN -> new TaskOutcomeUnknownException(message, record.id(), node, null);
-            case EXPIRED, POISON, UNRUNNABLE -> new TaskRejectedException(message);
+            case TIMED_OUT -> new TaskTimeoutException(message, record.task(), record.id(), node, null);
+            case OUTCOME_UNKNOWN -> new TaskOutcomeUnknownException(message, record.task(), record.id(), node, null);
+            case EXPIRED, POISON, UNRUNNABLE ->
+                new TaskRejectedException(
+                        message,
+                        record.task(),
+                        record.id(),
+                        record.lastNode(),
+                        record.attempts().isEmpty() ? TaskOutcome.NOT_RUN : TaskOutcome.MAY_HAVE_RUN);
         };
     }
 
     private Throwable readThrownException(TaskRecord record, TaskFailure failure, String message, String node) {
         String error = failure.error();
         return error == null
-                ? new HaException(message)
+                ? new TaskException(message, record.task(), record.id(), node, TaskOutcome.RAN, null)
                 : codec.readError(definition(record), error.getBytes(StandardCharsets.UTF_8), node)
                         .error();
     }

@@ -156,8 +156,8 @@ final class OutcomeRules {
         TaskFailure failure = new TaskFailure(TaskFailure.Kind.TIMED_OUT, toSentence(unknown.reason()), null);
         RetryPolicy policy = policy(task);
         return record -> {
-            boolean again = policy.covers(
-                    new TaskTimeoutException(unknown.reason(), record.id(), String.valueOf(record.lastNode()), null));
+            boolean again = policy.covers(new TaskTimeoutException(
+                    unknown.reason(), record.task(), record.id(), String.valueOf(record.lastNode()), null));
             return Transitions.markFailed(record, store.now(), failure, again ? retryDelay(policy, record) : null);
         };
     }

@@ -11,6 +11,7 @@ import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.hatask.TaskContext;
+import org.hatask.TaskOutcome;
 import org.hatask.TaskRejectedException;
 import org.hatask.TaskState;
 import org.hatask.internal.cluster.ClusterView;
@@ -116,23 +117,29 @@ final class WaitingParents {
                 .distinct()
                 .limit(MAX_LOOKUPS)
                 .toList();
-        Set<String> blocked = store.summaries(ids).stream()
+        Map<String, TaskRecord> blocked = store.summaries(ids).stream()
                 .filter(child -> child.state() == TaskState.PENDING
                         && !child.dueAt().isAfter(store.now())
                         && !hasSlot.test(child.task()))
-                .map(TaskRecord::id)
-                .collect(Collectors.toSet());
+                .collect(Collectors.toMap(TaskRecord::id, child -> child, (first, second) -> first));
         waits.forEach((result, wait) -> {
-            if (stalled.contains(wait.parent()) && blocked.contains(wait.childId())) {
-                callbacks.execute(() -> result.completeExceptionally(deadlockException(wait)));
+            TaskRecord child = blocked.get(wait.childId());
+            if (child != null && stalled.contains(wait.parent())) {
+                callbacks.execute(() -> result.completeExceptionally(deadlockException(wait, child)));
             }
         });
     }
 
-    private static TaskRejectedException deadlockException(ChildWait wait) {
-        return new TaskRejectedException("Task " + wait.parent().taskName() + " cannot wait for durable task "
-                + wait.childId() + ": all slots of this node are held by durable tasks that wait for other durable"
-                + " tasks, which is a deadlock. The awaited task stays stored and runs later. Submit it without"
-                + " waiting for its result, call a direct task instead, or raise ha.durable.concurrency.");
+    private static TaskRejectedException deadlockException(ChildWait wait, TaskRecord child) {
+        return new TaskRejectedException(
+                "Task " + wait.parent().taskName() + " cannot wait for durable task "
+                        + wait.childId()
+                        + ": all slots of this node are held by durable tasks that wait for other durable"
+                        + " tasks, which is a deadlock. The awaited task stays stored and runs later. Submit it without"
+                        + " waiting for its result, call a direct task instead, or raise ha.durable.concurrency.",
+                child.task(),
+                child.id(),
+                child.lastNode(),
+                TaskOutcome.MAY_HAVE_RUN);
     }
 }

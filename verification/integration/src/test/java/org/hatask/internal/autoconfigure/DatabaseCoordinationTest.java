@@ -162,6 +162,6 @@ class DatabaseCoordinationTest {
             cause = cause.getCause();
         }
         assertThat(cause).as("%s", Map.of("failure", String.valueOf(failure))).isNotNull();
-        return ((HaException) cause).cure();
+        return ((HaException) cause).remedy();
     }
 }

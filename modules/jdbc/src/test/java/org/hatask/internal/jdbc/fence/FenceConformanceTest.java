@@ -327,7 +327,7 @@ abstract class FenceConformanceTest {
                 .isThrownBy(() -> write(newNode(), 1))
                 .satisfies(e -> {
                     assertThat(e.problem()).contains("ha_fence is missing");
-                    assertThat(e.cure()).contains("CREATE TABLE IF NOT EXISTS ha_fence");
+                    assertThat(e.remedy()).contains("CREATE TABLE IF NOT EXISTS ha_fence");
                 });
         assertThat(entries()).isEmpty();
     }
@@ -344,7 +344,7 @@ abstract class FenceConformanceTest {
                         .isThrownBy(other::afterPropertiesSet)
                         .satisfies(e -> {
                             assertThat(e.problem()).contains("other_fence");
-                            assertThat(e.cure()).contains(FenceTable.ddl(database(), "other_fence"));
+                            assertThat(e.remedy()).contains(FenceTable.ddl(database(), "other_fence"));
                         });
                 runScript("other_fence");
             }

@@ -1,0 +1,59 @@
+package org.hatask.internal.execute;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import org.hatask.HaTask;
+import org.hatask.NoMasterException;
+import org.hatask.NoNodeAvailableException;
+import org.hatask.RemoteTaskException;
+import org.hatask.TaskArgumentException;
+import org.hatask.TaskException;
+import org.hatask.TaskOutcome;
+import org.hatask.TaskOutcomeUnknownException;
+import org.hatask.TaskRejectedException;
+import org.hatask.TaskResultException;
+import org.hatask.TaskTimeoutException;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** Tests the serialized form of an exception, which both the link and the stored failure of a durable task use. */
+class TaskExceptionCopyTest {
+
+    static class Outer {
+        @HaTask
+        public void run() {}
+    }
+
+    private final StateCodec codec = new StateCodec(1024 * 1024, List.of(), value -> false);
+    private final TaskDefinition outer = Tasks.of(Outer.class, "run");
+
+    static List<TaskException> exceptions() {
+        return List.of(
+                new TaskException("m", "inner", "t1", "n3", TaskOutcome.RAN, null),
+                new NoMasterException("m", "inner", "t1"),
+                new NoNodeAvailableException("m", "inner", "t1"),
+                new TaskRejectedException("m", "inner", null),
+                new TaskRejectedException("m", "inner", "t1", "n3", TaskOutcome.MAY_HAVE_RUN),
+                new TaskArgumentException("m", "inner", null),
+                new TaskResultException("m", "inner", "t1", "n3", null),
+                new TaskOutcomeUnknownException("m", "inner", "t1", "n3", null),
+                new TaskTimeoutException("m", "inner", "t1", "n3", null),
+                new RemoteTaskException("m", "inner", "n3", List.of("com.acme.DiskException"), null));
+    }
+
+    @ParameterizedTest
+    @MethodSource("exceptions")
+    void copyKeepsTaskNodeAndOutcome(TaskException original) {
+        byte[] json = codec.writeError(outer, Outcome.Failed.of(original));
+
+        assertThat(codec.readError(outer, json, "n2").error())
+                .hasSameClassAs(original)
+                .isInstanceOfSatisfying(TaskException.class, copy -> {
+                    assertThat(copy.taskName()).isEqualTo("inner");
+                    assertThat(copy.taskId()).isEqualTo(original.taskId());
+                    assertThat(copy.nodeId()).isEqualTo(original.nodeId());
+                    assertThat(copy.outcome()).isEqualTo(original.outcome());
+                });
+    }
+}
