@@ -179,7 +179,8 @@ final class Link {
         if (isTooLarge(frame)) {
             call.outcome()
                     .completeExceptionally(new TaskArgumentException(
-                            tooLargeMessage("The arguments of " + call.attempt().task().name(), frame.length),
+                            tooLargeMessage(
+                                    "The arguments of " + call.attempt().task().name(), frame.length),
                             call.attempt().task().name(),
                             null));
             return;
