@@ -273,11 +273,10 @@ class DurableFaultsTest {
         LINES.get("n1").set(NetworkState.CONNECTED);
 
         assertThat(whileAway)
-                .containsOnlyOnce("The store of durable tasks does not answer this node: cut off")
-                .doesNotContain("again, after", "looked after");
+                .containsOnlyOnce("The task store does not respond: cut off")
+                .doesNotContain("responds again", "background job");
         await().until(() -> endpoint.report().status().canRun().get(HaReport.Work.DURABLE));
-        assertThat(output.toString().substring(before))
-                .containsOnlyOnce("The store of durable tasks answers this node again, after");
+        assertThat(output.toString().substring(before)).containsOnlyOnce("The task store responds again after");
     }
 
     @Test

@@ -117,12 +117,13 @@ class DurableUpgradeTest {
         assertThat(reported.findValuesAsText("task")).containsExactly("desk.print", "desk.removed");
         assertThat(reported.findValuesAsText("why"))
                 .containsExactly(
-                        "the task of this name has other parameters or another result on every node that has it: new1",
+                        "the task has different parameter or return types on these nodes: new1",
                         "no node has a task of this name");
         assertThat(reported.get(0).get("waiting").asInt()).isEqualTo(1);
         assertThat(reported.get(0).get("signature").asText()).contains("int");
         await().until(() -> warnings.list.size() == 2);
-        assertThat(warnings.list.get(0).getFormattedMessage()).contains("desk.print", "other parameters", "new1");
+        assertThat(warnings.list.get(0).getFormattedMessage())
+                .contains("desk.print", "different parameter or return types", "new1");
         // A task of the new version overtakes those that wait.
         String other =
                 nodes.node("new1").bean(HaTasks.class).submit("desk.print", "x").id();

@@ -161,7 +161,7 @@ class JpaTransactionTest {
 
         assertThatThrownBy(() -> ledger.bookWithReceipt("t3", receipts, true))
                 .isInstanceOf(IllegalStateException.class)
-                .hasMessageContaining("afterwards");
+                .hasMessageContaining("Wait for the result after the commit");
         assertThat(ledger.has("t3")).isFalse();
 
         assertThat(ledger.bookWithReceipt("t4", receipts, false))

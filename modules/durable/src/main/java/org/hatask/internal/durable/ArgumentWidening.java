@@ -8,25 +8,25 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.core.ResolvableType;
 import org.springframework.util.ClassUtils;
 
-/** Arguments that come as objects, for parameters of a method: what the compiler does and says where the method is called itself. */
+/** Converts and checks arguments that are passed as objects, as the compiler would in a direct call of the method. */
 final class ArgumentWidening {
 
-    /** Each fits where one of a later type is expected. */
+    /** The numeric types in widening order. Each type can be converted to every later type. */
     private static final List<Class<?>> NUMBERS =
             List.of(Byte.class, Short.class, Integer.class, Long.class, Float.class, Double.class);
 
     private ArgumentWidening() {}
 
-    /** The arguments, numbers made those that the parameters expect. Other misfits stay. */
+    /** Returns a copy of the arguments in which numbers are widened to the parameter types (JLS 5.1.2). Other arguments are unchanged. */
     static @Nullable Object[] widen(TaskDefinition task, @Nullable Object[] arguments) {
-        @Nullable Object[] fitting = arguments.clone();
-        for (int i = 0; i < fitting.length; i++) {
-            Object argument = fitting[i];
+        @Nullable Object[] widened = arguments.clone();
+        for (int i = 0; i < widened.length; i++) {
+            Object argument = widened[i];
             if (argument != null) {
-                fitting[i] = widen(boxed(task.parameterTypes().get(i)), argument);
+                widened[i] = widen(boxed(task.parameterTypes().get(i)), argument);
             }
         }
-        return fitting;
+        return widened;
     }
 
     private static Object widen(Class<?> expected, Object argument) {
@@ -50,7 +50,7 @@ final class ArgumentWidening {
         return expected == Float.class ? (Object) value.floatValue() : (Object) value.doubleValue();
     }
 
-    /** The first argument that is not of its parameter's type, as a sentence, never with its value. */
+    /** Describes the first argument that does not match its parameter type. The text never contains the value, which may be secret. */
     static Optional<String> describeMismatch(TaskDefinition task, @Nullable Object[] arguments) {
         for (int i = 0; i < arguments.length; i++) {
             Type expected = task.parameterTypes().get(i);

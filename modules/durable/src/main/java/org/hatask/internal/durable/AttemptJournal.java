@@ -17,7 +17,10 @@ import org.hatask.internal.execute.Journal;
 import org.hatask.spi.TaskRecord;
 import org.hatask.spi.TaskStore;
 
-/** Stores the progress and checkpoints of a running attempt. The worker writes progress periodically; a checkpoint is written at once. */
+/**
+ * Stores the progress and the checkpoints of a running attempt. The {@link TaskWorker} writes progress periodically. A checkpoint is
+ * written immediately, and the task waits for the write. Thread-safe.
+ */
 final class AttemptJournal implements Journal {
 
     /** How long the last checkpoint of an interrupted attempt waits for the store. */
@@ -66,7 +69,7 @@ final class AttemptJournal implements Journal {
     public void saveCheckpoint(Object value) {
         if (value == null) {
             throw new IllegalArgumentException("Task " + claimed
-                    + " saves null as its checkpoint. Save a value from which the next attempt can continue.");
+                    + " tried to save null as its checkpoint. Save a value from which the next attempt can continue.");
         }
         String json;
         try {
@@ -84,9 +87,10 @@ final class AttemptJournal implements Journal {
                             + " was interrupted while its checkpoint was written. The checkpoint may not be stored.",
                     e);
         } catch (ExecutionException e) {
-            throw e.getCause() instanceof TaskStoreException why
-                    ? why
-                    : new TaskStoreException("The checkpoint of task " + claimed + " cannot be kept", e.getCause());
+            throw e.getCause() instanceof TaskStoreException storeFailure
+                    ? storeFailure
+                    : new TaskStoreException(
+                            "The checkpoint of task " + claimed + " could not be stored", e.getCause());
         }
         if (result == ChangeWriter.WriteResult.TOO_LATE) {
             throw new TaskStoreException(
@@ -97,8 +101,8 @@ final class AttemptJournal implements Journal {
     }
 
     /**
-     * Waits for the write. An interrupted task may save one last checkpoint without an exception. Later calls throw, because a loop may
-     * have no other way to notice the interrupt.
+     * Waits for the write. An interrupted task may save one last checkpoint without an exception. Later calls throw, because a task that
+     * runs in a loop may have no other way to notice the interrupt.
      */
     private <T> T await(Future<T> written) throws InterruptedException, ExecutionException, TimeoutException {
         if (!Thread.interrupted()) {
@@ -118,8 +122,8 @@ final class AttemptJournal implements Journal {
         TaskRecord after = Transitions.withProgress(record, record.progress(), json);
         if (!store.fits(after)) {
             throw new TaskStoreException(
-                    "The checkpoint of task " + record + " is too large to be kept: " + json.length()
-                            + " characters of JSON. Save where the state is instead.",
+                    "The checkpoint of task " + record + " is too large for the task store: " + json.length()
+                            + " characters of JSON. Store the data elsewhere and save a reference as the checkpoint.",
                     null);
         }
         return after;

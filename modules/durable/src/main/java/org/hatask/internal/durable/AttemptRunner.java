@@ -39,21 +39,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Drives each {@link ClaimedTask} from its start to its last change: writes the start unless the claim has done so, submits the attempt
- * to the executor, and writes the outcome. Each step runs on the thread that completed the previous one, and ends with a transition in
- * {@link ClaimedTasks}.
+ * Executes each {@link ClaimedTask}. The runner stores the start of the attempt unless the claim has already done so, submits the attempt
+ * to the executor, and stores the outcome. Each step runs on the thread that completed the previous step, and ends with a state transition
+ * in {@link ClaimedTasks}. Thread-safe.
  *
- * <p>One {@link ChangeWriter} writes the starts and another all later changes, so that neither waits for the other. A task uses the
- * second only when the first is done with it.
+ * <p>One {@link ChangeWriter} writes the starts and a second one writes all later changes, so that starts and outcomes do not wait for each
+ * other. A task uses the second writer only after the first writer has finished with the task.
  */
 final class AttemptRunner {
 
     private static final Logger log = LoggerFactory.getLogger(AttemptRunner.class);
 
-    /** How long an attempt may ignore the interrupt at its timeout before it counts as timed out. */
+    /** How long an attempt may ignore the interrupt at its timeout before the attempt is recorded as timed out. */
     private static final Duration TIMEOUT_GRACE = Duration.ofSeconds(2);
 
-    /** The exceptions that a shutdown causes in a task: the application's executors close, and other nodes stop too. */
+    /** The exceptions that a shutdown can cause in a task, because the application's executors close and other nodes may stop too. */
     private static final List<Class<? extends Throwable>> SHUTDOWN_ERRORS = List.of(
             RejectedExecutionException.class,
             CancellationException.class,
@@ -77,29 +77,35 @@ final class AttemptRunner {
     private final LongAdder supersededOutcomes = new LongAdder();
     private final AtomicReference<StopReason> stopping = new AtomicReference<>(StopReason.NONE);
 
-    /** The names of the tasks that have failed because this node is shutting down. */
+    /** The names of the tasks that have failed because this node is shutting down. This node does not claim these tasks again. */
     private final Set<String> failedByShutdown = ConcurrentHashMap.newKeySet();
 
-    /** Whether this node stops, and why. A failure of the engine counts towards the poison limit, because a task may have caused it. */
+    /**
+     * The reason why this node is stopping. An engine failure counts towards the {@linkplain TaskSupervisor#DEATHS_TO_PARK poison limit},
+     * because a task may have caused the failure.
+     */
     private enum StopReason {
         NONE,
         SHUTDOWN,
         ENGINE_FAILURE
     }
 
-    /** An error between two steps of a task would leave the task claimed forever, under a lease that is still renewed. */
+    /**
+     * Stops the engine after an unexpected error between two steps. The task would otherwise stay claimed forever, under a lease that is
+     * still renewed.
+     */
     private final FirstError errors = new FirstError("the bookkeeping of a durable task");
 
     /**
-     * @param onWritten receives the record after the last change of a claim, on a writer's thread
-     * @param onCapacity receives the name of a task of which this node may be able to claim more, on any thread
+     * @param onWritten receives the record after the final change of a claim, on a writer's thread
+     * @param onCapacity receives a task name for which this node may have a free slot again, on any thread
      */
     AttemptRunner(
             TaskStore store,
             WorkerLease lease,
             ClaimedTasks claimedTasks,
-            TaskManager.DurableDependencies parts,
-            Function<TaskRecord, @Nullable UnaryOperator<TaskRecord>> insteadOfRunning,
+            TaskManager.DurableDependencies dependencies,
+            Function<TaskRecord, @Nullable UnaryOperator<TaskRecord>> replacementStep,
             Duration pollInterval,
             LongSupplier nanoTime,
             Consumer<TaskRecord> onWritten,
@@ -107,10 +113,10 @@ final class AttemptRunner {
         this.store = store;
         this.lease = lease;
         this.claimedTasks = claimedTasks;
-        this.dependencies = parts;
-        this.executor = parts.executor();
-        this.codec = parts.codec();
-        this.replacementStep = insteadOfRunning;
+        this.dependencies = dependencies;
+        this.executor = dependencies.executor();
+        this.codec = dependencies.codec();
+        this.replacementStep = replacementStep;
         this.pollInterval = pollInterval;
         this.nanoTime = nanoTime;
         this.onWritten = onWritten;
@@ -152,12 +158,12 @@ final class AttemptRunner {
         return !failedByShutdown.contains(task.name()) && executor.admits(task, partition(task));
     }
 
-    /** Returns the partition of a durable task. Groups with a master for each key have no durable tasks. */
+    /** Returns the partition of a durable task. The index is always 0, because groups with several partitions cannot have durable tasks. */
     static Partition partition(TaskDefinition task) {
         return task.group().isEmpty() ? Partition.CLUSTER : new Partition(task.group(), 0);
     }
 
-    /** Returns the epoch for a new attempt: 0 unless the task is for the master and this node is the master. */
+    /** Returns the epoch for a new attempt. The epoch is 0 unless the task has the role MASTER and this node is the master. */
     long epoch(TaskDefinition task) {
         return task.role() == Role.MASTER ? dependencies.mastership().heldEpoch(partition(task)) : 0;
     }
@@ -167,10 +173,10 @@ final class AttemptRunner {
         TaskRecord current = claimed.record();
         boolean running = current.state() == TaskState.RUNNING;
         long epoch = epoch(task);
-        boolean entitled = task.role() != Role.MASTER || epoch != 0 && (!running || current.epoch() == epoch);
+        boolean hasRole = task.role() != Role.MASTER || epoch != 0 && (!running || current.epoch() == epoch);
         if (!lease.isHeldBy(claimed.worker())) {
             finish(claimed, this::releaseNow);
-        } else if (!entitled || !admits(task)) {
+        } else if (!hasRole || !admits(task)) {
             finish(claimed, record -> Transitions.release(record, store.now().plus(pollInterval)));
         } else if (running) {
             execute(claimed, epoch);
@@ -188,7 +194,10 @@ final class AttemptRunner {
         }
     }
 
-    /** Starts the task, or releases it if its time to live ran out while it waited. The {@link Housekeeper} then fails it. */
+    /**
+     * Returns the RUNNING record. Releases the task instead if its time to live expired while the task waited for a slot. The
+     * {@link Housekeeper} then marks the task as FAILED.
+     */
     private TaskRecord startUnlessExpired(TaskRecord record, long epoch, TaskDefinition task) {
         Instant now = store.now();
         Instant latestStart = record.latestStart();
@@ -200,15 +209,15 @@ final class AttemptRunner {
     /** Submits the attempt of a RUNNING record, unless the lease was lost, the task was cancelled or the node has started to stop. */
     private void execute(ClaimedTask claimed, long epoch) {
         TaskRecord record = claimed.record();
-        UnaryOperator<TaskRecord> instead;
+        UnaryOperator<TaskRecord> replacement;
         try {
-            instead = replacementStep.apply(record);
+            replacement = replacementStep.apply(record);
         } catch (RuntimeException e) {
             log.warn("Task {} could not be started and is released: {}", claimed, e.getMessage());
-            instead = this::releaseNow;
+            replacement = this::releaseNow;
         }
-        if (instead != null) {
-            finish(claimed, instead);
+        if (replacement != null) {
+            finish(claimed, replacement);
             return;
         }
         TaskDefinition task = claimed.task().asRun();
@@ -242,10 +251,11 @@ final class AttemptRunner {
             return;
         }
         CompletableFuture<Outcome> awaited = outcome.copy();
-        // The next run of a schedule must not start beside one that ignores its interrupt.
+        // A scheduled run is awaited without a limit. Otherwise the next run could overlap a run that ignores its
+        // interrupt.
         if (record.recurrence() == null && !task.timeout().equals(TaskDefinition.NO_LIMIT)) {
             awaited.completeOnTimeout(
-                    new Outcome.Unknown("it did not end within its timeout of " + task.timeoutText(), true),
+                    new Outcome.Unknown("the task did not finish within its timeout of " + task.timeoutText(), true),
                     timeout + TIMEOUT_GRACE.toNanos(),
                     TimeUnit.NANOSECONDS);
         }
@@ -258,7 +268,9 @@ final class AttemptRunner {
         });
     }
 
-    /** Returns the last change for an outcome. Serializing a result or an exception runs application code, which may throw. */
+    /**
+     * Returns the final change of the record for an outcome. Serializing a result or an exception runs application code, which may throw.
+     */
     private UnaryOperator<TaskRecord> finalStep(
             ClaimedTask claimed, @Nullable Outcome outcome, @Nullable Throwable error) {
         if (stopping.get() != StopReason.NONE
@@ -266,13 +278,13 @@ final class AttemptRunner {
                 && SHUTDOWN_ERRORS.stream().anyMatch(failed::isCausedBy)) {
             failedByShutdown.add(claimed.task().name());
             String type = failed.error().getClass().getName();
-            return finalStep(claimed, Outcome.Unknown.interrupted("the shutdown of its node caused a " + type), null);
+            return finalStep(claimed, Outcome.Unknown.interrupted("the shutdown of the node caused a " + type), null);
         }
         boolean interrupted = outcome instanceof Outcome.Cancelled
                 || outcome instanceof Outcome.Unknown unknown && unknown.cause() == Outcome.Unknown.Cause.INTERRUPTED;
         if (interrupted && stopping.get() == StopReason.ENGINE_FAILURE) {
             return record -> Transitions.markLost(
-                    record, store.now(), "The engine of its node failed.", TaskSupervisor.DEATHS_TO_PARK);
+                    record, store.now(), "The HA engine of the executing node failed.", TaskSupervisor.DEATHS_TO_PARK);
         }
         if (outcome instanceof Outcome.Failed failed && failed.error() instanceof OutOfMemoryError) {
             claimed.markOutOfMemory();
@@ -293,14 +305,18 @@ final class AttemptRunner {
         finish(claimed, step, null);
     }
 
-    /** @param thrown the exception of the task's method, for the log; null if there is none */
+    /**
+     * Frees the slot of the task and queues its final change.
+     *
+     * @param thrown the exception of the task's method, for the log; null if there is none
+     */
     private void finish(ClaimedTask claimed, UnaryOperator<TaskRecord> step, @Nullable Throwable thrown) {
         claimedTasks.finish(claimed);
         writeFinalChange(claimed, step, thrown);
         onCapacity.accept(claimed.task().name());
     }
 
-    /** Returns a finishing task that was never started to the store. */
+    /** Releases a FINISHING task that was never started, so that any node can claim the task. */
     void release(ClaimedTask claimed) {
         writeFinalChange(claimed, this::releaseNow, null);
     }
@@ -321,14 +337,19 @@ final class AttemptRunner {
                 });
     }
 
-    /** @param result null if the last change failed with the error */
+    /**
+     * Stops tracking the task and reports the result of its final change.
+     *
+     * @param result null if the write failed with {@code error}
+     */
     private void remove(ClaimedTask claimed, @Nullable WriteResult result, @Nullable Throwable error) {
         claimedTasks.remove(claimed, result == WriteResult.WRITTEN);
         onCapacity.accept(claimed.task().name());
         if (result == WriteResult.WRITTEN) {
             onWritten.accept(claimed.record());
         } else if (error != null) {
-            log.error("The last change of task {} could not be written; the task is recovered later", claimed, error);
+            log.error(
+                    "The final state of task {} could not be stored; the task will be recovered later", claimed, error);
         } else if (claimed.attempt() != null) {
             supersededOutcomes.increment();
             log.info("The outcome of task {} is dropped, because this node's claim on the task has ended", claimed);
@@ -350,8 +371,8 @@ final class AttemptRunner {
     }
 
     /**
-     * Records in each running attempt that this node is shutting down. If the node is killed before it has released them, it then does
-     * not count towards the poison limit, even if no other node saw the shutdown.
+     * Records in each running attempt that this node is shutting down. If the node is killed before the tasks are released, its death then
+     * does not count towards the poison limit, even if no other node noticed the shutdown.
      */
     void recordShutdown() {
         stopping.compareAndSet(StopReason.NONE, StopReason.SHUTDOWN);
@@ -367,7 +388,7 @@ final class AttemptRunner {
         }
     }
 
-    /** Lets the attempts that are interrupted from now on count as lost with this node. */
+    /** Records that the engine has failed. Attempts that are interrupted from now on are stored as lost, as if this node had died. */
     void onEngineFailure() {
         stopping.compareAndSet(StopReason.NONE, StopReason.ENGINE_FAILURE);
     }
@@ -390,14 +411,14 @@ final class AttemptRunner {
     private CompletableFuture<WriteResult> writeInBackground(ClaimedTask claimed, UnaryOperator<TaskRecord> step) {
         return changeWriter.change(claimed, step).whenComplete((result, error) -> {
             if (error != null) {
-                log.warn("A change of task {} could not be written and is dropped", claimed, error);
+                log.warn("A progress or status update of task {} could not be stored and is dropped", claimed, error);
             }
         });
     }
 
-    /** Records the attempts that still run as lost, and stops the writers. */
+    /** Records the attempts that are still running as lost, and stops the writers. */
     void close(Duration atMost) {
-        String reason = "Its node stopped and it did not end.";
+        String reason = "The node stopped while the task was still running.";
         for (ClaimedTask claimed : claimedTasks.all()) {
             if (claimed.state() == ClaimedTask.ClaimState.RUNNING) {
                 log.warn("Task {} ignores its interrupt; this node stops and records the attempt as lost", claimed);

@@ -15,8 +15,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Knows which tasks wait in vain: on every node those whose name is paused, on the master also those that no node can execute. Of these
- * it tells operators: once, until none of that kind waits any more. Its monitor guards what it has told; what it found, anybody may read.
+ * Finds waiting tasks that cannot start. Every node counts the tasks whose name is paused. The master also finds the tasks that no node can
+ * execute, and logs one warning for each name and signature until the problem is resolved.
+ *
+ * <p>The monitor lets one thread refresh at a time; any thread may read the results.
  */
 final class BacklogMonitor {
 
@@ -45,22 +47,22 @@ final class BacklogMonitor {
         this.mastership = mastership;
     }
 
-    /** How many tasks wait of each name that is paused. */
+    /** Returns the number of waiting tasks for each paused name. */
     Map<String, Long> paused() {
         return paused;
     }
 
-    /** Whether the name was paused at the last look. */
+    /** Returns whether the name was paused at the last refresh. */
     boolean isPaused(String task) {
         return pausedNames.contains(task);
     }
 
-    /** Empty on a node that is not master. */
+    /** Returns the waiting tasks that no node can execute. The list is empty unless this node is the master. */
     List<UnrunnableTasks> unrunnable() {
         return unrunnable;
     }
 
-    /** Of all tasks that wait, as the master found them. */
+    /** Returns the names of all waiting tasks. The set is empty unless this node is the master or a name is paused. */
     Set<String> names() {
         return names;
     }
@@ -72,35 +74,38 @@ final class BacklogMonitor {
 
     synchronized void refresh() {
         withoutKey = store.withoutKey();
-        boolean leads = mastership.isHeld();
-        Set<String> held = store.paused();
-        pausedNames = held;
-        // To count a long backlog is work: not for every node without a reason.
-        List<WaitingTasks> waiting = leads || !held.isEmpty() ? store.waiting() : List.of();
+        boolean isMaster = mastership.isHeld();
+        Set<String> pausedInStore = store.paused();
+        pausedNames = pausedInStore;
+        // Counting a long backlog is expensive, so only the nodes that need the counts read them.
+        List<WaitingTasks> waiting = isMaster || !pausedInStore.isEmpty() ? store.waiting() : List.of();
         paused = waiting.stream()
-                .filter(kind -> held.contains(kind.task()) && !TaskRuns.isDormantSignature(kind.signature()))
+                .filter(kind -> pausedInStore.contains(kind.task()) && !TaskRuns.isDormantSignature(kind.signature()))
                 .collect(Collectors.groupingBy(
                         WaitingTasks::task, TreeMap::new, Collectors.summingLong(WaitingTasks::count)));
         names = waiting.stream().map(WaitingTasks::task).collect(Collectors.toSet());
-        unrunnable = leads ? UnrunnableTasks.find(waiting, cluster.view().members()) : List.of();
-        Set<TaskVariant> kinds = unrunnable.stream().map(TaskVariant::of).collect(Collectors.toSet());
-        logged.removeIf(kind -> logIfResolved(kind, kinds, leads));
+        unrunnable = isMaster ? UnrunnableTasks.find(waiting, cluster.view().members()) : List.of();
+        Set<TaskVariant> variants = unrunnable.stream().map(TaskVariant::of).collect(Collectors.toSet());
+        logged.removeIf(kind -> logIfResolved(kind, variants, isMaster));
         unrunnable.stream().filter(tasks -> logged.add(TaskVariant.of(tasks))).forEach(BacklogMonitor::logUnrunnable);
     }
 
-    /** Who leads no more does not know what becomes of it. */
-    private static boolean logIfResolved(TaskVariant kind, Set<TaskVariant> unrunnable, boolean leads) {
-        boolean over = !unrunnable.contains(kind);
-        if (over && leads) {
-            log.info("No durable task '{}' {} waits in vain any more", kind.task(), kind.signature());
+    /** Returns whether the warning no longer applies. Only the master logs this, because a demoted node no longer checks the tasks. */
+    private static boolean logIfResolved(TaskVariant kind, Set<TaskVariant> unrunnable, boolean isMaster) {
+        boolean resolved = !unrunnable.contains(kind);
+        if (resolved && isMaster) {
+            log.info(
+                    "Durable tasks '{}' {} are no longer blocked by a missing task implementation",
+                    kind.task(),
+                    kind.signature());
         }
-        return over;
+        return resolved;
     }
 
     private static void logUnrunnable(UnrunnableTasks tasks) {
         log.warn(
-                "{} durable tasks '{}' {} wait and cannot be executed: {}. They are kept; start a node that has the task as it was when"
-                        + " they were submitted, or cancel them",
+                "{} durable tasks '{}' {} are waiting and cannot be executed: {}. The tasks stay stored. Start a node"
+                        + " that has a task with this name and signature, or cancel the tasks",
                 TaskCounts.format(tasks.waiting()),
                 tasks.task(),
                 tasks.signature(),

@@ -12,15 +12,15 @@ import org.hatask.spi.TaskRecord;
 import org.hatask.spi.TaskStore;
 
 /**
- * Changes many tasks of a name by one order, the last submitted first. Each is changed by itself, so an order that ends in an
- * error has changed some of them, and can be given again. For one thread.
+ * Applies one operator command to many tasks of the same name, the most recently submitted task first. The command is not atomic. If the
+ * command fails, some tasks may already be changed, and the operator can repeat the command. Not thread-safe.
  */
 final class BulkChange {
 
-    /** Small, because a task is loaded with its payloads to be changed. */
+    /** The page size is small, because a task must be loaded with its payloads before a change. */
     private static final int PAGE_SIZE = 16;
 
-    /** How often the changes of one page are tried anew that others were quicker with. */
+    /** How often the changes of one page are tried when other nodes change the same tasks concurrently. */
     private static final int MAX_TRIES = 5;
 
     private final TaskStore store;
@@ -29,61 +29,62 @@ final class BulkChange {
     private boolean hasConflictsLeft;
 
     /**
-     * @param step the changed task; empty when this one is left alone
-     * @param told told of every task that was changed
+     * @param step returns the changed task, or empty to skip the task
+     * @param onChanged receives each task whose change was stored
      */
-    BulkChange(TaskStore store, Function<TaskRecord, Optional<TaskRecord>> step, Consumer<TaskRecord> told) {
+    BulkChange(TaskStore store, Function<TaskRecord, Optional<TaskRecord>> step, Consumer<TaskRecord> onChanged) {
         this.store = store;
         this.step = step;
-        this.onChanged = told;
+        this.onChanged = onChanged;
     }
 
+    /** Changes up to {@code atMost} tasks that have this name and one of these states. */
     TaskManager.BulkResult run(String task, Set<TaskState> states, int atMost) {
-        int done = 0;
+        int changedCount = 0;
         TaskQuery.Position after = null;
-        while (done < atMost) {
-            int size = Math.min(PAGE_SIZE, atMost - done);
+        while (changedCount < atMost) {
+            int size = Math.min(PAGE_SIZE, atMost - changedCount);
             List<TaskRecord> page = store.list(new TaskQuery(task, states, after, size));
-            done += change(store.find(page.stream().map(TaskRecord::id).toList()), states);
+            changedCount += change(store.find(page.stream().map(TaskRecord::id).toList()), states);
             if (page.size() < size) {
-                return new TaskManager.BulkResult(done, hasConflictsLeft);
+                return new TaskManager.BulkResult(changedCount, hasConflictsLeft);
             }
             after = TaskQuery.Position.of(page.get(page.size() - 1));
         }
         return new TaskManager.BulkResult(
-                done,
+                changedCount,
                 hasConflictsLeft
                         || !store.list(new TaskQuery(task, states, after, 1)).isEmpty());
     }
 
     private int change(List<TaskRecord> page, Set<TaskState> states) {
-        int done = 0;
-        List<TaskRecord> open = page;
-        for (int i = 0; i < MAX_TRIES && !open.isEmpty(); i++) {
-            List<TaskRecord> changed = open.stream()
+        int changedCount = 0;
+        List<TaskRecord> remaining = page;
+        for (int i = 0; i < MAX_TRIES && !remaining.isEmpty(); i++) {
+            List<TaskRecord> changed = remaining.stream()
                     .filter(task -> states.contains(task.state()))
                     .map(step)
                     .flatMap(Optional::stream)
                     .toList();
-            List<String> late = changed.isEmpty() ? List.of() : replace(changed);
-            done += changed.size() - late.size();
-            open = late.isEmpty() ? List.of() : store.find(late);
+            List<String> conflicts = changed.isEmpty() ? List.of() : replace(changed);
+            changedCount += changed.size() - conflicts.size();
+            remaining = conflicts.isEmpty() ? List.of() : store.find(conflicts);
         }
-        hasConflictsLeft |= !open.isEmpty();
-        return done;
+        hasConflictsLeft |= !remaining.isEmpty();
+        return changedCount;
     }
 
-    /** @return ids of those that others have changed first */
+    /** Stores the changes, and returns the ids of the tasks that were not stored because of a version conflict. */
     private List<String> replace(List<TaskRecord> changed) {
         List<Boolean> replaced = store.replace(changed);
-        List<String> late = new ArrayList<>();
+        List<String> conflicts = new ArrayList<>();
         for (int i = 0; i < changed.size(); i++) {
             if (replaced.get(i)) {
                 onChanged.accept(changed.get(i));
             } else {
-                late.add(changed.get(i).id());
+                conflicts.add(changed.get(i).id());
             }
         }
-        return late;
+        return conflicts;
     }
 }

@@ -26,14 +26,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes changes of claimed tasks to the store in batches. Changes of different tasks that arrive during a write form the next batch;
- * changes of one task are written in order. The changes of a failed batch are retried one by one, because a single task may be the
- * cause, for example through a locked row.
+ * Writes changes of claimed tasks to the store in batches. Changes of different tasks that arrive during a write form the next batch.
+ * Changes of one task are written in order. The changes of a failed batch are retried one by one, because a single task may be the cause,
+ * for example through a locked row.
  *
- * <p>A write whose response was lost is repeated unchanged, and is recognized when the stored record equals the written one. If another
- * node has changed the record, the step is applied again to the stored record, provided that the claim still exists.
+ * <p>A write whose response was lost is repeated unchanged. The repetition counts as successful if the stored record equals the written
+ * record. If another node has changed the record, the step is applied again to the stored record, provided that the claim still exists.
  *
- * <p>Any thread may add a change. The writer's thread owns everything else.
+ * <p>Any thread may add a change. The writer's thread owns all other state.
  */
 final class ChangeWriter implements AutoCloseable {
 
@@ -42,7 +42,10 @@ final class ChangeWriter implements AutoCloseable {
     private static final long MIN_BACKOFF_MILLIS = 100;
     private static final long MAX_BACKOFF_MILLIS = 2000;
 
-    /** The retry delay of a change that fails while others succeed. Each try blocks all other changes until the store times out. */
+    /**
+     * The retry delay of a change that fails while other changes succeed. The delay is long, because each try blocks all other changes
+     * until the store times out.
+     */
     private static final Duration SUSPECT_DELAY = Duration.ofSeconds(30);
 
     enum WriteResult {
@@ -62,14 +65,14 @@ final class ChangeWriter implements AutoCloseable {
     private final Thread thread;
     private final AtomicReference<WriterState> state = new AtomicReference<>(WriterState.OPEN);
 
-    /** A change stays here until it has a result, so an error on the writer's thread loses no change. */
+    /** A change stays in this queue until its result is set, so an error on the writer's thread loses no change. */
     private final Queue<PendingChange> pending = new ConcurrentLinkedQueue<>();
 
     private final Semaphore wakeUps = new Semaphore(0);
     private long successfulWrites;
     private boolean singleIsNext;
 
-    /** The pause after the last write; zero if that write succeeded. */
+    /** The delay before the next write; zero if the last write succeeded. */
     private long backoffMillis;
 
     private static final class PendingChange {
@@ -80,7 +83,7 @@ final class ChangeWriter implements AutoCloseable {
         private @Nullable TaskRecord from;
         private @Nullable TaskRecord to;
 
-        /** The last failed write. A change that has one is written without others. */
+        /** The last failed write of this change. A change that has failed before is written alone, not in a batch. */
         private @Nullable FailedWrite failed;
 
         PendingChange(ClaimedTask claimed, UnaryOperator<TaskRecord> step) {
@@ -146,7 +149,7 @@ final class ChangeWriter implements AutoCloseable {
         pending.forEach(change -> complete(change, WriteResult.TOO_LATE));
     }
 
-    /** Writes one batch. Pauses if there is none or the write fails; a new change or {@link #close} ends the pause early. */
+    /** Writes one batch. Waits if no change is ready or the write fails. A new change or {@link #close} ends the wait early. */
     private void writeNextBatch() throws InterruptedException {
         List<PendingChange> batch = nextBatch();
         if (batch.isEmpty()) {
@@ -158,13 +161,13 @@ final class ChangeWriter implements AutoCloseable {
             successfulWrites++;
             if (backoffMillis > 0) {
                 backoffMillis = 0;
-                log.info("Changes of durable tasks are written again");
+                log.info("Writes of durable tasks to the task store succeed again");
             }
             return;
         } catch (StoreUnavailableException e) {
             if (backoffMillis == 0) {
                 log.warn(
-                        "{} changes of durable tasks are not written yet; retrying: {}",
+                        "{} changes of durable tasks could not be written to the task store; retrying: {}",
                         pending.size(),
                         e.getMessage());
             }
@@ -182,7 +185,7 @@ final class ChangeWriter implements AutoCloseable {
         wakeUps.tryAcquire(backoffMillis, TimeUnit.MILLISECONDS);
     }
 
-    /** Selects the oldest change of each task. Such batches alternate with single changes that have failed before. */
+    /** Selects the oldest pending change of each task. Batches of new changes alternate with retries of a single failed change. */
     private List<PendingChange> nextBatch() {
         Set<ClaimedTask> seen = new HashSet<>();
         List<PendingChange> batch = new ArrayList<>();
@@ -208,7 +211,7 @@ final class ChangeWriter implements AutoCloseable {
         return batch;
     }
 
-    /** Applies the step. Returns whether there is a record to write; if not, the change has its result. */
+    /** Applies the step, and returns whether there is a record to write. If there is none, this method completes the change. */
     private boolean prepare(PendingChange change) {
         try {
             if (!change.claimed.isHeld()) {
@@ -257,7 +260,10 @@ final class ChangeWriter implements AutoCloseable {
         }
     }
 
-    /** Reads the records that had another version than expected. */
+    /**
+     * Handles version conflicts. Reads the stored records to find out whether each change is already stored, must be applied again, or is
+     * too late.
+     */
     private void resolveConflicts(List<PendingChange> conflicts) {
         Map<String, TaskRecord> records = new HashMap<>();
         try {
@@ -294,7 +300,10 @@ final class ChangeWriter implements AutoCloseable {
         pending.remove(change);
     }
 
-    /** Writes the pending changes and stops. Returns false if that takes too long; the remaining changes are then too late. */
+    /**
+     * Writes the pending changes and stops the thread. Returns false after a timeout; the remaining changes then complete with
+     * {@code TOO_LATE}.
+     */
     boolean close(Duration atMost) {
         state.compareAndSet(WriterState.OPEN, WriterState.CLOSING);
         wakeUps.release();

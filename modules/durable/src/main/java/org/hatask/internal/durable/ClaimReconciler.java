@@ -10,8 +10,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Compares the tasks that the store lists for this worker with the {@link ClaimedTasks}. Also runs when no task is tracked, because the
- * response to a claim may have been lost. Runs on the poller's thread, so that no claim is in progress. Has no state.
+ * Compares the tasks that the store lists for this worker with the {@link ClaimedTasks}, and repairs the differences. The comparison is
+ * also needed when no task is tracked, because the response to a claim may have been lost. Runs on the poller's thread, so that no claim is
+ * in progress. Stateless.
  */
 final class ClaimReconciler {
 
@@ -45,9 +46,9 @@ final class ClaimReconciler {
                     .filter(each -> each.record().id().equals(record.id()))
                     .toList();
             if (claimed.isEmpty()) {
-                store.find(List.of(record.id())).forEach(whole -> recover(worker, whole));
+                store.find(List.of(record.id())).forEach(fullRecord -> recover(worker, fullRecord));
             } else if (record.cancelRequested()) {
-                claimed.forEach(each -> runner.cancel(each, "it was cancelled"));
+                claimed.forEach(each -> runner.cancel(each, "cancellation was requested"));
             }
         }
         Set<String> ids = records.stream().map(TaskRecord::id).collect(Collectors.toSet());
@@ -60,7 +61,7 @@ final class ClaimReconciler {
     }
 
     /**
-     * Takes back the node death that a supervisor has counted while this node was only frozen or cut off.
+     * Reverts the node death that a supervisor counted for the task while this node was only paused or disconnected.
      *
      * @return false if the record has changed meanwhile, so that the next round must try again
      */
@@ -78,7 +79,7 @@ final class ClaimReconciler {
     /** Handles a task that the store lists for this worker and that this node does not track. */
     private void recover(String worker, TaskRecord record) {
         if (!record.isHeldBy(worker)) {
-            return; // It finished after the list was read.
+            return; // The task finished after the list was read.
         }
         if (record.state() == TaskState.LEASED) {
             poller.accept(worker, record);
@@ -88,13 +89,13 @@ final class ClaimReconciler {
     }
 
     /**
-     * Corrects a record that is RUNNING although no attempt runs. Either the store has repeatedly refused the outcome, or the answer to the
-     * claim was lost and the attempt never started.
+     * Corrects a record that is RUNNING although no attempt is running. Either the store has repeatedly rejected the outcome, or the
+     * response to the claim was lost and the attempt never started.
      */
     private void recoverOrphan(TaskRecord record) {
         boolean executed = claimedTasks.unrecorded().stream().anyMatch(claimed -> claimed.isAttemptOf(record));
         TaskRecord recovered = executed
-                ? Transitions.markOutcomeUnknown(record, store.now(), "Its node could not store the outcome.")
+                ? Transitions.markOutcomeUnknown(record, store.now(), "The executing node could not store the outcome.")
                 : Transitions.release(record, store.now());
         // The write fails if the task has finished since the record was read.
         if (store.replace(List.of(recovered)).get(0)) {

@@ -7,20 +7,20 @@ import org.hatask.spi.TaskRecord;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Owns this node's state of one claimed task: the {@link ClaimState}, the last stored record, the attempt and the unwritten progress.
- * Thread-safe. Only {@link ClaimedTasks} changes the state, together with the slots; only a {@link ChangeWriter} replaces the record.
+ * Holds this node's state of one claimed task: the {@link ClaimState}, the last stored record, the attempt and the unwritten progress.
+ * Thread-safe. Only {@link ClaimedTasks} changes the claim state, together with the slots. Only a {@link ChangeWriter} replaces the record.
  */
 final class ClaimedTask {
 
     private static final Duration PROGRESS_INTERVAL = Duration.ofSeconds(1);
 
     enum ClaimState {
-        /** Waits for a slot. */
+        /** The task waits for a slot. */
         WAITING,
-        /** Has a slot, and is not submitted to the executor yet. */
+        /** The task has a slot, but is not submitted to the executor yet. */
         STARTING,
         RUNNING,
-        /** Has no slot, and waits until its last change is written. */
+        /** The task has no slot, and waits until its final change is written. */
         FINISHING,
         DONE;
 
@@ -85,7 +85,7 @@ final class ClaimedTask {
         state = next;
     }
 
-    /** Returns the record as this node last read or wrote it. */
+    /** Returns the record that this node last read or wrote. */
     TaskRecord record() {
         return record;
     }
@@ -99,7 +99,10 @@ final class ClaimedTask {
         return record.isHeldBy(worker);
     }
 
-    /** Returns whether a newer record still belongs to this claim. The same worker may have lost the task and claimed it again. */
+    /**
+     * Returns whether a newer record still belongs to this claim. The worker id alone is not enough, because the same worker may have lost
+     * the claim and claimed the task again.
+     */
     boolean isSameClaim(TaskRecord newer) {
         return newer.isHeldBy(worker) && newer.attempt() == record.attempt() && newer.state() == record.state();
     }
@@ -116,17 +119,15 @@ final class ClaimedTask {
 
     /** Returns whether this claim has executed the last attempt of the record. */
     boolean isAttemptOf(TaskRecord other) {
-        Attempt made = attempt;
-        return made != null
-                && made.taskId().equals(TaskRuns.runId(other))
-                && made.number() == TaskRuns.runAttempt(other);
+        Attempt own = attempt;
+        return own != null && own.taskId().equals(TaskRuns.runId(other)) && own.number() == TaskRuns.runAttempt(other);
     }
 
     void markOutOfMemory() {
         outOfMemory = true;
     }
 
-    /** Returns whether the method threw an {@link OutOfMemoryError}, so that the task may itself have frozen this node. */
+    /** Returns whether the method threw an {@link OutOfMemoryError}. Such a task may itself be the reason why this node lost its lease. */
     boolean hasRunOutOfMemory() {
         return outOfMemory;
     }
@@ -149,7 +150,7 @@ final class ClaimedTask {
         writingProgress = false;
     }
 
-    /** Removes and returns the unwritten progress, or null. The caller must write it. */
+    /** Removes and returns the unwritten progress, or returns null if there is none. The caller must write the progress. */
     synchronized @Nullable String removeProgress() {
         String text = unwrittenProgress;
         unwrittenProgress = null;

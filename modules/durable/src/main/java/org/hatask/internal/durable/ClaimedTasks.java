@@ -17,10 +17,11 @@ import org.hatask.internal.execute.TaskExecutor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the tasks that this node has claimed, in claim order, and their execution slots. Every state transition of a
- * {@link ClaimedTask} happens here, under this object's monitor, so the slots always agree with the states.
+ * Tracks the tasks that this node has claimed, in claim order, and their execution slots. Every state transition of a {@link ClaimedTask}
+ * happens here, under this object's monitor, so the slots always agree with the states.
  *
- * <p>A task is tracked until its last change has a result. If this node claims the task again before then, it has two entries.
+ * <p>A task is tracked until the write of its final change has completed. If this node claims the task again before then, the task has two
+ * entries.
  */
 final class ClaimedTasks {
 
@@ -45,7 +46,7 @@ final class ClaimedTasks {
         this.slots = new FairShares(concurrency);
     }
 
-    /** Tracks a new claim. Returns false after {@link #close}: the task is then finishing, and the caller must release it. */
+    /** Tracks a new claim. Returns false after {@link #close}; the task is then FINISHING, and the caller must release the task. */
     synchronized boolean add(ClaimedTask claimed) {
         if (tasks.isEmpty()) {
             empty = new CompletableFuture<>();
@@ -57,7 +58,7 @@ final class ClaimedTasks {
         return !closed;
     }
 
-    /** Gives a slot to the oldest waiting task that can have one. Returns that task, or null. */
+    /** Assigns a slot to the oldest waiting task for which one is free. Returns that task, or null. */
     synchronized @Nullable ClaimedTask assignSlot() {
         if (finishingCapacity() <= 0) {
             return null;
@@ -77,7 +78,10 @@ final class ClaimedTasks {
         return null;
     }
 
-    /** Marks the task as running, or returns false after {@link #close}. So a shutdown either finds the attempt or prevents it. */
+    /**
+     * Marks the task as running, or returns false after {@link #close}. A shutdown therefore either finds the attempt or prevents its
+     * start.
+     */
     synchronized boolean start(ClaimedTask claimed, Attempt attempt) {
         if (!closed) {
             claimed.setAttempt(attempt);
@@ -97,15 +101,15 @@ final class ClaimedTasks {
     }
 
     /** Marks the matching waiting tasks as finishing and returns them. The caller must release them. */
-    synchronized List<ClaimedTask> finishWaiting(Predicate<ClaimedTask> which) {
+    synchronized List<ClaimedTask> finishWaiting(Predicate<ClaimedTask> filter) {
         List<ClaimedTask> found = tasks.stream()
-                .filter(claimed -> claimed.state() == ClaimState.WAITING && which.test(claimed))
+                .filter(claimed -> claimed.state() == ClaimState.WAITING && filter.test(claimed))
                 .toList();
         found.forEach(this::finish);
         return found;
     }
 
-    /** Stops tracking a task whose last change has a result. */
+    /** Stops tracking a task after the write of its final change has succeeded or failed. */
     synchronized void remove(ClaimedTask claimed, boolean written) {
         claimed.moveTo(ClaimState.DONE);
         tasks.remove(claimed);
@@ -141,7 +145,10 @@ final class ClaimedTasks {
         unrecorded.remove(claimed);
     }
 
-    /** Returns by name how many more claims would start at once: negative if tasks wait for a slot, and empty after {@link #close}. */
+    /**
+     * Returns for each name how many more claimed tasks could start immediately. A value is negative if tasks wait for a slot. The map is
+     * empty after {@link #close}.
+     */
     synchronized Map<String, Integer> capacity(Collection<String> names) {
         Map<String, Integer> free = new HashMap<>();
         if (!closed) {
@@ -160,7 +167,7 @@ final class ClaimedTasks {
         return count(name, ClaimState.WAITING) <= concurrency / 2 && finishingCapacity() > 0;
     }
 
-    /** Returns by name how many slots became free since the last call. */
+    /** Returns for each name how many slots became free since the last call, and resets these counts. */
     synchronized Map<String, Integer> resetFreedSlots() {
         Map<String, Integer> since = freedSlots;
         freedSlots = new HashMap<>();
@@ -179,7 +186,7 @@ final class ClaimedTasks {
         return Math.min(extra ? 1 : free, executor.freeSlots(name) - count(name, ClaimState.STARTING));
     }
 
-    /** @param name null for all names */
+    /** Counts the tasks in this state that have this name, or any name if {@code name} is null. */
     private int count(@Nullable String name, ClaimState state) {
         int count = 0;
         for (ClaimedTask claimed : tasks) {

@@ -16,12 +16,13 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records which versions of the application declare a {@code @Scheduled} method, and which of their nodes are alive. Stored with the
- * schedule, so that all nodes agree on the newest version.
+ * Records which versions of the application declare a {@code @Scheduled} method, and which of their nodes are alive. The declarations are
+ * stored with the schedule, so that all nodes agree on the newest version.
  *
  * @param all the declarations in the order of their first appearance
- * @param movedTo the task name under which the schedule is stored instead; null if this record is the schedule
- * @param moves grows with every move of the schedule; of two records that refer to each other, the higher one has its state
+ * @param movedTo the task name under which the schedule is now stored; null if this record is the schedule
+ * @param moves a number that increases with every move of the schedule to another name. If two records refer to each other, the record with
+ *     the higher number holds the state of the schedule
  */
 public record Declarations(List<Declaration> all, @Nullable String movedTo, long moves) {
 
@@ -40,13 +41,13 @@ public record Declarations(List<Declaration> all, @Nullable String movedTo, long
             Pattern.compile("[vV]?(?:(\\d{1,6})|(\\d{1,18}(?:\\.\\d{1,18})+)(?:[-+.].*)?)");
 
     /**
-     * The declaration of one version.
+     * The declaration of one version of the application.
      *
      * @param names the name of the task, followed by its former names
-     * @param version the version of the application, or null if it has none
-     * @param settings differs whenever two nodes would store different settings
-     * @param nodes the incarnations of the living nodes
-     * @param endedAt when its last node was found to be gone; null while it has nodes
+     * @param version the version of the application, or null if the application has none
+     * @param settings a text that differs whenever two nodes would store different settings
+     * @param nodes the incarnations of the live nodes that have this declaration
+     * @param endedAt when the last of these nodes was found to be gone; null while the declaration has nodes
      */
     public record Declaration(
             List<String> names,
@@ -72,9 +73,9 @@ public record Declarations(List<Declaration> all, @Nullable String movedTo, long
         }
 
         private Declaration withNodes(Stream<String> incarnations, Instant now) {
-            List<String> living = incarnations.distinct().toList();
-            Instant ended = living.isEmpty() ? Objects.requireNonNullElse(endedAt, now) : null;
-            return new Declaration(names, version, settings, living, ended);
+            List<String> liveNodes = incarnations.distinct().toList();
+            Instant ended = liveNodes.isEmpty() ? Objects.requireNonNullElse(endedAt, now) : null;
+            return new Declaration(names, version, settings, liveNodes, ended);
         }
     }
 
@@ -143,13 +144,16 @@ public record Declarations(List<Declaration> all, @Nullable String movedTo, long
                 .orElse(Instant.EPOCH);
     }
 
-    /** Returns the living declaration with the highest version or, if versions cannot be compared, the one that appeared last. */
+    /**
+     * Returns the declaration with live nodes that has the highest version. If the versions cannot be compared, returns the one that
+     * appeared last.
+     */
     Optional<Declaration> newest() {
         return activeDeclarations()
                 .reduce((earlier, later) -> isHigher(earlier.version(), later.version()) ? earlier : later);
     }
 
-    /** Returns the name under which the schedule should be stored: if possible, one that all living nodes have for the task. */
+    /** Returns the name under which the schedule should be stored. Prefers a name that all live nodes have for the task. */
     String bestName(String current) {
         List<String> names = newest().map(Declaration::names).orElse(List.of(current));
         return names.stream()

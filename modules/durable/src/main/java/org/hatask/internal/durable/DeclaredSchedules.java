@@ -24,13 +24,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the stored schedules of {@code @Scheduled} methods in line with the living nodes. In every round a node adds itself to the
+ * Reconciles the stored schedules of {@code @Scheduled} methods with the live nodes. In every round a node adds itself to the
  * {@link Declarations} of its schedules and removes the nodes that have no registered worker. Only the nodes of the newest declaration
- * write their settings, so versions do not overwrite each other. A round in which nothing has changed reads twice and writes nothing.
+ * write their settings, so versions do not overwrite each other. A round in which nothing has changed makes two reads and no write.
  *
- * <p>A schedule that no living node declares becomes {@linkplain Transitions#makeDormant dormant}, and keeps its state for a node that returns.
+ * <p>A schedule that no live node declares becomes {@linkplain Transitions#makeDormant dormant}. A dormant schedule does not run, but keeps
+ * its state in case such a node starts again.
  *
- * <p>A renamed task has one record for each name. One of them is the schedule; the others are dormant and refer to it. See ADR 0024.
+ * <p>A renamed task has one record for each name. One record is the schedule. The other records are dormant references to that record. See
+ * ADR 0024.
  *
  * <p>One thread runs the rounds and owns the fields.
  */
@@ -38,7 +40,10 @@ final class DeclaredSchedules {
 
     private static final Logger log = LoggerFactory.getLogger(DeclaredSchedules.class);
 
-    /** How long an ended schedule can continue where it stopped. After that it starts anew, and keeps only an operator's override. */
+    /**
+     * How long a dormant schedule can be resumed with its state. After this time the schedule restarts, and keeps only an operator's
+     * override.
+     */
     static final Duration RESUMABLE_FOR = Duration.ofDays(7);
 
     private final TaskStore store;
@@ -62,23 +67,23 @@ final class DeclaredSchedules {
             TaskRegistry registry,
             ClusterState cluster,
             Schedules schedules,
-            Schedules.TaskUpdater change,
+            Schedules.TaskUpdater updater,
             boolean declares) {
         this.store = store;
         this.cluster = cluster;
         this.schedules = schedules;
-        this.updater = change;
+        this.updater = updater;
         this.declared = registry.all().stream()
                 .filter(task -> declares && task.hasStorableSchedule())
                 .toList();
     }
 
-    /** Returns whether a round has stored the declarations of this node. Any thread may call it. */
+    /** Returns whether a round has stored the declarations of this node. May be called on any thread. */
     boolean hasReconciled() {
         return reconciled;
     }
 
-    /** Includes the schedules of these task names in later rounds, so that they end when no node declares them. */
+    /** Includes the schedules of these task names in later rounds, so that they become dormant when no node declares them. */
     void track(Set<String> names) {
         names.stream().filter(name -> !ids.containsKey(name)).forEach(this::read);
     }
@@ -98,15 +103,15 @@ final class DeclaredSchedules {
         if (!liveIncarnations.contains(cluster.view().self().incarnation())) {
             return; // The other nodes would remove this node again until its worker is registered.
         }
-        TaskSupervisor.IndependentSteps stages = new TaskSupervisor.IndependentSteps();
+        TaskSupervisor.IndependentSteps steps = new TaskSupervisor.IndependentSteps();
         Set<String> own = new HashSet<>();
-        declared.forEach(task -> stages.run(() -> own.add(reconcile(task))));
+        declared.forEach(task -> steps.run(() -> own.add(reconcile(task))));
         for (TaskRecord record : List.copyOf(records.values())) {
             if (!own.contains(record.task())) {
-                stages.run(() -> retire(record));
+                steps.run(() -> retire(record));
             }
         }
-        stages.throwIfFailed();
+        steps.throwIfFailed();
         reconciled = true;
     }
 
@@ -114,9 +119,9 @@ final class DeclaredSchedules {
         return store.workers().stream().map(WorkerLease::incarnationOf).collect(Collectors.toSet());
     }
 
-    /** Returns the name under which the schedule is stored. */
+    /** Reconciles the schedule of one declared task, and returns the name under which the schedule is stored. */
     private String reconcile(TaskDefinition task) {
-        // A version without formerNames creates a second schedule. The oldest one that has not ended continues.
+        // A version without formerNames creates a second schedule. The oldest schedule that is not dormant continues.
         List<TaskRecord> found = task.names().stream()
                 .map(name -> schedules.resolve(task, name, this::cachedOrRead))
                 .flatMap(Optional::stream)
@@ -125,14 +130,14 @@ final class DeclaredSchedules {
                         .thenComparing(TaskRecord::id))
                 .toList();
         TaskRecord before = found.isEmpty() ? create(task, task.name(), null) : found.get(0);
-        TaskRecord schedule = update(before, (record, living) -> declare(task, record, living));
+        TaskRecord schedule = update(before, (record, liveNodes) -> declare(task, record, liveNodes));
         if (schedule.recurrence() == null || declarations(schedule).movedTo() != null) {
             return schedule.task();
         }
         logChanges(task, before, schedule);
         found.stream()
                 .filter(other -> !other.id().equals(schedule.id()))
-                .forEach(other -> update(other, (record, living) -> merge(record, schedule)));
+                .forEach(other -> update(other, (record, liveNodes) -> merge(record, schedule)));
         for (String name : task.names()) {
             if (cachedOrRead(name) == null) {
                 create(task, name, schedule.task());
@@ -145,7 +150,7 @@ final class DeclaredSchedules {
         return schedule.task();
     }
 
-    private TaskRecord declare(TaskDefinition task, TaskRecord record, Set<String> living) {
+    private TaskRecord declare(TaskDefinition task, TaskRecord record, Set<String> liveNodes) {
         Recurrence stored = Recurrence.ofNullable(record);
         if (stored == null || stored.declarations().movedTo() != null) {
             return record;
@@ -153,7 +158,7 @@ final class DeclaredSchedules {
         Instant now = store.now();
         Declaration own = declaration(task);
         Declarations declarations =
-                stored.declarations().withDeclaration(own, now).retainNodes(living, now);
+                stored.declarations().withDeclaration(own, now).retainNodes(liveNodes, now);
         Recurrence recurrence = stored.with(declarations);
         if (record.hasDormantSignature() && hasExpired(stored, now)) {
             recurrence = recurrence.restartAt(now);
@@ -177,20 +182,23 @@ final class DeclaredSchedules {
                 || !schedule.timings().equals(Recurrence.of(before).timings())) {
             log.info("Schedule {} is now: {}", task, schedule.timings());
         }
-        ZoneId here = ZoneId.systemDefault();
+        ZoneId localZone = ZoneId.systemDefault();
         if (!reconciled
-                && !schedule.zone().equals(here)
+                && !schedule.zone().equals(localZone)
                 && task.timings().stream().anyMatch(timing -> timing.cron() != null && timing.zone() == null)) {
             log.warn(
-                    "Task {} is scheduled without a zone. The cluster goes on with {}, though this node's is {}: write"
-                            + " @Scheduled(zone = \"…\")",
+                    "Task {} is scheduled without a time zone. The cluster keeps using {}, although the default zone of "
+                            + "this node is {}. Set @Scheduled(zone = \"…\")",
                     task,
                     schedule.zone(),
-                    here);
+                    localZone);
         }
     }
 
-    /** Stores a new schedule or, with {@code movedTo}, a reference to the schedule. Returns the record of a faster node instead. */
+    /**
+     * Stores a new schedule or, with {@code movedTo}, a reference to the schedule. If another node was faster, returns the record of that
+     * node.
+     */
     private TaskRecord create(TaskDefinition task, String name, @Nullable String movedTo) {
         Instant now = store.now();
         Declarations declarations = movedTo == null
@@ -199,10 +207,10 @@ final class DeclaredSchedules {
         Recurrence fresh = schedules.newRecurrence(task, now).with(declarations);
         TaskRecord wanted = schedules.record(task, name, Schedules.KEY, fresh, now);
         TaskRecord known = records.get(name);
-        TaskRecord kept = store.submit(List.of(movedTo == null ? wanted : Transitions.makeDormant(wanted)))
+        TaskRecord stored = store.submit(List.of(movedTo == null ? wanted : Transitions.makeDormant(wanted)))
                 .get(0);
-        return cache(update(kept, (record, living) -> {
-            // The key may belong to a schedule that was removed, or to a reference that leads nowhere.
+        return cache(update(stored, (record, liveNodes) -> {
+            // The key may belong to a schedule that was removed, or to a reference whose target does not exist.
             boolean unused = record.recurrence() == null
                     || known != null
                             && known.hasDormantSignature()
@@ -218,14 +226,14 @@ final class DeclaredSchedules {
     /** Turns a second schedule of the same task into a reference, unless a node declares the two as different tasks. */
     private TaskRecord merge(TaskRecord other, TaskRecord schedule) {
         // Read again: the other record may be the same schedule after a move.
-        Declarations kept = store.find(schedule.task(), Schedules.KEY)
+        Declarations stored = store.find(schedule.task(), Schedules.KEY)
                 .map(DeclaredSchedules::declarations)
                 .orElse(null);
-        if (kept == null
-                || kept.movedTo() != null
+        if (stored == null
+                || stored.movedTo() != null
                 || other.recurrence() == null
                 || declarations(other).movedTo() != null
-                || declarations(other).isOtherTaskThan(kept)) {
+                || declarations(other).isOtherTaskThan(stored)) {
             return other;
         }
         return Transitions.makeDormant(withDeclarations(other, Declarations.NONE.withMove(schedule.task(), 0)));
@@ -241,7 +249,7 @@ final class DeclaredSchedules {
             store.pause(name);
         }
         long moves = Math.max(store.now().toEpochMilli(), declarations(target).moves() + 1);
-        update(schedule, (record, living) -> {
+        update(schedule, (record, liveNodes) -> {
             Declarations declarations = declarations(record);
             return record.recurrence() != null && declarations.movedTo() == null && mayMove(record)
                     ? Transitions.makeDormant(withDeclarations(
@@ -251,21 +259,28 @@ final class DeclaredSchedules {
         schedules.resolve(task, schedule.task(), this::read);
     }
 
-    /** A move changes the id of a run. So it waits until the run has finished, unless a node cannot claim the run without the move. */
+    /**
+     * Returns whether the schedule may move now. A move changes the id of a run, so the move waits until the run has finished. The
+     * exception is a waiting run that some node cannot claim under the current name.
+     */
     private static boolean mayMove(TaskRecord schedule) {
         return !schedule.state().isHeld()
                 && (!TaskRuns.hasRunInProgress(schedule)
                         || !declarations(schedule).isKnownToAll(schedule.task()));
     }
 
-    /** Handles a record that is not the schedule of a task that this node declares. */
+    /**
+     * Handles a record that is not the schedule of a task of this node. Makes the record dormant if no node declares the schedule, and
+     * cancels an obsolete dormant record.
+     */
     private void retire(TaskRecord found) {
         String movedTo = declarations(found).movedTo();
         TaskRecord target = movedTo == null ? null : cachedOrRead(movedTo);
-        boolean leadsNowhere = movedTo != null && target == null;
-        // A node that only dispatches may run while all workers are stopped.
+        boolean dangling = movedTo != null && target == null;
+        // A node that only dispatches must not end schedules, because such a node may keep running while all workers
+        // are stopped.
         boolean mayEnd = cluster.view().self().acceptsTasks();
-        TaskRecord after = update(found, (record, living) -> {
+        TaskRecord after = update(found, (record, liveNodes) -> {
             Recurrence stored = Recurrence.ofNullable(record);
             Instant now = store.now();
             if (stored == null || record.state().isHeld()) {
@@ -274,14 +289,14 @@ final class DeclaredSchedules {
             if (record.hasDormantSignature()) {
                 boolean obsolete = stored.declarations().movedTo() == null
                         ? hasExpired(stored, now) && stored.declared() == null
-                        : leadsNowhere;
+                        : dangling;
                 if (record.failedAt() != null && target != null && !target.hasDormantSignature()) {
                     return Transitions.dismissFailure(
                             record); // The failure has moved to the new name with the rest of the state.
                 }
                 return obsolete ? Transitions.endSchedule(record, now) : Transitions.makeDormant(record);
             }
-            Declarations declarations = stored.declarations().retainNodes(living, now);
+            Declarations declarations = stored.declarations().retainNodes(liveNodes, now);
             return mayEnd && declarations.newest().isEmpty()
                     ? Transitions.makeDormant(withDeclarations(record, declarations))
                     : record;
@@ -289,7 +304,7 @@ final class DeclaredSchedules {
         if (after.hasDormantSignature()
                 && !found.hasDormantSignature()
                 && declarations(after).movedTo() == null) {
-            log.info("Schedule {} has ended, because no living node declares it", found.task());
+            log.info("Schedule {} has ended, because no live node declares it", found.task());
         }
     }
 
@@ -298,13 +313,13 @@ final class DeclaredSchedules {
     }
 
     /**
-     * Writes the result of the step if it differs from the record. For a write, the living nodes are read again after the record, so that a
-     * node that has just added itself does not count as dead.
+     * Writes the result of the step if the result differs from the record. Before a write, the live nodes are read again after the record,
+     * so that a node that has just added itself does not count as dead.
      */
     private TaskRecord update(TaskRecord record, BiFunction<TaskRecord, Set<String>, TaskRecord> step) {
         return step.apply(record, liveIncarnations).equals(record)
                 ? record
-                : cache(updater.apply(record.id(), whole -> step.apply(whole, readLiveIncarnations(store)))
+                : cache(updater.apply(record.id(), stored -> step.apply(stored, readLiveIncarnations(store)))
                         .orElse(record));
     }
 

@@ -75,9 +75,11 @@ final class DurableRuntime {
         parents =
                 new WaitingParents(store, parts, task -> worker.hasSlot(registry.currentName(task)), System::nanoTime);
 
-        // Separate threads, so that neither housekeeping nor a poll delays a takeover, and housekeeping delays no poll.
+        // The jobs have separate threads, so that neither housekeeping nor a poll delays the recovery of a dead node's
+        // tasks, and
+        // housekeeping delays no poll.
         supervisionJob = new PeriodicJob(supervisor::supervise, newScheduler(1), storeMonitor);
-        cluster.addListener(this::onViewChanged); // Earlier views concern no task of this node.
+        cluster.addListener(this::onViewChanged); // Changes of the view before this point affect no task of this node.
         supervisionJob.scheduleEvery(SUPERVISION_INTERVAL);
 
         ScheduledExecutorService polling = newScheduler(2);

@@ -8,7 +8,10 @@ import org.hatask.HaSchedules;
 import org.hatask.Timing;
 import org.jspecify.annotations.Nullable;
 
-/** What the application may do with the {@link Schedules} of the cluster. Holds nothing itself. */
+/**
+ * Implements {@link HaSchedules}. Validates the arguments, and passes changes to {@link Schedules} immediately or after the caller's
+ * transaction has committed. Stateless.
+ */
 public final class DurableSchedules implements HaSchedules {
 
     private static final int MAX_ID_LENGTH = 150;
@@ -27,10 +30,10 @@ public final class DurableSchedules implements HaSchedules {
         DurableTasks.requireArgument(id, "id of the schedule");
         DurableTasks.requireArgument(timing, "timing of the schedule");
         DurableTasks.requireArgument(
-                arguments, "array of arguments (of a single argument that is null, write (Object) null)");
+                arguments, "array of arguments (to pass a single null argument, write (Object) null)");
         if (id.isBlank() || id.length() > MAX_ID_LENGTH) {
             throw new IllegalArgumentException(
-                    "The id of a schedule has 1 to " + MAX_ID_LENGTH + " characters, not " + id.length() + ".");
+                    "The id of a schedule must have 1 to " + MAX_ID_LENGTH + " characters, not " + id.length() + ".");
         }
         DurableTasks.CheckedCall call = tasks.checkCall(task, arguments);
         return write(
@@ -39,7 +42,7 @@ public final class DurableSchedules implements HaSchedules {
                 schedules -> schedules.put(call.task(), id, timing, call.arguments()));
     }
 
-    /** Writes now, or returns the expected result and writes when the open transaction has committed. */
+    /** Writes immediately if no transaction is open. Otherwise returns the expected result, and writes after the commit. */
     private <T> T write(String change, Function<Schedules, T> expected, Function<Schedules, T> write) {
         try {
             Schedules schedules = manager.schedules();

@@ -5,14 +5,14 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How durable tasks are, as far as a node knows without asking the store.
+ * The cached status of durable tasks on this node. Reading the status does not access the store.
  *
- * @param outage the store does not answer; null while it does
- * @param paused how many tasks wait of each name that is paused; only names of which some do
- * @param unrunnable tasks that no node can execute, as the master found them; empty on other nodes
- * @param longRuns durable tasks and scheduled runs that take unusually long, on any node
+ * @param outage the current outage of the task store; null while the store responds
+ * @param paused the number of waiting tasks for each paused name that has any
+ * @param unrunnable the waiting tasks that no node can execute; empty unless this node is the master
+ * @param longRuns the durable tasks and scheduled runs that take unusually long, on any node
  * @param failures the unresolved failures, by task name
- * @param withoutKey how many open tasks this node has no encryption key for, at least
+ * @param withoutKey a lower bound of the number of unfinished tasks for which this node has no encryption key
  */
 public record DurableStatus(
         @Nullable TaskStoreOutage outage,

@@ -35,13 +35,16 @@ import org.hatask.internal.execute.CodecException;
 import org.hatask.internal.execute.ScheduledTimes;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskRegistry;
+import org.hatask.internal.text.Durations;
 import org.hatask.spi.TaskFailure;
 import org.hatask.spi.TaskQuery;
 import org.hatask.spi.TaskRecord;
 import org.hatask.spi.TaskStore;
 import org.jspecify.annotations.Nullable;
 
-/** Submits durable tasks and tells what becomes of them. Holds nothing itself. */
+/**
+ * Implements {@link HaTasks} and the calls of durable task methods. Submits durable tasks, and reads their states and results. Stateless.
+ */
 public final class DurableTasks implements HaTasks, DurableCalls {
 
     private static final int MAX_KEY_LENGTH = 200;
@@ -49,7 +52,7 @@ public final class DurableTasks implements HaTasks, DurableCalls {
     /** The largest number of tasks that an error message lists. */
     private static final int MAX_LISTED_TASKS = 20;
 
-    /** Longest delay and time to live. */
+    /** The upper limit for a delay and for a time to live. */
     private static final Duration MAX_TIME = Duration.ofDays(36_500);
 
     private final Supplier<TaskRegistry> registry;
@@ -59,8 +62,10 @@ public final class DurableTasks implements HaTasks, DurableCalls {
     private final CallerContext callerContext;
 
     /**
-     * @param registry the tasks of this node, once they are known
-     * @param callerContext what tasks know of their caller beside the arguments
+     * Creates the facade.
+     *
+     * @param registry supplies the tasks of this node, once the application has started
+     * @param callerContext captures the context of the caller, which is stored with the arguments
      */
     public DurableTasks(
             Supplier<TaskRegistry> registry,
@@ -115,13 +120,21 @@ public final class DurableTasks implements HaTasks, DurableCalls {
         return new PreparedSubmission(call.task(), call.arguments());
     }
 
-    /** @param arguments as the codec writes them */
+    /**
+     * A call whose task and arguments were validated.
+     *
+     * @param arguments the serialized arguments
+     */
     record CheckedCall(TaskDefinition task, String arguments) {}
 
-    /** @throws IllegalArgumentException when this node has no such durable task, or the arguments do not fit its parameters */
+    /**
+     * Validates a call by task name, and serializes its arguments.
+     *
+     * @throws IllegalArgumentException if this node has no such durable task, or the arguments do not match its parameters
+     */
     CheckedCall checkCall(String task, @Nullable Object[] arguments) {
         requireArgument(task, "name of the task");
-        requireArgument(arguments, "array of arguments (of a single argument that is null, write (Object) null)");
+        requireArgument(arguments, "array of arguments (to pass a single null argument, write (Object) null)");
         TaskDefinition definition = registry.get()
                 .find(task)
                 .orElseThrow(() -> new IllegalArgumentException(
@@ -147,12 +160,19 @@ public final class DurableTasks implements HaTasks, DurableCalls {
         }
     }
 
-    /** For callers that no compiler has told that it must not be null. */
+    /** Rejects null. The application may be compiled without a null checker. */
     @SuppressWarnings("ConstantValue")
-    static void requireArgument(Object value, String what) {
+    static void requireArgument(Object value, String description) {
         if (value == null) {
-            throw new IllegalArgumentException("The " + what + " must not be null.");
+            throw new IllegalArgumentException("The " + description + " must not be null.");
         }
+    }
+
+    /** Formats a rejected duration, which may be negative or too large for a number of milliseconds. */
+    private static String describe(Duration duration) {
+        return duration.compareTo(MAX_TIME) > 0 || duration.compareTo(MAX_TIME.negated()) < 0
+                ? duration.toDays() + " days"
+                : Durations.format(duration);
     }
 
     private List<String> durableNames() {
@@ -162,7 +182,7 @@ public final class DurableTasks implements HaTasks, DurableCalls {
                 .toList();
     }
 
-    /** Read back at once: what another node could not read must not be recorded. */
+    /** Serializes the arguments and deserializes them as a test, so that arguments that no node could read are never stored. */
     private String serializeArguments(TaskDefinition task, @Nullable Object[] arguments) {
         byte[] json = codec.writeArguments(task, arguments);
         try {
@@ -190,12 +210,12 @@ public final class DurableTasks implements HaTasks, DurableCalls {
         public TaskSubmission idempotencyKey(String newKey) {
             requireArgument(newKey, "idempotency key");
             if (newKey.isEmpty() || newKey.length() > MAX_KEY_LENGTH) {
-                throw new IllegalArgumentException(
-                        "An idempotency key has 1 to " + MAX_KEY_LENGTH + " characters, not " + newKey.length() + ".");
+                throw new IllegalArgumentException("An idempotency key must have 1 to " + MAX_KEY_LENGTH
+                        + " characters, not " + newKey.length() + ".");
             }
             if (newKey.startsWith(Schedules.KEY)) {
-                throw new IllegalArgumentException(
-                        "An idempotency key does not begin with " + Schedules.KEY + ", which is for schedules.");
+                throw new IllegalArgumentException("An idempotency key must not start with " + Schedules.KEY
+                        + ", because this prefix is reserved for schedules.");
             }
             key = newKey;
             return this;
@@ -205,8 +225,8 @@ public final class DurableTasks implements HaTasks, DurableCalls {
         public TaskSubmission startAfter(Duration newDelay) {
             requireArgument(newDelay, "delay of a task");
             if (newDelay.isNegative() || newDelay.compareTo(MAX_TIME) > 0) {
-                throw new IllegalArgumentException("A task can start between now and " + MAX_TIME.toDays()
-                        + " days from now, not " + newDelay + " from now.");
+                throw new IllegalArgumentException("The delay of a task must be between 0 and " + MAX_TIME.toDays()
+                        + " days, not " + describe(newDelay) + ".");
             }
             delay = newDelay;
             return this;
@@ -216,8 +236,8 @@ public final class DurableTasks implements HaTasks, DurableCalls {
         public TaskSubmission timeToLive(Duration time) {
             requireArgument(time, "time to live");
             if (time.isNegative() || time.isZero() || time.compareTo(MAX_TIME) > 0) {
-                throw new IllegalArgumentException("A time to live is more than zero and at most " + MAX_TIME.toDays()
-                        + " days, not " + time + ".");
+                throw new IllegalArgumentException("The time to live must be positive and at most " + MAX_TIME.toDays()
+                        + " days, not " + describe(time) + ".");
             }
             timeToLive = time;
             return this;
@@ -228,16 +248,19 @@ public final class DurableTasks implements HaTasks, DurableCalls {
             return submitAll(List.of(this)).get(0);
         }
 
-        /** Only now, as each of the two may have been set first. */
+        /** Compares the time to live with the delay. This check runs at submission, because the two values can be set in any order. */
         private void requireTimeToLiveAboveDelay() {
             if (timeToLive != null && timeToLive.compareTo(delay) <= 0) {
-                throw new IllegalArgumentException("Task '" + task + "' would never begin: it starts " + delay
-                        + " after its submission, and its time to live, which counts from there too, is " + timeToLive
-                        + ". Make the time to live longer than the delay.");
+                throw new IllegalArgumentException("Task '" + task + "' would expire before its start: the delay is "
+                        + Durations.format(delay) + " and the time to live is " + Durations.format(timeToLive)
+                        + ", both counted from the submission. Make the time to live longer than the delay.");
             }
         }
 
-        /** A renamed task is stored where its key is already used, or else under a name that old nodes have, too. */
+        /**
+         * Returns the name under which the task is stored. A renamed task uses the name under which its idempotency key already exists, or
+         * else a name that nodes of the old version also have.
+         */
         private String storedName() {
             if (task.formerNames().isEmpty()) {
                 return task.name();
@@ -265,20 +288,20 @@ public final class DurableTasks implements HaTasks, DurableCalls {
     @Override
     public List<DurableTask> submitAll(Collection<TaskSubmission> submissions) {
         requireArgument(submissions, "collection of submissions");
-        List<PreparedSubmission> own =
+        List<PreparedSubmission> prepared =
                 submissions.stream().map(DurableTasks::asPrepared).toList();
-        if (own.isEmpty()) {
+        if (prepared.isEmpty()) {
             return List.of();
         }
-        own.forEach(PreparedSubmission::requireTimeToLiveAboveDelay);
-        return submit(own, stored -> {}, reason -> {}).stream()
+        prepared.forEach(PreparedSubmission::requireTimeToLiveAboveDelay);
+        return submit(prepared, stored -> {}, reason -> {}).stream()
                 .map(TaskRecord::view)
                 .toList();
     }
 
     /**
-     * Stores the tasks in the thread's transaction if the store can join it, otherwise after its commit, and now if there is no open
-     * transaction. Unless this method throws, exactly one of the two callbacks runs.
+     * Stores the tasks. If a transaction is open, the store joins the transaction if possible, and otherwise writes after the commit.
+     * Without a transaction the tasks are stored immediately. Unless this method throws, exactly one of the two callbacks runs.
      */
     private List<TaskRecord> submit(
             List<PreparedSubmission> submissions,
@@ -298,27 +321,28 @@ public final class DurableTasks implements HaTasks, DurableCalls {
             List<TaskRecord> records = IntStream.range(0, ids.size())
                     .mapToObj(i -> submissions.get(i).toRecord(ids.get(i), now))
                     .toList();
-            Consumer<List<TaskRecord>> announce = kept -> {
+            Consumer<List<TaskRecord>> onStored = storedRecords -> {
                 manager.onSubmitted(records);
-                stored.accept(kept);
+                stored.accept(storedRecords);
             };
             if (Transaction.isOpen() && !store.joinsTransaction()) {
                 records.forEach(record -> requireFit(store, record));
                 List<TaskRecord> expected =
                         records.stream().map(this::expectedRecord).toList();
-                Transaction.writeAfterCommit(change, () -> announce.accept(store.submit(records)), notStored);
+                Transaction.writeAfterCommit(change, () -> onStored.accept(store.submit(records)), notStored);
                 return expected;
             }
-            List<TaskRecord> kept = store.submit(records);
+            List<TaskRecord> storedRecords = store.submit(records);
             Transaction.onCompletion(completion -> {
                 if (completion == Transaction.Completion.ROLLED_BACK) {
                     notStored.accept(Transaction.rollbackException(change));
                 } else {
-                    // If the outcome is unknown, the rows exist exactly when the transaction committed.
-                    announce.accept(kept);
+                    // An unknown outcome is handled like a commit, because the rows exist if and only if the
+                    // transaction committed.
+                    onStored.accept(storedRecords);
                 }
             });
-            return kept;
+            return storedRecords;
         } catch (RuntimeException e) {
             Transaction.logIfSwallowed(change, e);
             throw e;
@@ -337,7 +361,10 @@ public final class DurableTasks implements HaTasks, DurableCalls {
         }
     }
 
-    /** Returns the task that the store will keep for this record after the commit: an earlier one with its key, or the record. */
+    /**
+     * Returns the record that the store will hold after the commit. This is an earlier task with the same idempotency key, or else the
+     * given record.
+     */
     private TaskRecord expectedRecord(TaskRecord record) {
         String key = record.key();
         return key == null
@@ -346,11 +373,11 @@ public final class DurableTasks implements HaTasks, DurableCalls {
     }
 
     private static PreparedSubmission asPrepared(TaskSubmission submission) {
-        if (submission instanceof PreparedSubmission own) {
-            return own;
+        if (submission instanceof PreparedSubmission prepared) {
+            return prepared;
         }
         requireArgument(submission, "submission");
-        throw new IllegalArgumentException("A submission is made by HaTasks.prepare(…), not a "
+        throw new IllegalArgumentException("A submission must be created by HaTasks.prepare(…), but this one is a "
                 + submission.getClass().getName() + ".");
     }
 
@@ -370,7 +397,7 @@ public final class DurableTasks implements HaTasks, DurableCalls {
     @Override
     public List<DurableTask> list(
             @Nullable String task, Set<TaskState> states, @Nullable DurableTask after, int atMost) {
-        requireArgument(states, "set of states, which may be empty,");
+        requireArgument(states, "set of states");
         TaskQuery.Position position = after == null ? null : TaskQuery.Position.of(after);
         return manager.list(new TaskQuery(task, states, position, atMost)).stream()
                 .map(TaskRecord::view)
@@ -386,18 +413,18 @@ public final class DurableTasks implements HaTasks, DurableCalls {
         return result;
     }
 
-    /** Completes the future with what becomes of the task; who gives the future up is not looked for any more. */
+    /** Completes the future with the result or the failure of the task. Polling for the task stops if the caller cancels the future. */
     private <T> void completeWhenFinished(
             String taskId, Function<@Nullable Object, @Nullable T> cast, CompletableFuture<@Nullable T> result) {
-        CompletableFuture<TaskRecord> end = manager.resultFuture(taskId);
-        end.whenComplete((record, error) -> {
+        CompletableFuture<TaskRecord> finished = manager.resultFuture(taskId);
+        finished.whenComplete((record, error) -> {
             if (record == null) {
                 result.completeExceptionally(error);
             } else {
                 complete(result, record, cast);
             }
         });
-        result.whenComplete((value, error) -> end.cancel(false));
+        result.whenComplete((value, error) -> finished.cancel(false));
     }
 
     private <T> void complete(
@@ -429,13 +456,14 @@ public final class DurableTasks implements HaTasks, DurableCalls {
         return registry.get()
                 .find(record.task())
                 .orElseThrow(() -> new HaException(
-                        "This node has no task '" + record.task() + "' and so cannot read what became of " + record));
+                        "Cannot deserialize the result of " + record + ", because this node has no task '"
+                                + record.task() + "'. Read the result on a node that has the task."));
     }
 
     private Throwable toException(TaskRecord record) {
         TaskFailure failure = record.failure();
         if (failure == null) {
-            return new HaException("Task " + record + " ended without a result");
+            return new HaException("Task " + record + " finished without a result");
         }
         String node = String.valueOf(record.lastNode());
         String message = "Task " + record + ": " + failure.message();

@@ -15,8 +15,11 @@ import org.hatask.spi.TaskStore;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Caches the unresolved failures for the status and the metrics, which must not wait for the store. Also keeps the failures of
- * scheduled runs that have no record, because Spring's scheduler starts them. The monitor lets one thread refresh at a time.
+ * Caches the unresolved failures for the status and the metrics, which must not wait for the store. A failure is unresolved until a later
+ * success or an operator clears the failure.
+ *
+ * <p>The cache also holds the failures of scheduled runs that have no record, because Spring's scheduler starts these runs. The monitor
+ * lets one thread refresh at a time; any thread may read.
  */
 final class FailureCache {
 
@@ -54,10 +57,10 @@ final class FailureCache {
     }
 
     /**
-     * Notes the outcome of a scheduled run that has no record.
+     * Records the outcome of a scheduled run that has no record.
      *
-     * @param error null resolves an earlier failure
-     * @return whether the task had such a failure before
+     * @param error the exception of the run, or null for a success, which resolves an earlier failure
+     * @return whether the task had an unresolved failure of this kind before
      */
     boolean recordOutcome(String task, @Nullable Throwable error) {
         return (error == null

@@ -8,7 +8,9 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Logs failed attempts. Only the node whose change the store has accepted calls this, so each failure is logged once in the cluster. */
+/**
+ * Logs failed attempts. Only the node whose change the store has accepted calls this class, so each failure is logged once in the cluster.
+ */
 final class FailureLog {
 
     private static final Logger log = LoggerFactory.getLogger(FailureLog.class);
@@ -35,7 +37,8 @@ final class FailureLog {
             try {
                 log.error(line, thrown);
             } catch (RuntimeException | LinkageError | StackOverflowError e) {
-                // Printing runs code of the application and recurses over the causes. Neither may fail the engine.
+                // Printing the stack trace runs application code and recurses over the causes. An error there must not
+                // stop the engine.
                 log.error(line);
             }
         } else if (after.state() == TaskState.RETRY_WAIT && after.failures() > before.failures()) {

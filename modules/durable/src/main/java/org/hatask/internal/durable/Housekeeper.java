@@ -13,9 +13,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Fails expired tasks, deletes tasks whose retention is over, and lets the store do its own maintenance. A round does one limited
- * batch of each job. A job that has work left continues at once in another round, so it keeps up with a high throughput without blocking
- * the other jobs. Every node has a housekeeper, and one thread runs its rounds.
+ * Marks expired tasks as FAILED, deletes tasks whose retention has passed, and lets the store do its own maintenance. A round runs one
+ * limited batch of each job. If a job has work left, the next round starts immediately, so the job keeps up with a high throughput without
+ * blocking the other jobs. Every node has a housekeeper, and one thread runs its rounds.
  */
 final class Housekeeper {
 
@@ -49,18 +49,18 @@ final class Housekeeper {
     }
 
     /** Runs rounds until the scheduler is shut down. */
-    void start(ScheduledExecutorService scheduler, TaskStoreMonitor watch) {
+    void start(ScheduledExecutorService scheduler, TaskStoreMonitor storeMonitor) {
         AtomicReference<PeriodicJob> rounds = new AtomicReference<>();
-        PeriodicJob recurring = new PeriodicJob(
+        PeriodicJob periodicJob = new PeriodicJob(
                 () -> {
                     if (runRound()) {
                         Objects.requireNonNull(rounds.get()).runSoon();
                     }
                 },
                 scheduler,
-                watch);
-        rounds.set(recurring);
-        recurring.scheduleEvery(IDLE_INTERVAL);
+                storeMonitor);
+        rounds.set(periodicJob);
+        periodicJob.scheduleEvery(IDLE_INTERVAL);
     }
 
     /** Runs one batch of each job that is due. Returns whether a job has work left. */
@@ -68,9 +68,9 @@ final class Housekeeper {
         if (!lease.isHeld()) {
             return false;
         }
-        TaskSupervisor.IndependentSteps stages = new TaskSupervisor.IndependentSteps();
-        jobs.forEach(job -> stages.run(job::runIfDue));
-        stages.throwIfFailed();
+        TaskSupervisor.IndependentSteps steps = new TaskSupervisor.IndependentSteps();
+        jobs.forEach(job -> steps.run(job::runIfDue));
+        steps.throwIfFailed();
         return jobs.stream().anyMatch(job -> job.more);
     }
 
@@ -91,7 +91,8 @@ final class Housekeeper {
         }
         if (failed > LOGGED_PER_ROUND) {
             log.error(
-                    "{} more durable tasks are FAILED because their time to live is over. /actuator/ha/durable?state=failed lists them",
+                    "{} more durable tasks are FAILED because their time to live has expired. "
+                            + "/actuator/ha/durable?state=failed lists them",
                     failed - LOGGED_PER_ROUND);
         }
         return failed > 0;
@@ -104,7 +105,7 @@ final class Housekeeper {
         private long dueNanos;
         private boolean more;
 
-        /** @param batch returns whether work is left */
+        /** @param batch runs one batch, and returns whether work is left */
         MaintenanceJob(Duration interval, BooleanSupplier batch) {
             this.interval = interval;
             this.batch = batch;
@@ -114,7 +115,7 @@ final class Housekeeper {
         void runIfDue() {
             long now = nanoTime.getAsLong();
             if (more || now - dueNanos >= 0) {
-                // Set first, so that a batch that fails waits for its interval.
+                // Set before the batch runs, so that a failed batch is retried only after the interval.
                 dueNanos = now + interval.toNanos();
                 more = false;
                 more = batch.getAsBoolean();

@@ -21,15 +21,15 @@ import org.hatask.spi.TaskStore;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds durable tasks and scheduled runs that take unusually long. They have no default timeout, so this is how a hanging one is noticed.
- * Every node checks the runs of the whole cluster: in each round one page of the running tasks, continuing after the previous page, and
- * the long runs that it has already found.
+ * Finds durable tasks and scheduled runs that take unusually long. These runs have no default timeout, so a hanging run would otherwise go
+ * unnoticed. Every node checks the runs of the whole cluster. Each check reads the next page of running tasks, and the long runs that were
+ * found before.
  *
  * <p>One thread calls {@link #check}; any thread may read the result.
  */
 public final class LongRunDetector {
 
-    /** A run is unusual when it takes this many times as long as the longest recent run. */
+    /** A run counts as long when its duration exceeds the longest recent run by this factor. */
     private static final int SLOW_FACTOR = 3;
 
     private static final Duration MIN_THRESHOLD = Duration.ofSeconds(30);
@@ -49,15 +49,15 @@ public final class LongRunDetector {
     /**
      * The oldest run of a task that takes unusually long.
      *
-     * @param expected how long a run may take before it is unusual
+     * @param expected the duration after which a run of this task counts as long
      */
     public record LongRun(String task, String id, String node, Instant startedAt, Duration expected) {}
 
-    /** @param unstored the scheduled runs on this node that are in no store, because Spring's scheduler has started them */
-    LongRunDetector(TaskStore store, TaskRegistry registry, Supplier<List<TaskExecutor.AttemptSummary>> unstored) {
+    /** @param unstoredRuns supplies the scheduled runs on this node that have no record, because Spring's scheduler has started them */
+    LongRunDetector(TaskStore store, TaskRegistry registry, Supplier<List<TaskExecutor.AttemptSummary>> unstoredRuns) {
         this.store = store;
         this.registry = registry;
-        this.unstoredRuns = unstored;
+        this.unstoredRuns = unstoredRuns;
     }
 
     /** Returns the result of the last check, at most one run for each task. */

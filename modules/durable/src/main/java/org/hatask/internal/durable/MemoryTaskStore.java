@@ -23,8 +23,8 @@ import org.hatask.spi.TaskStore;
 import org.hatask.spi.WaitingTasks;
 
 /**
- * Keeps durable tasks in the memory of this process: for tests and for a single node that may forget them when it ends. Its
- * monitor guards everything.
+ * Keeps durable tasks in the memory of this process. The store is meant for tests, and for a single node whose tasks need not survive a
+ * restart. The object's monitor guards all state.
  */
 public final class MemoryTaskStore implements TaskStore {
 
@@ -37,7 +37,11 @@ public final class MemoryTaskStore implements TaskStore {
     private final Set<String> paused = new TreeSet<>();
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
 
-    /** @param maxPayload most characters of arguments, of a result and of a checkpoint */
+    /**
+     * Creates an empty store.
+     *
+     * @param maxPayload the maximum number of characters in the arguments, in the result and in the checkpoint of a task
+     */
     public MemoryTaskStore(Clock clock, int maxPayload) {
         this.clock = clock;
         limit = new PayloadLimit(maxPayload);
@@ -59,27 +63,27 @@ public final class MemoryTaskStore implements TaskStore {
     }
 
     @Override
-    public List<TaskRecord> submit(List<TaskRecord> fresh) {
-        limit.requireAllowed(fresh);
-        List<TaskRecord> kept;
+    public List<TaskRecord> submit(List<TaskRecord> newTasks) {
+        limit.requireAllowed(newTasks);
+        List<TaskRecord> stored;
         synchronized (this) {
-            kept = fresh.stream().map(this::insertIfAbsent).toList();
+            stored = newTasks.stream().map(this::insertIfAbsent).toList();
         }
         listeners.forEach(Runnable::run);
-        return kept;
+        return stored;
     }
 
     private TaskRecord insertIfAbsent(TaskRecord task) {
         if (task.key() != null) {
-            String known = idByKey.putIfAbsent(keyOf(task.task(), task.key()), task.id());
-            if (known != null) {
-                return Objects.requireNonNull(tasks.get(known));
+            String existingId = idByKey.putIfAbsent(keyOf(task.task(), task.key()), task.id());
+            if (existingId != null) {
+                return Objects.requireNonNull(tasks.get(existingId));
             }
         }
-        TaskRecord kept = task.withVersion(1);
-        tasks.put(task.id(), kept);
-        index.add(kept);
-        return kept;
+        TaskRecord stored = task.withVersion(1);
+        tasks.put(task.id(), stored);
+        index.add(stored);
+        return stored;
     }
 
     private static String keyOf(String task, String key) {
@@ -98,22 +102,22 @@ public final class MemoryTaskStore implements TaskStore {
 
     @Override
     public List<Boolean> replace(List<TaskRecord> changed) {
-        List<Boolean> done;
+        List<Boolean> replaced;
         synchronized (this) {
-            done = changed.stream().map(this::replace).toList();
+            replaced = changed.stream().map(this::replace).toList();
         }
         listeners.forEach(Runnable::run);
-        return done;
+        return replaced;
     }
 
     private boolean replace(TaskRecord changed) {
-        TaskRecord kept = tasks.get(changed.id());
-        if (kept == null || kept.version() != changed.version()) {
+        TaskRecord stored = tasks.get(changed.id());
+        if (stored == null || stored.version() != changed.version()) {
             return false;
         }
         TaskRecord next = changed.withVersion(changed.version() + 1);
         tasks.put(next.id(), next);
-        index.remove(kept);
+        index.remove(stored);
         index.add(next);
         return true;
     }
@@ -125,7 +129,7 @@ public final class MemoryTaskStore implements TaskStore {
 
     @Override
     public synchronized boolean renew(String worker, Duration lease) {
-        return leaseEnds.computeIfPresent(worker, (known, end) -> now().plus(lease)) != null;
+        return leaseEnds.computeIfPresent(worker, (id, end) -> now().plus(lease)) != null;
     }
 
     @Override
@@ -175,13 +179,13 @@ public final class MemoryTaskStore implements TaskStore {
         }
         Instant now = now();
         List<TaskRecord> chosen = index.claimable(request, paused, now);
-        List<TaskRecord> given = new ArrayList<>();
+        List<TaskRecord> claimed = new ArrayList<>();
         for (TaskRecord task : chosen) {
             TaskRecord changed = request.give(task, now);
             replace(changed);
-            given.add(changed.withVersion(changed.version() + 1));
+            claimed.add(changed.withVersion(changed.version() + 1));
         }
-        return given;
+        return claimed;
     }
 
     @Override

@@ -21,13 +21,13 @@ import org.jspecify.annotations.Nullable;
 /** Maps the outcome of an attempt to the change of the task's record. Thread-safe. */
 final class OutcomeRules {
 
-    /** The shortest delay after the executor has refused a task that this node claimed, because it is busy. */
+    /** The minimum delay before a task is due again after the busy executor of this node has refused the task. */
     private static final Duration MIN_DELAY_AFTER_REFUSAL = Duration.ofMillis(200);
 
-    /** Time for a master that the fence has refused to be notified of its demotion. */
+    /** The delay after a fence rejection, which gives the former master time to detect its demotion. */
     private static final Duration DEMOTION_DELAY = Duration.ofSeconds(2);
 
-    private static final String FENCED = "It was refused because the epoch of its master was stale.";
+    private static final String FENCED = "The fence rejected the attempt, because the epoch of the master was stale.";
 
     private final TaskStore store;
     private final ArgumentCodec codec;
@@ -39,9 +39,9 @@ final class OutcomeRules {
     }
 
     /**
-     * Returns the transition of the RUNNING record.
+     * Returns the transition of the RUNNING record for an outcome.
      *
-     * @param outcome null if the engine failed with the error
+     * @param outcome null if the engine failed with {@code error}
      */
     UnaryOperator<TaskRecord> step(ClaimedTask claimed, @Nullable Outcome outcome, @Nullable Throwable error) {
         TaskDefinition task = claimed.task();
@@ -56,15 +56,17 @@ final class OutcomeRules {
             return successStep(task, succeeded);
         }
         if (outcome instanceof Outcome.Failed failed && failed.isInterruptedCall()) {
-            return record ->
-                    Transitions.markInterrupted(record, store.now(), "A task that it had called was interrupted.");
+            return record -> Transitions.markInterrupted(record, store.now(), "A nested task call was interrupted.");
         }
         if (outcome instanceof Outcome.Failed failed
                 && failed.isLostCall()
                 && TaskRuns.rerunsOnNodeLoss(claimed.record())) {
             // This counts towards the poison limit, because the call may have killed the node.
             return record -> Transitions.markLost(
-                    record, store.now(), "A task that it had called lost its node.", TaskSupervisor.DEATHS_TO_PARK);
+                    record,
+                    store.now(),
+                    "The node that executed a nested task call was lost.",
+                    TaskSupervisor.DEATHS_TO_PARK);
         }
         if (outcome instanceof Outcome.Failed failed) {
             UnaryOperator<TaskRecord> failure = failureStep(task, failed);
@@ -78,10 +80,10 @@ final class OutcomeRules {
             return record -> Transitions.park(record, store.now(), refused.message());
         }
         if (outcome instanceof Outcome.Refused refused) {
-            Duration pause = refused.retryAfter().compareTo(MIN_DELAY_AFTER_REFUSAL) > 0
+            Duration delay = refused.retryAfter().compareTo(MIN_DELAY_AFTER_REFUSAL) > 0
                     ? refused.retryAfter()
                     : MIN_DELAY_AFTER_REFUSAL;
-            return record -> Transitions.release(record, store.now().plus(pause));
+            return record -> Transitions.release(record, store.now().plus(delay));
         }
         if (outcome instanceof Outcome.Unknown unknown && unknown.timedOut()) {
             return timeoutStep(task, unknown);
@@ -96,13 +98,13 @@ final class OutcomeRules {
                 : Transitions.markInterrupted(
                         record,
                         store.now(),
-                        "It was interrupted on node " + record.lastNode()
+                        "The attempt was interrupted on node " + record.lastNode()
                                 + ", which stopped or could not renew its lease.");
     }
 
     /**
-     * Returns whether the fence may have refused the task before this node was notified of its demotion. A second refusal in the same
-     * epoch is a failure: the node is still master, so the fence would refuse every attempt.
+     * Returns whether the fence may have rejected the task before this node detected its demotion. A second rejection in the same epoch is
+     * a failure, because this node is still the master and the fence would reject every attempt.
      */
     private static boolean isFirstFenceRefusal(TaskRecord record, Outcome.Failed failed) {
         return record.epoch() != 0
@@ -121,8 +123,9 @@ final class OutcomeRules {
                             record,
                             store.now(),
                             text(codec.writeLostResult("Task " + record
-                                    + " was executed and is not executed again, but what it returned is too large to be kept: "
-                                    + json.length() + " characters of JSON. Let it return where the result is.")));
+                                    + " succeeded and is not executed again, but its result is too large for the task store: "
+                                    + json.length()
+                                    + " characters of JSON. Store the data elsewhere and return a reference.")));
         };
     }
 
@@ -135,9 +138,9 @@ final class OutcomeRules {
         TaskFailure failure =
                 new TaskFailure(TaskFailure.Kind.THREW, failed.error().toString(), error);
         RetryPolicy policy = policy(task);
-        boolean again = policy.covers(failed);
+        boolean retryable = policy.covers(failed);
         return record -> fitToStore(
-                Transitions.markFailed(record, store.now(), failure, again ? retryDelay(policy, record) : null),
+                Transitions.markFailed(record, store.now(), failure, retryable ? retryDelay(policy, record) : null),
                 record);
     }
 
@@ -147,18 +150,18 @@ final class OutcomeRules {
         if (store.fits(after) || failure == null) {
             return after;
         }
-        Duration pause = after.state() == TaskState.RETRY_WAIT ? Duration.between(store.now(), after.dueAt()) : null;
+        Duration delay = after.state() == TaskState.RETRY_WAIT ? Duration.between(store.now(), after.dueAt()) : null;
         return Transitions.markFailed(
-                before, store.now(), new TaskFailure(failure.kind(), failure.message(), null), pause);
+                before, store.now(), new TaskFailure(failure.kind(), failure.message(), null), delay);
     }
 
     private UnaryOperator<TaskRecord> timeoutStep(TaskDefinition task, Outcome.Unknown unknown) {
         TaskFailure failure = new TaskFailure(TaskFailure.Kind.TIMED_OUT, toSentence(unknown.reason()), null);
         RetryPolicy policy = policy(task);
         return record -> {
-            boolean again = policy.covers(new TaskTimeoutException(
+            boolean retryable = policy.covers(new TaskTimeoutException(
                     unknown.reason(), record.task(), record.id(), String.valueOf(record.lastNode()), null));
-            return Transitions.markFailed(record, store.now(), failure, again ? retryDelay(policy, record) : null);
+            return Transitions.markFailed(record, store.now(), failure, retryable ? retryDelay(policy, record) : null);
         };
     }
 

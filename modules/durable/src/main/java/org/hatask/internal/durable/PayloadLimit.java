@@ -6,8 +6,9 @@ import org.hatask.spi.TaskRecord;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How large a task may be, in stores that could keep larger ones: most characters of its arguments, of its result and of its
- * checkpoint.
+ * Limits the size of a task in stores that have no small limit of their own.
+ *
+ * @param characters the maximum length of the arguments, of the result and of the checkpoint, each on its own
  */
 public record PayloadLimit(int characters) {
 
@@ -19,14 +20,18 @@ public record PayloadLimit(int characters) {
         return text == null || text.length() <= characters;
     }
 
-    /** @throws TaskStoreException when one of the tasks, which are about to be submitted, is too large */
+    /**
+     * Checks the size of tasks before their submission.
+     *
+     * @throws TaskStoreException if one of the tasks is too large
+     */
     public void requireAllowed(Collection<TaskRecord> tasks) {
         for (TaskRecord task : tasks) {
             if (!allows(task)) {
                 throw new TaskStoreException(
                         "The arguments of task " + task.task() + " are too large: "
                                 + task.arguments().length() + " characters of JSON, at most " + characters
-                                + " (ha.task-store.max-payload). Keep what is large elsewhere and submit where it is.",
+                                + " (ha.task-store.max-payload). The task is not submitted. Store large data elsewhere and submit a reference.",
                         null);
             }
         }

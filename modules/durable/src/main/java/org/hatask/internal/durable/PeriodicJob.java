@@ -12,8 +12,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What is done from time to time, and soon when there is a reason. What fails is tried again, and told once. That the store answers nobody
- * is told by {@link TaskStoreMonitor} alone.
+ * Runs an action periodically, and also on request. A failed action runs again in the next period, and only the first failure in a series
+ * is logged. An outage of the whole store is not logged here, because {@link TaskStoreMonitor} logs the outage. Thread-safe.
  */
 final class PeriodicJob {
 
@@ -26,21 +26,21 @@ final class PeriodicJob {
     private final AtomicBoolean runRequested = new AtomicBoolean();
     private volatile boolean failureLogged;
 
-    /** How often the store had answered others when it first did not answer this. */
+    /** The monitor's count of responses when the action first failed because the store was unavailable; else {@link #NOT_FAILING}. */
     private volatile int responsesAtFirstFailure = NOT_FAILING;
 
     /** @param scheduler a {@link GuardedScheduler}, which logs an {@link Error} and keeps the action scheduled */
-    PeriodicJob(Runnable action, ScheduledExecutorService scheduler, TaskStoreMonitor store) {
+    PeriodicJob(Runnable action, ScheduledExecutorService scheduler, TaskStoreMonitor storeMonitor) {
         this.action = action;
         this.scheduler = scheduler;
-        this.storeMonitor = store;
+        this.storeMonitor = storeMonitor;
     }
 
-    void scheduleEvery(Duration pause) {
-        scheduler.scheduleWithFixedDelay(this::run, 0, pause.toMillis(), TimeUnit.MILLISECONDS);
+    void scheduleEvery(Duration interval) {
+        scheduler.scheduleWithFixedDelay(this::run, 0, interval.toMillis(), TimeUnit.MILLISECONDS);
     }
 
-    /** Of several reasons before it is done, one counts. */
+    /** Requests an additional run. Requests that arrive before that run starts are merged into one. */
     void runSoon() {
         Runnable task = () -> {
             runRequested.set(false);
@@ -50,7 +50,7 @@ final class PeriodicJob {
             try {
                 scheduler.execute(task);
             } catch (RejectedExecutionException e) {
-                log.debug("This node stops, and looks after no durable tasks any more");
+                log.debug("Skipped a background job for durable tasks, because this node is stopping");
             }
         }
     }
@@ -59,17 +59,23 @@ final class PeriodicJob {
         try {
             action.run();
             responsesAtFirstFailure = NOT_FAILING;
-            if (failureLogged && storeMonitor.outage() == null) { // Else it had nothing to ask, and nothing is over.
+            if (failureLogged
+                    && storeMonitor.outage()
+                            == null) { // During an outage, a success only means that the action did not access the
+                // store.
                 failureLogged = false;
-                log.info("Durable tasks are looked after again");
+                log.info("A background job for durable tasks has recovered");
             }
         } catch (StoreUnavailableException e) {
-            int answers = storeMonitor.responses();
+            int responses = storeMonitor.responses();
             if (storeMonitor.outage() != null) {
                 responsesAtFirstFailure = NOT_FAILING;
             } else if (responsesAtFirstFailure == NOT_FAILING) {
-                responsesAtFirstFailure = answers;
-            } else if (answers > responsesAtFirstFailure + 1) { // One of two was asked for after this had failed.
+                responsesAtFirstFailure = responses;
+            } else if (responses
+                    > responsesAtFirstFailure
+                            + 1) { // A renewal sent after the first failure has succeeded, so this is no general
+                // outage.
                 logFailureOnce(e, null);
             }
         } catch (RuntimeException e) {
@@ -80,7 +86,7 @@ final class PeriodicJob {
     private void logFailureOnce(Throwable e, @Nullable Throwable trace) {
         if (!failureLogged) {
             failureLogged = true;
-            log.warn("Durable tasks could not be looked after, which is tried again: {}", e.getMessage(), trace);
+            log.warn("A background job for durable tasks failed and will be retried: {}", e.getMessage(), trace);
         }
     }
 }

@@ -3,16 +3,16 @@ package org.hatask.internal.durable;
 import org.hatask.spi.TaskRecord;
 
 /**
- * What a record keeps of the call: the arguments, and above them, in a line of its own that begins with {@code #}, what the
- * application names of the caller's context.
+ * The stored form of a call. If the call has a caller context, the first line is {@code #} followed by the context. The serialized
+ * arguments follow.
  *
- * @param context one line; empty for nothing
- * @param arguments as the codec writes them, which never begin with that character
+ * @param context the propagated context of the caller as one line; empty if there is none
+ * @param arguments the serialized arguments, which never start with {@code #}
  */
 record RecordedCall(String context, String arguments) {
 
     static RecordedCall of(TaskRecord record) {
-        // Those of a schedule can be changed.
+        // The arguments of a schedule can change, so they are stored in its recurrence.
         String text = record.recurrence() == null
                 ? record.arguments()
                 : record.recurrence().arguments();
@@ -20,7 +20,7 @@ record RecordedCall(String context, String arguments) {
         return end < 0 ? new RecordedCall("", text) : new RecordedCall(text.substring(1, end), text.substring(end + 1));
     }
 
-    /** As the record has it. */
+    /** Returns the text that is stored in the record. */
     String text() {
         return context.isEmpty() ? arguments : "#" + context + "\n" + arguments;
     }

@@ -20,21 +20,22 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.util.ConcurrentReferenceHashMap;
 
 /**
- * Makes a task a schedule: after a run, the record waits for the next planned time. The outcome of a run and the next time are one write,
- * so a node that dies cannot lose the schedule. Only one node can claim the record, so runs do not overlap.
+ * The part of a record that makes a task a schedule. After a run, the record waits for the next planned time. The outcome of a run and the
+ * next time are stored in one write, so a node that dies cannot lose the schedule. Only one node can claim the record, so runs do not
+ * overlap. The component names are keys of the stored JSON.
  *
- * @param timings the timings in force; the schedule is due at the times of each
- * @param zone the zone of cron expressions that have none
- * @param misfire what happens to times at which no node could start a run
- * @param arguments the arguments of each run, as the codec writes them
+ * @param timings the effective timings; the schedule is due at the times of each timing
+ * @param zone the time zone for cron expressions that have none
+ * @param misfire the policy for planned times at which no node could start a run
+ * @param arguments the serialized arguments of each run
  * @param next the planned time for which the task waits, runs or is retried
- * @param manual the scheduled time of a run that an operator started, which leaves {@code next} for later; null otherwise
+ * @param manual the scheduled time of an additional run that an operator started; null otherwise. Such a run does not change {@code next}
  * @param declared the timings of the application while an operator overrides them; null otherwise
- * @param former the timings that were in force before, until a time of the new timings has run
- * @param totals the totals of the runs so far
+ * @param former the previous timings, kept until the first run of the new timings; null otherwise
+ * @param totals the counts of the runs so far
  * @param failedFor the latest scheduled time of a run whose failure is or was unresolved; null if no run has failed
  * @param paused whether an operator has paused this schedule by its id
- * @param declarations the nodes that declare the schedule; none for a schedule of {@link org.hatask.HaSchedules}
+ * @param declarations the nodes that declare the schedule; empty for a schedule of {@link org.hatask.HaSchedules}
  */
 public record Recurrence(
         List<Timing> timings,
@@ -50,7 +51,7 @@ public record Recurrence(
         boolean paused,
         Declarations declarations) {
 
-    /** A run that no node could start for this long is missed. */
+    /** A run counts as missed if no node could start the run for this long. */
     static final Duration MISFIRE_THRESHOLD = Duration.ofSeconds(10);
 
     /** The time of a schedule that is never due. */
@@ -58,7 +59,7 @@ public record Recurrence(
 
     private static final HaSchedule.Totals NO_RUNS = new HaSchedule.Totals(0, 0, 0, null);
 
-    /** Saves parsing a rule on each access. The garbage collector removes the entries. */
+    /** Caches parsed rules, so that a rule is not parsed on each access. The garbage collector removes the entries. */
     private static final Map<StoredRecurrence, Recurrence> PARSED =
             new ConcurrentReferenceHashMap<>(16, ConcurrentReferenceHashMap.ReferenceType.WEAK);
 
@@ -72,10 +73,11 @@ public record Recurrence(
     private static final Duration MAX_INTERVAL = Duration.ofDays(365_000);
 
     /**
-     * Timings that were replaced. Their times up to the change still run, and a change back continues with their next time.
+     * Timings that were replaced. Their planned times up to the replacement still run. If the change is reverted, the schedule continues
+     * with their next time.
      *
-     * @param next their first time that has not had its run
-     * @param until when they were replaced; the new timings count from here
+     * @param next the first planned time of these timings that has not run yet
+     * @param until when the timings were replaced; the new timings count from this time
      */
     public record FormerTimings(List<Timing> timings, Instant next, Instant until) {
 
@@ -111,8 +113,9 @@ public record Recurrence(
             String cron = timing.cron();
             Duration pause = timing.rate() != null ? timing.rate() : timing.delay();
             if (cron != null && cron.length() > MAX_CRON_LENGTH || pause != null && pause.compareTo(MAX_INTERVAL) > 0) {
-                throw new IllegalArgumentException("A schedule has a cron expression of more than " + MAX_CRON_LENGTH
-                        + " characters, or an interval of more than 1000 years. Shorten it.");
+                throw new IllegalArgumentException(
+                        "A schedule has a cron expression of more than " + MAX_CRON_LENGTH
+                                + " characters, or an interval of more than 1000 years. Shorten the expression or the interval.");
             }
             if (cron != null) {
                 CronTimes.check(cron);
@@ -122,9 +125,9 @@ public record Recurrence(
     }
 
     /**
-     * Creates a schedule that has not run yet.
+     * Creates the recurrence of a schedule that has not run yet.
      *
-     * @param initialDelay the time until the first run if there is no cron expression; null for one rate or delay
+     * @param initialDelay the time until the first run if there is no cron expression; null to wait for one interval
      * @throws IllegalArgumentException if a cron expression is invalid
      */
     public static Recurrence create(
@@ -144,7 +147,7 @@ public record Recurrence(
     /**
      * Returns the recurrence of a schedule.
      *
-     * @throws TaskStoreException if the store has changed the rule
+     * @throws TaskStoreException if the stored rule is corrupt
      */
     public static Recurrence of(TaskRecord schedule) {
         return PARSED.computeIfAbsent(
@@ -167,37 +170,37 @@ public record Recurrence(
         return stored;
     }
 
-    /** Returns the time for which the current or coming run is made. */
+    /** Returns the scheduled time of the current or next run. */
     Instant scheduledTime() {
         return manual != null ? manual : next;
     }
 
-    /** Returns whether an operator started the current or coming run. */
+    /** Returns whether an operator started the current or next run. */
     boolean isManualRun() {
         return manual != null;
     }
 
     /**
-     * Returns the schedule after a run.
+     * Returns the recurrence after a run has finished.
      *
-     * @param began when the run started; unless each time has its own run, it makes up for all times until then
+     * @param startedAt when the run started. Unless the misfire policy is RUN_ALL, the run covers all planned times until then
      */
-    Recurrence afterRun(Instant began, Instant ended) {
+    Recurrence afterRun(Instant startedAt, Instant finishedAt) {
         return isManualRun()
                 ? withManualRun(null)
-                : advance(misfire == Misfire.RUN_ALL || next.isAfter(began) ? next : began, ended);
+                : advance(misfire == Misfire.RUN_ALL || next.isAfter(startedAt) ? next : startedAt, finishedAt);
     }
 
-    /** Advances to the first planned time after {@code seenTo}. */
-    private Recurrence advance(Instant seenTo, Instant ended) {
+    /** Advances to the first planned time after {@code coveredUntil}. */
+    private Recurrence advance(Instant coveredUntil, Instant finishedAt) {
         if (former == null || !former.hasTimesLeft()) {
-            return with(timings, nextTime(timings, zone, next, seenTo, ended), declared, null);
+            return with(timings, nextTime(timings, zone, next, coveredUntil, finishedAt), declared, null);
         }
         Instant until = former.until();
-        FormerTimings rest =
-                new FormerTimings(former.timings(), nextTime(former.timings(), zone, next, seenTo, ended), until);
-        Instant first = nextTime(timings, zone, until, seenTo.isAfter(until) ? seenTo : until, ended);
-        return with(timings, rest.hasTimesLeft() ? rest.next() : first, declared, rest);
+        FormerTimings remaining = new FormerTimings(
+                former.timings(), nextTime(former.timings(), zone, next, coveredUntil, finishedAt), until);
+        Instant first = nextTime(timings, zone, until, coveredUntil.isAfter(until) ? coveredUntil : until, finishedAt);
+        return with(timings, remaining.hasTimesLeft() ? remaining.next() : first, declared, remaining);
     }
 
     /**
@@ -205,9 +208,11 @@ public record Recurrence(
      *
      * @param ran false if the run was skipped
      */
-    Recurrence withRunCounted(Instant began, boolean ran, boolean failed) {
-        int due = isManualRun() || next.isAfter(began) ? 0 : misfire == Misfire.RUN_ALL ? 1 : countPassedTimes(began);
-        int missed = ran && next.plus(MISFIRE_THRESHOLD).isAfter(began) ? Math.max(0, due - 1) : due;
+    Recurrence withRunCounted(Instant startedAt, boolean ran, boolean failed) {
+        int due = isManualRun() || next.isAfter(startedAt)
+                ? 0
+                : misfire == Misfire.RUN_ALL ? 1 : countPassedTimes(startedAt);
+        int missed = ran && next.plus(MISFIRE_THRESHOLD).isAfter(startedAt) ? Math.max(0, due - 1) : due;
         HaSchedule.Totals counted = new HaSchedule.Totals(
                 totals.runs() + (ran ? 1 : 0),
                 totals.failed() + (ran && failed ? 1 : 0),
@@ -226,15 +231,16 @@ public record Recurrence(
         // Each step evaluates all timings, and a cron expression that rarely matches is slow.
         int evaluated =
                 Math.max(timings.size(), former == null ? 0 : former.timings().size());
-        int most = evaluated > 1 ? MAX_COUNTED_TIMES / (5 * evaluated) : MAX_COUNTED_TIMES;
+        int limit = evaluated > 1 ? MAX_COUNTED_TIMES / (5 * evaluated) : MAX_COUNTED_TIMES;
         int passed = 0;
-        for (Recurrence rest = this; !rest.next.isAfter(now) && passed < most; passed++) {
-            rest = rest.advance(rest.next, NEVER); // A delay counts from the end of a run, so it has no further times.
+        for (Recurrence remaining = this; !remaining.next.isAfter(now) && passed < limit; passed++) {
+            remaining = remaining.advance(
+                    remaining.next, NEVER); // A fixed delay counts from the end of a run, so only one time can pass.
         }
         return passed;
     }
 
-    /** Returns whether another run may have started by this time if the current run counts as lost. */
+    /** Returns whether another node may have started the next run by this time, if the current run is considered lost. */
     boolean isDueAgain(Instant now) {
         return timings.stream().anyMatch(timing -> timing.delay() != null)
                 || !(isManualRun() ? next : advance(next, next).next).isAfter(now);
@@ -245,13 +251,13 @@ public record Recurrence(
         return paused ? NEVER : next;
     }
 
-    /** Drops the times that have passed. */
+    /** Restarts the schedule at this time, and drops the planned times that have passed. */
     Recurrence restartAt(Instant now) {
         return with(timings, nextTime(timings, zone, now, now, now), declared, null);
     }
 
     /**
-     * Applies the settings of the application. An operator's override stays in force.
+     * Applies the settings of the application. An operator's override stays in effect.
      *
      * @param inRun whether a run is claimed, running or waiting for another attempt
      */
@@ -282,7 +288,10 @@ public record Recurrence(
         return declared == null ? this : withoutReplacedTimes(now).changeTimings(declared, now, inRun, null);
     }
 
-    /** Drops the former times that have passed under an override. Unlike those under a canary, an operator has chosen to skip them. */
+    /**
+     * Drops the times of the former timings that passed during an override, because the operator chose to skip them. Times that passed
+     * during a canary deployment are kept.
+     */
     private Recurrence withoutReplacedTimes(Instant now) {
         boolean skipped = declared != null
                 && former != null
@@ -291,20 +300,21 @@ public record Recurrence(
         return skipped ? with(timings, next, declared, null) : this;
     }
 
-    /** Changes the timings. A planned time that is due or has a run stays as it is. */
+    /** Changes the timings. A planned time that is already due or running is kept. */
     private Recurrence changeTimings(
             List<Timing> wanted, Instant now, boolean inRun, @Nullable List<Timing> nowDeclared) {
         if (wanted.equals(timings)) {
             return with(timings, next, nowDeclared, former);
         }
-        // The time alone is not enough: by this node's estimate of the store's clock, a run may start early.
+        // Comparing times is not enough. This node only estimates the store's clock, so a run may appear to start
+        // early.
         boolean keepsNext = inRun && !isManualRun() || !next.isAfter(now);
         if (former != null && former.timings().equals(wanted) && (former.hasTimesLeft() || !keepsNext)) {
             return with(wanted, former.next(), nowDeclared, null);
         }
-        boolean ofFormer = former != null && former.hasTimesLeft();
-        if (keepsNext || ofFormer) {
-            List<Timing> timingsOfNext = former != null && ofFormer ? former.timings() : timings;
+        boolean nextIsFormer = former != null && former.hasTimesLeft();
+        if (keepsNext || nextIsFormer) {
+            List<Timing> timingsOfNext = former != null && nextIsFormer ? former.timings() : timings;
             return with(
                     wanted, next, nowDeclared, new FormerTimings(timingsOfNext, next, next.isAfter(now) ? next : now));
         }
@@ -325,7 +335,7 @@ public record Recurrence(
         return edit(draft -> draft.paused = pause);
     }
 
-    /** Makes the coming run an additional one for this time, or with null the next planned run. */
+    /** Makes the next run a manual run for this time. With null, the next run is the planned one again. */
     Recurrence withManualRun(@Nullable Instant time) {
         return edit(draft -> draft.manual = time);
     }
@@ -392,22 +402,26 @@ public record Recurrence(
     }
 
     /**
-     * The first time after {@code seenTo}.
+     * Returns the first planned time after {@code coveredUntil}.
      *
-     * @param start a planned time, from which a rate counts
+     * @param start a planned time from which a fixed rate counts
+     * @param finishedAt the end of the previous run, from which a fixed delay counts
      */
-    private static Instant nextTime(List<Timing> timings, ZoneId zone, Instant start, Instant seenTo, Instant ended) {
+    private static Instant nextTime(
+            List<Timing> timings, ZoneId zone, Instant start, Instant coveredUntil, Instant finishedAt) {
         return timings.stream()
                 .map(timing -> {
                     if (timing.cron() != null) {
-                        ZonedDateTime time = new CronTimes(timing.cron(), timing.zone()).next(seenTo.atZone(zone));
+                        ZonedDateTime time =
+                                new CronTimes(timing.cron(), timing.zone()).next(coveredUntil.atZone(zone));
                         return time == null ? NEVER : time.toInstant();
                     }
                     return timing.rate() == null
-                            ? ended.plus(Objects.requireNonNull(timing.delay()))
+                            ? finishedAt.plus(Objects.requireNonNull(timing.delay()))
                             : start.plus(timing.rate()
-                                    .multipliedBy(
-                                            1 + Duration.between(start, seenTo).dividedBy(timing.rate())));
+                                    .multipliedBy(1
+                                            + Duration.between(start, coveredUntil)
+                                                    .dividedBy(timing.rate())));
                 })
                 .min(Comparator.naturalOrder())
                 .orElse(NEVER);

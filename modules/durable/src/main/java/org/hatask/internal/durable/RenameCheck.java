@@ -20,8 +20,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Warns at the start of a node if one of its new tasks resembles a task that only other nodes or the store have, because that is probably
- * a rename without {@code formerNames}. Used by one thread.
+ * Warns at the start of a node if one of its new tasks resembles a task that exists only on other nodes or in the store. Such a task was
+ * probably renamed without {@code formerNames}. Used by one thread.
  */
 final class RenameCheck {
 
@@ -55,31 +55,32 @@ final class RenameCheck {
         });
     }
 
-    private void check(String old, int signature, List<Node> members) {
-        TaskRecord stored = store.find(old, Schedules.KEY).orElse(null);
+    private void check(String oldName, int signature, List<Node> members) {
+        TaskRecord stored = store.find(oldName, Schedules.KEY).orElse(null);
         Recurrence schedule = stored == null ? null : Recurrence.ofNullable(stored);
         if (schedule != null && schedule.declarations().movedTo() != null) {
             return;
         }
         registry.all().stream()
-                .filter(task -> similarity(task, old, signature, schedule) > 0 && isNew(task, old, stored, members))
-                .max(Comparator.comparingInt(task -> similarity(task, old, signature, schedule)))
+                .filter(task ->
+                        similarity(task, oldName, signature, schedule) > 0 && isNew(task, oldName, stored, members))
+                .max(Comparator.comparingInt(task -> similarity(task, oldName, signature, schedule)))
                 .ifPresent(task -> {
-                    reported.add(old);
+                    reported.add(oldName);
                     log.warn(
                             "Task {} may be task {} under a new name. {}. If it was renamed,"
                                     + " add formerNames = \"{}\" to its @HaTask",
                             task,
-                            old,
+                            oldName,
                             schedule != null
                                     ? "They have separate schedules, and both run while nodes of both versions are alive"
                                     : "This node does not run the tasks that are stored under the other name",
-                            old);
+                            oldName);
                 });
     }
 
     /** Returns 0 for an unrelated task. Equal times or signatures count more than the same bean or method. */
-    private static int similarity(TaskDefinition task, String old, int signature, @Nullable Recurrence schedule) {
+    private static int similarity(TaskDefinition task, String oldName, int signature, @Nullable Recurrence schedule) {
         if (schedule != null ? !task.hasStorableSchedule() : !task.isDurable()) {
             return 0;
         }
@@ -88,19 +89,20 @@ final class RenameCheck {
                 : task.signature().hashCode() == signature;
         int dot = task.name().lastIndexOf('.');
         boolean related = dot > 0
-                && (old.startsWith(task.name().substring(0, dot + 1))
-                        || old.endsWith(task.name().substring(dot)));
+                && (oldName.startsWith(task.name().substring(0, dot + 1))
+                        || oldName.endsWith(task.name().substring(dot)));
         return (same ? 2 : 0) + (related ? 1 : 0);
     }
 
     /**
-     * Returns whether the task has appeared after the other name. The task of an old node that restarts during the rollout has not.
+     * Returns whether the task appeared later than the other name. This is false for the task of an old node that restarts during a
+     * rollout.
      *
      * @param schedule the schedule of the other name, or null
      */
-    private boolean isNew(TaskDefinition task, String old, @Nullable TaskRecord schedule, List<Node> members) {
+    private boolean isNew(TaskDefinition task, String oldName, @Nullable TaskRecord schedule, List<Node> members) {
         List<Node> oldNodes =
-                members.stream().filter(node -> hasTask(node, old)).toList();
+                members.stream().filter(node -> hasTask(node, oldName)).toList();
         if (oldNodes.stream().anyMatch(node -> task.names().stream().anyMatch(name -> hasTask(node, name)))) {
             return false;
         }

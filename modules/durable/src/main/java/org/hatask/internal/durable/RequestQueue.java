@@ -12,8 +12,8 @@ import org.hatask.spi.StoreUnavailableException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs operator requests to the task store one at a time, on the threads of their callers. Equal requests that wait at the same
- * time share one result. A request never joins one that has already started, so it sees every change made before it.
+ * Runs operator requests to the task store one at a time, on the threads of their callers. Equal requests that wait at the same time share
+ * one result. A request never shares the result of a request that has already started, so the result includes all earlier changes.
  * Thread-safe.
  */
 public final class RequestQueue {

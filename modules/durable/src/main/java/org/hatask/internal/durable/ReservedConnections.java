@@ -6,8 +6,8 @@ import org.hatask.spi.TaskStore;
 public interface ReservedConnections {
 
     /**
-     * Returns the same store over connections that are reserved for claims, results and takeovers, so that these never wait behind the
-     * application's submissions or an operator's queries. It is closed with this store.
+     * Returns a view of this store that uses reserved connections. Claims, outcomes and task recovery use this view, so that they never
+     * wait behind the application's submissions or an operator's queries. The view is closed with this store.
      */
     TaskStore reserved();
 }

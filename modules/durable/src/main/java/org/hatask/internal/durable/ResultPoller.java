@@ -22,16 +22,16 @@ import org.hatask.spi.TaskRecord;
 import org.hatask.spi.TaskStore;
 
 /**
- * Waits for the ends of tasks: those that end on this node tell it at once, the others are looked for in the store, all
- * together, ten times a second while they are young and once a second afterwards. Thread-safe; {@link #poll} is called by one
- * thread at a time.
+ * Completes futures when durable tasks finish. A task that finishes on this node is reported immediately. For all other tasks the store is
+ * polled in batches: ten times a second during the first ten seconds of a wait, and then once a second. Thread-safe, but only one thread at
+ * a time may call {@link #poll}.
  */
 final class ResultPoller {
 
     private static final Duration FAST_POLL_PERIOD = Duration.ofSeconds(10);
     private static final Duration SLOW_POLL_INTERVAL = Duration.ofSeconds(1);
 
-    /** A store may know a task that another node submitted only after a moment. */
+    /** How long a task may be missing before the wait fails. A task that another node submitted may become visible with a delay. */
     private static final Duration UNKNOWN_TASK_TIMEOUT = Duration.ofSeconds(5);
 
     private static final int SUMMARY_BATCH_SIZE = 500;
@@ -46,10 +46,10 @@ final class ResultPoller {
     private long nextSlowPollNanos;
     private volatile boolean closed;
 
-    /** @param notified whether its end is with the callbacks, which may take long before they complete it */
+    /** @param notified whether the completion was passed to the callback executor, which may run the completion much later */
     private record ResultWait(CompletableFuture<TaskRecord> future, long sinceNanos, AtomicBoolean notified) {}
 
-    /** @param callbacks completes the futures, on which the application may hang what blocks */
+    /** @param callbacks completes the futures, because the application may attach blocking callbacks to them */
     ResultPoller(TaskStore store, Executor callbacks, LongSupplier nanoTime) {
         this.store = store;
         this.callbacks = callbacks;
@@ -57,31 +57,31 @@ final class ResultPoller {
         this.nextSlowPollNanos = nanoTime.getAsLong();
     }
 
-    /** Completes when the task is over or laid aside, and fails when it is not known (any more). */
+    /** Returns a future that completes when the task reaches a final state or is PARKED. The future fails if the store has no such task. */
     CompletableFuture<TaskRecord> register(String taskId) {
-        CompletableFuture<TaskRecord> end = new CompletableFuture<>();
-        ResultWait wait = new ResultWait(end, nanoTime.getAsLong(), new AtomicBoolean());
+        CompletableFuture<TaskRecord> future = new CompletableFuture<>();
+        ResultWait wait = new ResultWait(future, nanoTime.getAsLong(), new AtomicBoolean());
         waits.compute(taskId, (id, known) -> {
             List<ResultWait> all = known == null ? new CopyOnWriteArrayList<>() : known;
             all.add(wait);
             return all;
         });
-        end.whenComplete((record, error) -> waits.computeIfPresent(taskId, (id, all) -> {
+        future.whenComplete((record, error) -> waits.computeIfPresent(taskId, (id, all) -> {
             all.remove(wait);
             return all.isEmpty() ? null : all;
         }));
         if (closed) {
-            end.completeExceptionally(stoppedException());
+            future.completeExceptionally(stoppedException());
         }
-        return end;
+        return future;
     }
 
-    /** A task that may be over. */
+    /** Completes the futures of this task if the task has finished. */
     void notifyWaiters(TaskRecord record) {
         if (hasFinished(record)) {
             List<ResultWait> known = waits.get(record.id());
             if (known != null) {
-                known.forEach(wait -> notifyWaiters(wait, end -> end.complete(record)));
+                known.forEach(wait -> notifyWaiters(wait, future -> future.complete(record)));
             }
         }
     }
@@ -90,19 +90,19 @@ final class ResultPoller {
         return record.state().isFinal() || record.state() == TaskState.PARKED;
     }
 
-    private void notifyWaiters(ResultWait wait, Consumer<CompletableFuture<TaskRecord>> what) {
+    private void notifyWaiters(ResultWait wait, Consumer<CompletableFuture<TaskRecord>> completion) {
         if (wait.notified().compareAndSet(false, true)) {
-            boolean handedOver = false;
+            boolean submitted = false;
             try {
-                callbacks.execute(() -> what.accept(wait.future()));
-                handedOver = true;
+                callbacks.execute(() -> completion.accept(wait.future()));
+                submitted = true;
             } finally {
-                wait.notified().set(handedOver);
+                wait.notified().set(submitted);
             }
         }
     }
 
-    /** Looks for the ends of those that somebody waits for. */
+    /** Reads the states of the awaited tasks, and completes the futures of those that have finished. */
     void poll() {
         if (waits.isEmpty()) {
             return;
@@ -145,7 +145,7 @@ final class ResultPoller {
                 missing.remove(task.id());
                 notifyWaiters(task);
             }
-            // The store had the summary, so it cannot be a task that it has not seen yet.
+            // The summary existed, so a missing record was deleted or is unreadable. Waiting longer would not help.
             missing.forEach(id -> waits.getOrDefault(id, List.of()).forEach(wait -> fail(wait, id)));
         }
     }
@@ -161,23 +161,22 @@ final class ResultPoller {
     private void fail(ResultWait wait, String id) {
         notifyWaiters(
                 wait,
-                end -> end.completeExceptionally(
-                        new HaException(
-                                "There is no durable task " + id
-                                        + ", or it is no longer kept, or its record cannot be read. The log names unreadable records.")));
+                future -> future.completeExceptionally(new HaException("Durable task " + id
+                        + " was not found. The id is unknown, the task was deleted after its retention, or its record cannot be"
+                        + " read. The log lists unreadable records.")));
     }
 
-    /** Nobody looks any more: the tasks go on, but their ends are not told here. */
+    /** Fails all current and future waits. The tasks themselves are not affected. */
     void close() {
         closed = true;
-        List<ResultWait> left = new ArrayList<>();
-        waits.values().forEach(left::addAll);
-        left.forEach(wait -> wait.future().completeExceptionally(stoppedException()));
+        List<ResultWait> remaining = new ArrayList<>();
+        waits.values().forEach(remaining::addAll);
+        remaining.forEach(wait -> wait.future().completeExceptionally(stoppedException()));
     }
 
     private static HaException stoppedException() {
         return new HaException(
-                "This node stops. The durable task goes on, and HaTasks.result(…) on another node tells what"
-                        + " becomes of it.");
+                "This node is stopping and no longer waits for the result. The durable task is not affected. Call "
+                        + "HaTasks.result(…) on another node to get the result.");
     }
 }

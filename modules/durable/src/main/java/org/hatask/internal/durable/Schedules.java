@@ -26,6 +26,7 @@ import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.execute.ArgumentCodec;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskRegistry;
+import org.hatask.internal.text.Durations;
 import org.hatask.spi.TaskAttempt;
 import org.hatask.spi.TaskRecord;
 import org.hatask.spi.TaskStore;
@@ -34,17 +35,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads and changes the schedules of the cluster. Each schedule is one durable task with a {@link Recurrence}, and the node that claims it
- * first runs it. {@link DeclaredSchedules} stores those of {@code @Scheduled}. Thread-safe; all state is in the store.
+ * Reads and changes the schedules of the cluster. Each schedule is one durable task with a {@link Recurrence}. The first node that claims a
+ * due schedule executes the run. {@link DeclaredSchedules} stores the schedules of {@code @Scheduled} methods. Thread-safe; all state is in
+ * the store.
  */
 public final class Schedules {
 
     private static final Logger log = LoggerFactory.getLogger(Schedules.class);
 
-    /** Before the id of a schedule in its idempotency key. */
+    /** The prefix of a schedule's idempotency key. The id of the schedule follows, if there is one. */
     static final String KEY = "@scheduled";
 
-    /** Ends a walk along references that damaged records have made circular. */
+    /** Limits how many references are followed, because corrupt records may form a cycle. */
     private static final int MAX_REFERENCES = 16;
 
     private final TaskStore store;
@@ -56,15 +58,18 @@ public final class Schedules {
     private final TaskUpdater updater;
     private final Consumer<ScheduleMissedEvent> onMissed;
 
-    /** Changes a task, and retries on a conflict. Returns empty if there is none, or the step throws {@link IllegalTransitionException}. */
+    /**
+     * Changes a stored task, and retries on a version conflict. The result is empty if the task does not exist, or the step throws
+     * {@link IllegalTransitionException}.
+     */
     interface TaskUpdater {
         Optional<TaskRecord> apply(String taskId, UnaryOperator<TaskRecord> step);
     }
 
     /**
-     * @param ids gives new ones
-     * @param lease for how long a node that was lost may go on with its run
-     * @param missed told of what nobody could begin in time
+     * @param ids supplies new task ids
+     * @param lease how long a node that is considered lost may still continue its run
+     * @param onMissed receives an event for each run that no node could start in time
      */
     Schedules(
             TaskStore store,
@@ -73,19 +78,19 @@ public final class Schedules {
             ArgumentCodec codec,
             Supplier<String> ids,
             Duration lease,
-            TaskUpdater change,
-            Consumer<ScheduleMissedEvent> missed) {
+            TaskUpdater updater,
+            Consumer<ScheduleMissedEvent> onMissed) {
         this.store = store;
         this.registry = registry;
         this.cluster = cluster;
         this.codec = codec;
         this.ids = ids;
         this.lease = lease;
-        this.updater = change;
-        this.onMissed = missed;
+        this.updater = updater;
+        this.onMissed = onMissed;
     }
 
-    // ---- declared by the application
+    // Schedules that the application declares
 
     Recurrence newRecurrence(TaskDefinition task, Instant now) {
         String arguments = new String(codec.writeArguments(task, new Object[0]), StandardCharsets.UTF_8);
@@ -117,17 +122,17 @@ public final class Schedules {
                 task.retry().maxAttempts());
     }
 
-    /** Describes everything that {@link #applySettings} writes. Nodes with equal descriptions must not overwrite each other. */
+    /** Returns a text that covers all values that {@link #applySettings} writes. Nodes with equal texts must not overwrite each other. */
     static String describeSettings(TaskDefinition task) {
         return task.timings() + " " + task.misfire() + " " + task.signature() + " "
                 + task.retry().maxAttempts();
     }
 
     /**
-     * Finds the schedule of {@code @Scheduled} that is stored under a name, or to which the name refers. Completes a move that is half
-     * done, because the node that started it may have died.
+     * Finds the {@code @Scheduled} schedule that is stored under a name, following references from other names. Completes an unfinished
+     * move, because the node that started the move may have died.
      *
-     * @param task the task of this node whose schedule is wanted, or null
+     * @param task the task of this node that the schedule belongs to, or null
      * @param records returns the record of a name, or null
      */
     Optional<TaskRecord> resolve(
@@ -175,12 +180,12 @@ public final class Schedules {
                 && declarations(target).moves() < declarations(source).moves();
     }
 
-    // ---- by whoever executes a run
+    // Checks by the node that executes a run
 
     /**
-     * Asked before the method is called.
+     * Decides whether a claimed run may start, and reports a missed run. Called just before the task's method.
      *
-     * @return what becomes of the run instead; null when it is to go on, as of any task that is no schedule
+     * @return the change to store instead of calling the method; null if the method is to be called, as for every ordinary durable task
      */
     @Nullable
     UnaryOperator<TaskRecord> replacementStep(TaskRecord run) {
@@ -191,107 +196,111 @@ public final class Schedules {
             return wasRemoved ? record -> Transitions.skipRun(record, store.now()) : null;
         }
         if (KEY.equals(run.key()) && !isDeclared(schedule.declarations())) {
-            return record -> Transitions.release(record, store.now().plusSeconds(1)); // It is about to end.
+            return record ->
+                    Transitions.release(record, store.now().plusSeconds(1)); // The schedule is about to become dormant.
         }
         Instant now = store.now();
-        Instant free = startableSince(run, schedule.next());
+        Instant startable = startableSince(run, schedule.next());
         if (TaskRuns.runAttempt(run) > 1
                 || schedule.isManualRun()
-                || free.plus(Recurrence.MISFIRE_THRESHOLD).isAfter(now)) {
+                || startable.plus(Recurrence.MISFIRE_THRESHOLD).isAfter(now)) {
             return null;
         }
         int times = schedule.countPassedTimes(now);
         boolean skips = schedule.misfire() == Misfire.SKIP;
         log.warn(
-                "Task {}, planned for {}, could not begin for {} s. {}",
+                "Task {} missed its scheduled time {}: no node could start the run for {}. {}",
                 run.task(),
                 schedule.next().atZone(schedule.zone()),
-                Duration.between(free, now).toSeconds(),
+                Durations.format(Duration.between(startable, now).withNanos(0)),
                 skips
-                        ? "That time is left out"
+                        ? "The run is skipped"
                         : schedule.misfire() == Misfire.RUN_ONCE && times > 1
-                                ? "This run makes up for " + (times - 1) + " later times, too"
-                                : "It runs now");
+                                ? "The run starts now and also covers " + (times - 1) + " later scheduled times"
+                                : "The run starts now");
         onMissed.accept(new ScheduleMissedEvent(
                 registry.currentName(run.task()), idOf(run), schedule.next(), times, schedule.misfire()));
         return skips ? record -> Transitions.skipRun(record, store.now()) : null;
     }
 
-    /** Returns whether a living node declares the schedule. Reads the store only if this node is not one of them. */
+    /** Returns whether a live node declares the schedule. Reads the store only if this node does not declare the schedule. */
     private boolean isDeclared(Declarations declarations) {
         return declarations.hasNode(Set.of(cluster.view().self().incarnation()))
                 || declarations.hasNode(DeclaredSchedules.readLiveIncarnations(store));
     }
 
-    /** A planned time that waits for the run before it is not missed, unless that run was lost: then it waited for nobody. */
+    /**
+     * Returns the time from which the run could have started. Waiting for the previous run does not make a run missed, unless the previous
+     * run was lost, because then no node was executing the schedule.
+     */
     private static Instant startableSince(TaskRecord run, Instant planned) {
-        Instant free = planned;
+        Instant startable = planned;
         boolean continues = false;
         for (TaskAttempt attempt : run.attempts()) {
             Instant end = attempt.endedAt();
-            if (continues && end != null && attempt.startedAt().isAfter(free.plus(Recurrence.MISFIRE_THRESHOLD))) {
+            if (continues && end != null && attempt.startedAt().isAfter(startable.plus(Recurrence.MISFIRE_THRESHOLD))) {
                 // No node was there to continue the interrupted run, so none could start this run either.
-                return free;
+                return startable;
             }
             continues = attempt.wasCutShort();
             if (end != null && end.isAfter(planned)) {
                 if (attempt.end() == TaskAttempt.End.LOST) {
                     return planned;
                 }
-                free = end;
+                startable = end;
             }
         }
-        return free;
+        return startable;
     }
 
-    // ---- for the application and operators
+    // Operations for the application and for operators
 
-    /** Stores a schedule of a durable task, or changes the one with the same id. Writes nothing if it is unchanged. */
+    /** Stores a schedule of a durable task, or changes the schedule with the same id. Writes nothing if the schedule is unchanged. */
     public HaSchedule put(TaskDefinition task, String id, Timing timing, String arguments) {
         Instant now = store.now();
-        Recurrence fresh =
+        Recurrence initial =
                 Recurrence.create(List.of(timing), ZoneId.systemDefault(), task.misfire(), arguments, now, null);
         List<TaskRecord> stored = findStored(task.name(), id);
-        // An old version that has returned does not see a schedule under the new name, and stores a second one.
+        // After a rollback, the old version does not find the schedule under the new name, and stores a duplicate.
         stored.stream().skip(1).forEach(this::endSchedule);
-        TaskRecord kept = stored.isEmpty() ? submit(task, id, fresh, now) : stored.get(0);
-        UnaryOperator<TaskRecord> step = putStep(task, fresh, now);
-        if (step.apply(kept).equals(kept)) {
-            return view(kept);
+        TaskRecord existing = stored.isEmpty() ? submit(task, id, initial, now) : stored.get(0);
+        UnaryOperator<TaskRecord> step = putStep(task, initial, now);
+        if (step.apply(existing).equals(existing)) {
+            return view(existing);
         }
-        log.info("Schedule {} is now: {}", task, fresh.timings());
-        return view(updater.apply(kept.id(), step).orElse(kept));
+        log.info("Schedule {} is now: {}", task, initial.timings());
+        return view(updater.apply(existing.id(), step).orElse(existing));
     }
 
     /**
-     * Returns what {@link #put} will return after the open transaction has committed. A new schedule is already inserted in that
-     * transaction if the store can join it.
+     * Returns the result that {@link #put} will have after the open transaction has committed. A new schedule is already inserted here if
+     * the store can join the transaction.
      */
     HaSchedule prepare(TaskDefinition task, String id, Timing timing, String arguments) {
         Instant now = store.now();
-        Recurrence fresh =
+        Recurrence initial =
                 Recurrence.create(List.of(timing), ZoneId.systemDefault(), task.misfire(), arguments, now, null);
-        TaskRecord kept = findStored(task.name(), id).stream()
+        TaskRecord existing = findStored(task.name(), id).stream()
                 .findFirst()
                 .orElseGet(() -> store.joinsTransaction()
-                        ? submit(task, id, fresh, now)
-                        : record(task, task.name(), key(id), fresh, now));
-        return view(putStep(task, fresh, now).apply(kept));
+                        ? submit(task, id, initial, now)
+                        : record(task, task.name(), key(id), initial, now));
+        return view(putStep(task, initial, now).apply(existing));
     }
 
-    private TaskRecord submit(TaskDefinition task, String id, Recurrence fresh, Instant now) {
+    private TaskRecord submit(TaskDefinition task, String id, Recurrence initial, Instant now) {
         String name = task.mostCommonName(cluster.view().members());
-        return store.submit(List.of(record(task, name, key(id), fresh, now))).get(0);
+        return store.submit(List.of(record(task, name, key(id), initial, now))).get(0);
     }
 
-    private static UnaryOperator<TaskRecord> putStep(TaskDefinition task, Recurrence fresh, Instant now) {
+    private static UnaryOperator<TaskRecord> putStep(TaskDefinition task, Recurrence initial, Instant now) {
         return record -> {
-            // A run from before the schedule was removed is not the run of the first planned time.
+            // A run that started before the schedule was removed must not count as the run for the first planned time.
             TaskRecord schedule = record.recurrence() != null
                     ? record
                     : Transitions.withRecurrence(
-                            record, record.state() == TaskState.RUNNING ? fresh.withManualRun(now) : fresh);
-            return applySettings(task, schedule, fresh.timings(), fresh.arguments(), now);
+                            record, record.state() == TaskState.RUNNING ? initial.withManualRun(now) : initial);
+            return applySettings(task, schedule, initial.timings(), initial.arguments(), now);
         };
     }
 
@@ -344,8 +353,8 @@ public final class Schedules {
     public Optional<HaSchedule> run(String task, String id, @Nullable Instant time) {
         Instant now = store.now();
         if (time != null && time.isAfter(now)) {
-            throw new IllegalArgumentException(
-                    "The time " + time + " is in the future: it is " + now + " now. Give a past time, or none.");
+            throw new IllegalArgumentException("The time " + time + " is in the future; the current time is " + now
+                    + ". Give a past time, or omit the time.");
         }
         Optional<HaSchedule> started = updater(task, id, record -> {
             if (time != null && TaskRuns.hasRunInProgress(record)) {
@@ -360,7 +369,7 @@ public final class Schedules {
                     : isPaused(task, store.paused()) ? "waits until the task is resumed" : "waits to start";
             throw new IllegalStateException(
                     "The run for " + TaskRuns.scheduledTime(busy).orElseThrow() + " " + state
-                            + ", and runs do not overlap. Try again when it has finished.");
+                            + ", and runs do not overlap. Try again when that run has finished.");
         }
         return started;
     }
@@ -389,7 +398,10 @@ public final class Schedules {
                         record, step.apply(Recurrence.of(record), TaskRuns.hasRunInProgress(record)))));
     }
 
-    /** Other times do not shorten the wait for a node that may still be in the last run. */
+    /**
+     * Delays the next run until the lease has passed if the last run was lost. New timings must not shorten this delay, because the lost
+     * node may still be executing the run.
+     */
     TaskRecord delayAfterLostRun(TaskRecord schedule) {
         List<TaskAttempt> attempts = schedule.attempts();
         TaskAttempt last = attempts.isEmpty() ? null : attempts.get(attempts.size() - 1);
@@ -421,7 +433,9 @@ public final class Schedules {
                 .findFirst();
     }
 
-    /** Returns the schedules with this id under all names of the task. Those under former names come first, as more nodes see them. */
+    /**
+     * Returns the schedules with this id under all names of the task. Former names come first, because more nodes can claim those records.
+     */
     private List<TaskRecord> findStored(String task, String id) {
         return registry.names(task).stream()
                 .flatMap(name -> store.find(name, key(id)).stream())
@@ -454,7 +468,7 @@ public final class Schedules {
     private HaSchedule view(TaskRecord record, String task, Set<String> pausedTasks) {
         Recurrence schedule = Recurrence.ofNullable(record);
         if (schedule == null) {
-            throw new IllegalArgumentException(record + " is no schedule");
+            throw new IllegalArgumentException(record + " is not a schedule");
         }
         TaskAttempt last = record.attempts().isEmpty()
                 ? null

@@ -18,9 +18,9 @@ import javax.crypto.spec.SecretKeySpec;
 /**
  * Encrypts and authenticates stored values with the keys of the cluster. Thread-safe.
  *
- * <p>A sealed value is a random nonce of 12 bytes, the AES-256-GCM ciphertext and a tag of 16 bytes. The AES key is derived with
- * HMAC-SHA256 from the cluster's key, the scope and the place of the value. So a value opens only in its own place, and no AES key
- * comes near the limit of 2^32 random nonces (NIST SP 800-38D, 8.3).
+ * <p>A sealed value consists of a random nonce of 12 bytes, the AES-256-GCM ciphertext and a tag of 16 bytes. The AES key is derived with
+ * HMAC-SHA256 from the cluster's key, the scope and the storage location of the value. A value that is copied to another location therefore
+ * cannot be decrypted, and no AES key comes near the limit of 2^32 random nonces (NIST SP 800-38D, 8.3).
  */
 public final class Sealer {
 
@@ -32,7 +32,9 @@ public final class Sealer {
     private final List<String> keyIds;
 
     /**
-     * @param clusterKeys the first key seals, and every key opens
+     * Derives the encryption keys.
+     *
+     * @param clusterKeys the first key encrypts; all keys can decrypt
      * @param scope identifies the cluster, because another cluster may have the same key
      */
     public Sealer(List<byte[]> clusterKeys, String scope) {
@@ -43,18 +45,18 @@ public final class Sealer {
         keyIds = List.copyOf(keys.keySet());
     }
 
-    /** Returns 16 hexadecimal digits for each key, the sealing key first. An id does not reveal its key. */
+    /** Returns an id of 16 hexadecimal digits for each key, starting with the key that encrypts. An id does not reveal its key. */
     public List<String> keyIds() {
         return keyIds;
     }
 
     /** Encrypts a value with the first key. */
-    public byte[] seal(String place, byte[] value) {
+    public byte[] seal(String location, byte[] value) {
         byte[] nonce = new byte[NONCE_BYTES];
         random.nextBytes(nonce);
         byte[] sealed = Arrays.copyOf(nonce, NONCE_BYTES + value.length + TAG_BYTES);
         try {
-            cipher(Cipher.ENCRYPT_MODE, keyIds.get(0), place, nonce)
+            cipher(Cipher.ENCRYPT_MODE, keyIds.get(0), location, nonce)
                     .doFinal(value, 0, value.length, sealed, NONCE_BYTES);
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException("AES-GCM is not available", e);
@@ -62,13 +64,13 @@ public final class Sealer {
         return sealed;
     }
 
-    /** Decrypts a value. Returns empty if the value was changed, or sealed with another key or for another place. */
-    public Optional<byte[]> open(String keyId, String place, byte[] sealed) {
+    /** Decrypts a value. Returns empty if the value was modified, or was encrypted with another key or for another location. */
+    public Optional<byte[]> open(String keyId, String location, byte[] sealed) {
         if (sealed.length < NONCE_BYTES + TAG_BYTES) {
             return Optional.empty();
         }
         try {
-            return Optional.of(cipher(Cipher.DECRYPT_MODE, keyId, place, sealed)
+            return Optional.of(cipher(Cipher.DECRYPT_MODE, keyId, location, sealed)
                     .doFinal(sealed, NONCE_BYTES, sealed.length - NONCE_BYTES));
         } catch (AEADBadTagException e) {
             return Optional.empty();
@@ -77,7 +79,7 @@ public final class Sealer {
         }
     }
 
-    private Cipher cipher(int mode, String keyId, String place, byte[] nonce) throws GeneralSecurityException {
+    private Cipher cipher(int mode, String keyId, String location, byte[] nonce) throws GeneralSecurityException {
         byte[] key = keys.get(keyId);
         if (key == null) {
             throw new IllegalStateException("The key id is not one of " + keyIds);
@@ -85,7 +87,7 @@ public final class Sealer {
         Cipher cipher = Cipher.getInstance("AES/GCM/NoPadding");
         cipher.init(
                 mode,
-                new SecretKeySpec(derive(key, "value " + place), "AES"),
+                new SecretKeySpec(derive(key, "value " + location), "AES"),
                 new GCMParameterSpec(8 * TAG_BYTES, nonce, 0, NONCE_BYTES));
         return cipher;
     }

@@ -3,7 +3,7 @@ package org.hatask.internal.durable;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 
-/** Times as every store can keep them. */
+/** Restricts instants to the range and precision that every store supports. */
 final class StoredTimes {
 
     private static final Instant FIRST = Instant.EPOCH;
@@ -12,13 +12,13 @@ final class StoredTimes {
     private StoredTimes() {}
 
     /**
-     * In milliseconds.
+     * Truncates the time to milliseconds.
      *
-     * @throws IllegalArgumentException for a time before 1970 or after 9999, with which nobody could calculate
+     * @throws IllegalArgumentException if the time is before 1970 or after 9999, because arithmetic with such a time could overflow
      */
     static Instant normalize(Instant time) {
         if (time.isBefore(FIRST) || time.isAfter(LAST)) {
-            throw new IllegalArgumentException("its time " + time + " is not between 1970 and 9999");
+            throw new IllegalArgumentException("The time " + time + " is not between 1970 and 9999");
         }
         return time.truncatedTo(ChronoUnit.MILLIS);
     }

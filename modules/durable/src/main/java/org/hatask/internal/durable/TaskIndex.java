@@ -24,12 +24,15 @@ import org.hatask.spi.TaskRecord;
 import org.hatask.spi.WaitingTasks;
 
 /**
- * Sorted views of the tasks in {@link MemoryTaskStore}, so that no claim, list or count reads all tasks. The monitor of the store
- * guards them.
+ * Maintains sorted views of the tasks in {@link MemoryTaskStore}, so that no claim, list or count reads all tasks. The monitor of the store
+ * guards the views.
  */
 final class TaskIndex {
 
-    /** How many expired tasks at the head of a queue a claim skips before it reads the newest tasks. */
+    /**
+     * How many non-matching tasks a scan skips before giving up. A claim then scans its queue from the other end, so that expired tasks at
+     * the head do not block the queue.
+     */
     private static final int MAX_SKIPPED = 1000;
 
     private static final Comparator<Position> BY_TIME =
@@ -88,7 +91,7 @@ final class TaskIndex {
         return view.headMap(new Position(time, ""), false);
     }
 
-    /** Uses an iterator, because a stream over a part of a tree map first counts that part. */
+    /** Returns the first matching tasks. Uses a loop, because a stream over a part of a tree map first counts that part. */
     private static List<TaskRecord> first(Collection<TaskRecord> tasks, Predicate<TaskRecord> wanted, int atMost) {
         List<TaskRecord> found = new ArrayList<>();
         int skipped = 0;

@@ -24,8 +24,10 @@ import org.hatask.spi.TaskRecord;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records as JSON, for stores: ISO-8601 instants, nothing where there is null. Unknown fields are ignored, so that versions
- * can be mixed; what cannot be understood, or contradicts itself, is empty, never an exception, since anybody may have written it.
+ * Converts task records to and from JSON for the stores. Instants are written in ISO-8601, and null values are omitted. Unknown fields are
+ * ignored, so that nodes of different versions can share a store.
+ *
+ * <p>Stored data is not trusted. For malformed or inconsistent JSON the read methods return an empty result and never throw. Thread-safe.
  */
 public final class TaskJson {
 
@@ -65,16 +67,16 @@ public final class TaskJson {
 
     private TaskJson() {}
 
-    /** The whole record as UTF-8, without its version, which is the store's. */
+    /** Returns the record as UTF-8 JSON. The version is written as 0, because the store manages the version. */
     public static byte[] write(TaskRecord task) {
         try {
             return JSON.writeValueAsBytes(task.withVersion(0));
         } catch (JsonProcessingException e) {
-            throw new IllegalStateException("cannot write task " + task, e);
+            throw new IllegalStateException("Cannot write task " + task + " as JSON", e);
         }
     }
 
-    /** Empty when it cannot be understood. */
+    /** Reads a record and sets its version. Returns empty if the JSON is invalid. */
     public static Optional<TaskRecord> read(byte[] json, long version) {
         try {
             return Optional.ofNullable(JSON.readValue(json, RECORD)).map(task -> task.withVersion(version));
@@ -87,7 +89,7 @@ public final class TaskJson {
         return toJson(attempts);
     }
 
-    /** Empty when they cannot be understood. */
+    /** Reads a list of attempts. Returns empty if the JSON is invalid. */
     public static Optional<List<TaskAttempt>> readAttempts(String json) {
         return read(json, ATTEMPTS).filter(attempts -> attempts.stream().allMatch(Objects::nonNull));
     }
@@ -96,7 +98,7 @@ public final class TaskJson {
         return failure == null ? null : toJson(failure);
     }
 
-    /** Empty when it cannot be understood. */
+    /** Reads a failure. Returns empty if the JSON is invalid. */
     public static Optional<TaskFailure> readFailure(String json) {
         return read(json, FAILURE);
     }
@@ -121,13 +123,13 @@ public final class TaskJson {
         return cutAt(prefix, ",\"error\":\"", "}");
     }
 
-    /** The start of a field cannot occur inside a JSON string, because quotes are escaped there. */
+    /** Replaces the last field with {@code end}. The search cannot match inside a JSON string, because quotes are escaped there. */
     private static String cutAt(String json, String lastField, String end) {
         int start = json.indexOf(lastField);
         return start < 0 ? json : json.substring(0, start) + end;
     }
 
-    /** Empty when it cannot be understood. */
+    /** Reads a recurrence. Returns empty if the JSON is invalid. */
     public static Optional<Recurrence> readRecurrence(String json) {
         return read(json, RECURRENCE);
     }
@@ -148,7 +150,7 @@ public final class TaskJson {
         try {
             return JSON.writeValueAsString(value);
         } catch (JsonProcessingException e) {
-            throw new IllegalStateException("cannot write " + value.getClass().getSimpleName() + " as JSON", e);
+            throw new IllegalStateException("Cannot write " + value.getClass().getSimpleName() + " as JSON", e);
         }
     }
 

@@ -33,9 +33,11 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.context.SmartLifecycle;
 
 /**
- * The entry point to durable tasks on this node, for the application and for operators. If the node has durable tasks, starts the
- * {@link DurableRuntime} just before the node joins. During a shutdown the executor's drains decide which tasks are still claimed, and when
- * running tasks are interrupted. {@link #finish()} releases the unfinished tasks before the node leaves. Thread-safe.
+ * The entry point to durable tasks on this node, for the application and for operators. If the node has durable tasks, the manager starts
+ * the {@link DurableRuntime} just before the node joins the cluster. Thread-safe.
+ *
+ * <p>During a shutdown, the drain of the executor decides which tasks may still be claimed, and when running tasks are interrupted.
+ * {@link #finish()} releases the unfinished tasks before the node leaves the cluster.
  */
 public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervised {
 
@@ -51,10 +53,10 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
     private volatile Optional<DurableRuntime> runtime = Optional.empty();
 
     /**
-     * The parts of the engine that durable tasks use.
+     * The components of the engine that durable tasks use.
      *
-     * @param registry the tasks of this node, once they are known
-     * @param schedules whether Spring's scheduling is switched on
+     * @param registry supplies the tasks of this node, once the application has started
+     * @param schedules whether Spring's scheduling is enabled
      * @param callbacks runs the application's callbacks on result futures
      * @param events publishes application events
      */
@@ -69,13 +71,16 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
             Consumer<Object> events) {}
 
     /**
+     * Creates a manager that is not running yet.
+     *
      * @param stores returns the same store every time; not called while there is no durable task
      * @param workerSettings called at the start, and only if there is a durable task
      */
-    public TaskManager(Supplier<TaskStore> stores, Supplier<WorkerSettings> workerSettings, DurableDependencies parts) {
+    public TaskManager(
+            Supplier<TaskStore> stores, Supplier<WorkerSettings> workerSettings, DurableDependencies dependencies) {
         this.stores = stores;
         this.workerSettings = workerSettings;
-        this.dependencies = parts;
+        this.dependencies = dependencies;
     }
 
     @Override
@@ -96,7 +101,9 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
         return dependencies.registry().get();
     }
 
-    /** Returns the attempts of scheduled tasks on this node, if Spring's scheduler starts them because the store is not shared. */
+    /**
+     * Returns the running scheduled tasks of this node that have no record. Spring's scheduler starts such runs if the store is not shared.
+     */
     List<TaskExecutor.AttemptSummary> unstoredRuns() {
         if (storesSchedules()) {
             return List.of();
@@ -113,7 +120,10 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
         return dependencies.schedules() && store().isShared();
     }
 
-    /** Returns whether this node's {@code @Scheduled} declarations are stored, which takes a moment after the start; true if none are to be stored. */
+    /**
+     * Returns whether this node's {@code @Scheduled} declarations are stored, which happens shortly after the start. Also returns true if
+     * there is nothing to store.
+     */
     public boolean hasStoredSchedules() {
         return runtime.map(current -> !storesSchedules() || current.declared.hasReconciled())
                 .orElse(true);
@@ -130,7 +140,9 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
         runtime.ifPresent(current -> current.results.close());
     }
 
-    /** Stops claiming tasks and releases those that have not started. The running ones will count as lost with this node. */
+    /**
+     * Stops claiming tasks and releases those that have not started. The running tasks will be stored as lost, as if this node had died.
+     */
     public void onEngineFailure() {
         runtime.ifPresent(current -> current.worker.onEngineFailure());
     }
@@ -141,8 +153,8 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
     }
 
     /**
-     * Interrupts the running tasks, and waits briefly until the last changes of all claimed tasks are stored. No other node reassigns
-     * them while this node is a member.
+     * Interrupts the running tasks, and waits briefly until the final changes of all claimed tasks are stored. No other node reassigns
+     * these tasks while this node is a member.
      */
     public void finish() {
         runtime.ifPresent(DurableRuntime::finish);
@@ -172,23 +184,23 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
                 .ifPresent(current -> current.worker.wake());
     }
 
-    /** Reassigns the tasks of a process that has died, although it may still be a member. Returns at once. */
+    /** Reassigns the tasks of a process that has died, even if the process is still listed as a member. Does not block. */
     public void onProcessDied(String incarnation) {
         runtime.ifPresent(current -> current.onProcessDied(incarnation));
     }
 
-    /** See {@link ResultPoller#register}. */
+    /** Returns a future that completes when the task has finished. See {@link ResultPoller#register}. */
     CompletableFuture<TaskRecord> resultFuture(String taskId) {
         return runtime.map(current -> current.parents.register(taskId, current.results.register(taskId)))
                 .orElseGet(() -> CompletableFuture.failedFuture(new HaException(
-                        notRunningReason() + " So this node cannot report the result of task " + taskId + ".")));
+                        notRunningReason() + " The result of task " + taskId + " is not available on this node.")));
     }
 
     /** Returns a sentence that explains why the manager is not running. */
     public String notRunningReason() {
         return hasTasks()
-                ? "The durable tasks of this node are not started yet, or stopped already."
-                : "This node has no durable tasks: ask one that has.";
+                ? "Durable task processing on this node has not started yet or has already stopped."
+                : "This node has no durable tasks. Send the request to a node that has durable tasks.";
     }
 
     /** Returns whether this node has a durable task; true while its tasks are not known yet. */
@@ -205,9 +217,13 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
         return registry().all().stream().anyMatch(TaskDefinition::scheduled);
     }
 
-    // Operators
+    // Operations for operators
 
-    /** @throws HaException if the manager is not running */
+    /**
+     * Returns the schedules of the cluster.
+     *
+     * @throws HaException if the manager is not running
+     */
     public Schedules schedules() {
         return runtime.orElseThrow(() -> new HaException(notRunningReason())).schedules;
     }
@@ -215,7 +231,7 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
     /**
      * Cancels the task.
      *
-     * @return the task; empty if there is none, or it has finished
+     * @return the changed task; empty if the task does not exist or has finished
      */
     public Optional<TaskRecord> cancel(String taskId) {
         return change(taskId, task -> Transitions.cancel(task, store().now()));
@@ -224,7 +240,7 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
     /**
      * Restarts a FAILED or PARKED task with a new set of attempts.
      *
-     * @return the task; empty if there is none, or it is in another state
+     * @return the changed task; empty if the task does not exist or is in another state
      */
     public Optional<TaskRecord> retry(String taskId) {
         return change(taskId, task -> Transitions.retry(task, store().now()));
@@ -241,8 +257,8 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
     /**
      * Cancels unfinished tasks of this name. Skips those whose cancellation was already requested.
      *
-     * @param states only those in one of these, none of which is final
-     * @param atMost how many
+     * @param states the states of the tasks to cancel; must not contain a final state
+     * @param atMost the maximum number of tasks to change
      */
     public BulkResult cancelAll(String task, Set<TaskState> states, int atMost) {
         return changeAll(
@@ -257,8 +273,8 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
     /**
      * Restarts FAILED or PARKED tasks of this name.
      *
-     * @param states only those in one of these: FAILED, PARKED or both
-     * @param atMost how many
+     * @param states the states of the tasks to restart: FAILED, PARKED or both
+     * @param atMost the maximum number of tasks to change
      */
     public BulkResult retryAll(String task, Set<TaskState> states, int atMost) {
         return changeAll(task, states, atMost, record -> Optional.of(Transitions.retry(record, store().now())));
@@ -273,21 +289,24 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
         failures.refresh(store());
     }
 
-    /** Notes the outcome of a run that Spring's scheduler started. An error of null resolves an earlier failure. */
+    /** Records the outcome of a run that Spring's scheduler started. A null error means success, and resolves an earlier failure. */
     void recordUnstoredRun(String task, @Nullable Throwable error) {
         failures.recordOutcome(task, error);
     }
 
-    /** Without a stored schedule, each run of a durable {@code @Scheduled} task is a task of its own. A success resolves the earlier ones. */
-    void resolveEarlierRuns(TaskRecord ended) {
-        if (ended.state() != TaskState.SUCCEEDED
-                || TaskRuns.scheduledTime(ended).isEmpty()) {
+    /**
+     * Resolves the failures of earlier runs after a successful run. This is needed for a durable {@code @Scheduled} task without a stored
+     * schedule, because each of its runs is a separate task.
+     */
+    void resolveEarlierRuns(TaskRecord finishedRun) {
+        if (finishedRun.state() != TaskState.SUCCEEDED
+                || TaskRuns.scheduledTime(finishedRun).isEmpty()) {
             return;
         }
-        if (failures().stream().anyMatch(failed -> failed.task().equals(ended.task()))) {
+        if (failures().stream().anyMatch(failed -> failed.task().equals(finishedRun.task()))) {
             dependencies.callbacks().execute(() -> store().failedRuns(TaskFailures.CAP).stream()
-                    .filter(run ->
-                            run.task().equals(ended.task()) && !run.failedAt().isAfter(TaskRuns.startedAt(ended)))
+                    .filter(run -> run.task().equals(finishedRun.task())
+                            && !run.failedAt().isAfter(TaskRuns.startedAt(finishedRun)))
                     .filter(run ->
                             summary(run.id()).flatMap(TaskRuns::scheduledTime).isPresent())
                     .forEach(run -> change(run.id(), Transitions::dismissFailure)));
@@ -297,7 +316,7 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
     /**
      * Dismisses the unresolved failure of one task or schedule.
      *
-     * @return the task; empty if there is none, or it has no such failure
+     * @return the changed task; empty if the task does not exist or has no unresolved failure
      */
     public Optional<TaskRecord> dismiss(String taskId) {
         Optional<TaskRecord> dismissed = change(taskId, Transitions::dismissFailure);
@@ -406,7 +425,10 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
         return names;
     }
 
-    /** Returns whether a member has a task of this name or does not publish its tasks, or tasks of this name are waiting. */
+    /**
+     * Returns whether the name may belong to a task. This is true if a member has such a task, if the tasks of a member are unknown, or if
+     * tasks of this name are waiting.
+     */
     public boolean isKnown(String task) {
         List<Node> members = dependencies.cluster().view().members();
         return members.isEmpty()
@@ -444,7 +466,7 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
         return runtime.map(current -> current.worker.supersededOutcomes()).orElse(0L);
     }
 
-    /** Notifies the result waits and the poller of a stored change. */
+    /** Notifies the result poller and the task poller of a stored change. */
     private void onChanged(TaskRecord task) {
         runtime.ifPresent(current -> {
             current.results.notifyWaiters(task);
@@ -452,7 +474,7 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
         });
     }
 
-    /** See {@link Schedules.TaskUpdater}. */
+    /** Changes a stored task as described in {@link Schedules.TaskUpdater}. */
     Optional<TaskRecord> change(String taskId, UnaryOperator<TaskRecord> step) {
         TaskStore store = store();
         for (int i = 0; i < MAX_TRIES; i++) {
@@ -471,6 +493,7 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
                 return Optional.of(changed);
             }
         }
-        throw new HaException("Task " + taskId + " was not changed, because other nodes keep changing it. Try again.");
+        throw new HaException("Task " + taskId
+                + " was not changed, because of repeated concurrent updates by other nodes. Try again.");
     }
 }

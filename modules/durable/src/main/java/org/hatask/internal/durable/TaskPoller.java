@@ -19,8 +19,8 @@ import org.hatask.spi.TaskRecord;
 import org.hatask.spi.TaskStore;
 
 /**
- * Claims due tasks: as many as this node has slots for, plus a prefetch of as many as finished during the previous claim. The prefetch
- * keeps the slots busy when tasks are quicker than a claim. One thread claims; any thread may read and reset the volatile fields.
+ * Claims due tasks for the free slots of this node. The poller also prefetches as many tasks as finished during the previous claim, which
+ * keeps the slots busy when tasks are faster than a claim. One thread claims; any thread may read and reset the volatile fields.
  */
 final class TaskPoller {
 
@@ -51,7 +51,7 @@ final class TaskPoller {
             WorkerLease lease,
             ClaimedTasks claimedTasks,
             AttemptRunner runner,
-            TaskManager.DurableDependencies parts,
+            TaskManager.DurableDependencies dependencies,
             TaskRegistry registry,
             WorkerSettings settings,
             LongSupplier nanoTime) {
@@ -59,7 +59,7 @@ final class TaskPoller {
         this.lease = lease;
         this.claimedTasks = claimedTasks;
         this.runner = runner;
-        this.dependencies = parts;
+        this.dependencies = dependencies;
         this.registry = registry;
         this.settings = settings;
         this.nanoTime = nanoTime;
@@ -75,12 +75,13 @@ final class TaskPoller {
         claimedTasks.resetFreedSlots();
         Map<String, ClaimRequest.Claimable> executable =
                 executableTasks(dependencies.cluster().view());
-        // A claim returns any mix of names, so the name with the least capacity limits it.
-        // A first claim therefore serves only the names with the most capacity.
+        // A claim may return any mix of names, so the name with the least capacity limits the size of the claim. The
+        // first claim therefore
+        // includes only the names with the most capacity.
         boolean more = claim(worker, executable, true) | claim(worker, executable, false);
-        Map<String, Integer> pace = claimedTasks.resetFreedSlots();
-        pace.replaceAll((task, freed) -> Math.min(freed, MAX_PREFETCH * settings.concurrency()));
-        prefetch = more ? pace : Map.of();
+        Map<String, Integer> freedSlots = claimedTasks.resetFreedSlots();
+        freedSlots.replaceAll((task, freed) -> Math.min(freed, MAX_PREFETCH * settings.concurrency()));
+        prefetch = more ? freedSlots : Map.of();
         return more;
     }
 
@@ -104,17 +105,17 @@ final class TaskPoller {
         }
         Map<String, ClaimRequest.Claimable> wanted = new HashMap<>(executable);
         wanted.keySet().retainAll(capacity.keySet());
-        boolean someWait = wanted.keySet().stream().anyMatch(task -> free.getOrDefault(task, 0) < atMost);
+        boolean prefetches = wanted.keySet().stream().anyMatch(task -> free.getOrDefault(task, 0) < atMost);
         Duration leaveToOthers = settings.pollInterval().multipliedBy(INTERVALS_LEFT_TO_OTHERS);
         Lease holder = new Lease(worker, dependencies.cluster().view().self().id());
         List<TaskRecord> records =
-                store.claim(new ClaimRequest(holder, withFormerNames(wanted), leaveToOthers, atMost, someWait));
+                store.claim(new ClaimRequest(holder, withFormerNames(wanted), leaveToOthers, atMost, prefetches));
         records.forEach(record -> accept(worker, record));
         hasBacklog = records.size() == atMost || wanted.size() < executable.size();
         return records.size() == atMost;
     }
 
-    /** Adds the former names of the tasks. A renamed task is paused if any of its names is. */
+    /** Adds the former names of the tasks. Omits a task if any of its names is paused. */
     private Map<String, ClaimRequest.Claimable> withFormerNames(Map<String, ClaimRequest.Claimable> wanted) {
         if (wanted.keySet().stream().allMatch(task -> registry.names(task).size() == 1)) {
             return wanted;
@@ -130,7 +131,7 @@ final class TaskPoller {
         return all;
     }
 
-    /** Tracks a task that the store has assigned to this worker, and starts it if there is a slot. */
+    /** Tracks a task that the store has assigned to this worker, and starts the task if a slot is free. */
     void accept(String worker, TaskRecord record) {
         TaskDefinition task = registry.find(record.task()).orElseThrow();
         ClaimedTask claimed = new ClaimedTask(worker, task, record, nanoTime.getAsLong());

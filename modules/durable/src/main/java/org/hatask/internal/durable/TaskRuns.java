@@ -18,13 +18,16 @@ public final class TaskRuns {
 
     private TaskRuns() {}
 
-    /** When the last attempt began; when it was submitted, before the first. */
+    /** Returns when the last attempt started, or the submission time if there is no attempt yet. */
     static Instant startedAt(TaskRecord task) {
         TaskAttempt last = lastAttempt(task);
         return last == null ? task.submittedAt() : last.startedAt();
     }
 
-    /** The id as the task sees it: that of a schedule's run, the same for all of its attempts, and another one for the next run. */
+    /**
+     * Returns the task id that the running method sees. For a schedule, this id is the same for all attempts of one run and differs between
+     * runs.
+     */
     public static String runId(TaskRecord task) {
         if (task.recurrence() == null) {
             return task.id();
@@ -46,13 +49,13 @@ public final class TaskRuns {
                 : Optional.empty();
     }
 
-    /** The id of the task that a {@link #runId} is of. */
+    /** Returns the id of the stored task to which a {@linkplain #runId run id} belongs. */
     public static String taskIdOf(String runId) {
         int end = runId.indexOf(RUN_SEPARATOR);
         return end < 0 ? runId : runId.substring(0, end);
     }
 
-    /** Number of the last attempt as the task sees it: of a schedule, in this run. */
+    /** Returns the number of the last attempt. For a schedule, only the attempts of the current run are counted. */
     public static int runAttempt(TaskRecord task) {
         return task.recurrence() == null ? task.attempt() : task.attempt() - task.attemptsBefore();
     }
@@ -63,7 +66,7 @@ public final class TaskRuns {
         return last != null && last.onNodeLoss() == NodeLoss.RERUN;
     }
 
-    /** Whether others may have begun it anew by this time, where they take the attempt under way for lost. */
+    /** Returns whether another node may have started the task or its next run by this time, if the current attempt is considered lost. */
     static boolean mayRunElsewhere(TaskRecord task, Instant now) {
         return rerunsOnNodeLoss(task)
                 || task.recurrence() != null && Recurrence.of(task).isDueAgain(now);

@@ -2,19 +2,23 @@ package org.hatask.internal.durable;
 
 import java.time.Clock;
 import java.time.Duration;
+import org.hatask.internal.text.Durations;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Knows whether the store of durable tasks answers this node, and tells operators when that changes. It goes by the renewals of the lease:
- * these are always made, while all others who find no fault may have had nothing to ask. Its monitor guards all.
+ * Detects outages of the task store, and logs their start and end. The monitor observes only the lease renewals, because renewals access
+ * the store regularly. Another job may succeed without accessing the store. All methods are synchronized.
  */
 final class TaskStoreMonitor {
 
     private static final Logger log = LoggerFactory.getLogger(TaskStoreMonitor.class);
 
-    /** Ticks without an answer. A pause of this process has none, and so is not taken for one of the store. */
+    /**
+     * The number of ticks without a response that starts an outage. Ticks are counted instead of time, so that a pause of this process is
+     * not mistaken for an outage.
+     */
     private static final int TICKS_UNTIL_OUTAGE = 12;
 
     private final Clock clock;
@@ -27,7 +31,7 @@ final class TaskStoreMonitor {
         this.clock = clock;
     }
 
-    /** A renewal is on its way. */
+    /** Records that a lease renewal was sent. */
     synchronized void onRequestSent() {
         requestPending = true;
         ticks = 0;
@@ -36,12 +40,13 @@ final class TaskStoreMonitor {
     synchronized void onResponse() {
         requestPending = false;
         responses++;
-        TaskStoreOutage over = outage;
-        if (over != null) {
+        TaskStoreOutage ended = outage;
+        if (ended != null) {
             outage = null;
             log.info(
-                    "The store of durable tasks answers this node again, after {} s",
-                    Duration.between(over.since(), clock.instant()).toSeconds());
+                    "The task store responds again after an outage of {}",
+                    Durations.format(
+                            Duration.between(ended.since(), clock.instant()).withNanos(0)));
         }
     }
 
@@ -50,10 +55,10 @@ final class TaskStoreMonitor {
         recordOutage(problem);
     }
 
-    /** Time passes; called four times a second. A request to the store may hang for many seconds before it fails. */
+    /** Detects a renewal that hangs, because a request may block for many seconds before failing. Called four times a second. */
     synchronized void tick() {
         if (requestPending && ++ticks == TICKS_UNTIL_OUTAGE) {
-            recordOutage("no answer within seconds");
+            recordOutage("no response for 3s");
         }
     }
 
@@ -62,17 +67,17 @@ final class TaskStoreMonitor {
         outage = new TaskStoreOutage(before == null ? clock.instant() : before.since(), problem);
         if (before == null) {
             log.warn(
-                    "The store of durable tasks does not answer this node: {}. Durable tasks wait until it does",
+                    "The task store does not respond: {}. This node starts no durable tasks until the store recovers",
                     problem);
         }
     }
 
-    /** Null while it answers. */
+    /** Returns the current outage, or null while the store responds. */
     synchronized @Nullable TaskStoreOutage outage() {
         return outage;
     }
 
-    /** How many renewals it has answered. */
+    /** Returns the number of successful renewals. */
     synchronized int responses() {
         return responses;
     }

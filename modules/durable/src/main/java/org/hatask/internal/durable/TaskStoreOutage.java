@@ -3,9 +3,9 @@ package org.hatask.internal.durable;
 import java.time.Instant;
 
 /**
- * The store of durable tasks does not answer this node.
+ * A period in which the task store does not respond to this node.
  *
- * @param since when that was noticed, by this node's clock
- * @param problem why, as far as that is known
+ * @param since when the outage was detected, by this node's clock
+ * @param problem the most recent error message
  */
 public record TaskStoreOutage(Instant since, String problem) {}

@@ -20,6 +20,7 @@ import org.hatask.internal.cluster.ClusterListener;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeState;
+import org.hatask.internal.text.Durations;
 import org.hatask.internal.text.OneLine;
 import org.hatask.spi.TaskRecord;
 import org.hatask.spi.TaskStore;
@@ -28,20 +29,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Takes tasks from nodes that are gone and decides what becomes of them. Every node has one and all of them are at work: of two
- * that decide about the same task one is too late.
+ * Recovers the claimed tasks of lost nodes. Every node runs a supervisor. If two supervisors recover the same task, the version check of
+ * the store rejects the second write.
  *
- * <p>A node is gone when its lease has run out, or when its process has left the cluster without having said before that it
- * was about to stop: then its tasks go on at once. After a time in which the store did not answer no lease is ended before
- * every node has had the time to renew its own.
+ * <p>A node is lost when its lease has expired. A node that dies or leaves the cluster without draining is lost immediately. After a store
+ * outage, no lease is expired until every node has had time to renew its lease.
  *
- * <p>Its monitor lets one thread supervise at a time; the departed are put in by the cluster's.
+ * <p>The monitor lets one thread supervise at a time. Other threads report departed and dead nodes through concurrent collections.
  */
 final class TaskSupervisor implements ClusterListener {
 
     private static final Logger log = LoggerFactory.getLogger(TaskSupervisor.class);
 
-    /** With how many dead nodes a task is laid aside. */
+    /** The poison limit: a task is parked after this many nodes have died while executing the task. */
     static final int DEATHS_TO_PARK = 2;
 
     private static final int BATCH_SIZE = 200;
@@ -54,40 +54,42 @@ final class TaskSupervisor implements ClusterListener {
     private final Runnable wakePoller;
     private final Set<String> departed = ConcurrentHashMap.newKeySet();
 
-    /** Incarnations whose process has died. Unlike the departed, they may still be members. */
+    /** The incarnations whose process has died. Unlike those in {@link #departed}, they may still be members. */
     private final Set<String> dead = ConcurrentHashMap.newKeySet();
 
-    /** When incarnations left the cluster, in nanoseconds. Holds those that may only be cut off and still run their tasks. */
+    /**
+     * The incarnations that may only be disconnected and still run their tasks, with the {@code nanoTime} at which they left the cluster.
+     */
     private final Map<String, Long> possiblyCutOff = new ConcurrentHashMap<>();
 
-    /** What the store's clock said last, and when. */
+    /** The previous reading of the store's clock. The next field holds the {@code nanoTime} of that reading. */
     private @Nullable Instant lastStoreTime;
 
     private long lastTimeNanos;
     private long expiryPausedUntilNanos;
 
     /**
-     * @param reassigned told of every task that was taken from a node
-     * @param changed told when there are tasks to take
+     * @param onReassigned receives an event for each task that was recovered from a lost node
+     * @param wakePoller called when recovered tasks may be ready to claim
      */
     TaskSupervisor(
             TaskStore store,
             WorkerLease lease,
             LongSupplier nanoTime,
-            Consumer<TaskReassignedEvent> reassigned,
-            Runnable changed) {
+            Consumer<TaskReassignedEvent> onReassigned,
+            Runnable wakePoller) {
         this.store = store;
         this.lease = lease;
         this.nanoTime = nanoTime;
-        this.onReassigned = reassigned;
-        this.wakePoller = changed;
+        this.onReassigned = onReassigned;
+        this.wakePoller = wakePoller;
         this.expiryPausedUntilNanos = nanoTime.getAsLong();
     }
 
     @Override
     public void viewChanged(ClusterView before, ClusterView after) {
         for (Node node : before.members()) {
-            // One that is about to stop gives its tasks back itself, and this node knows best whether it is there.
+            // A draining node releases its tasks itself. This node never treats itself as departed.
             if (node.state() != NodeState.DRAINING && after.membersAndSelf().noneMatch(node::isSameProcessAs)) {
                 possiblyCutOff.put(node.incarnation(), nanoTime.getAsLong());
                 departed.add(node.incarnation());
@@ -96,39 +98,39 @@ final class TaskSupervisor implements ClusterListener {
         after.members().forEach(node -> departed.remove(node.incarnation()));
     }
 
-    /** Lets the next round take the tasks of this incarnation. Does not block. */
+    /** Makes the next round recover the tasks of this incarnation. Does not block. */
     void onProcessDied(String incarnation) {
         possiblyCutOff.remove(incarnation);
         dead.add(incarnation);
     }
 
-    /** Looks after the tasks of nodes that are gone. */
+    /** Runs one round: removes the workers of lost nodes, and recovers their tasks. */
     synchronized void supervise() {
         if (!lease.isHeld()) {
             return;
         }
-        IndependentSteps stages = new IndependentSteps();
+        IndependentSteps steps = new IndependentSteps();
         boolean anyDied = !dead.isEmpty();
-        stages.run(() -> releaseWorkers(dead, "has died"));
-        stages.run(() -> releaseWorkers(departed, "has left the cluster"));
-        stages.run(this::expireLeases);
-        stages.run(() -> {
+        steps.run(() -> releaseWorkers(dead, "has died"));
+        steps.run(() -> releaseWorkers(departed, "has left the cluster"));
+        steps.run(this::expireLeases);
+        steps.run(() -> {
             // After a death, another node may have been first to release tasks that only this node can run.
             if (recoverAbandoned() || anyDied) {
                 wakePoller.run();
             }
         });
-        stages.throwIfFailed();
+        steps.throwIfFailed();
     }
 
-    /** What fails keeps nothing from being done that follows; then it is told. */
+    /** Runs steps so that a failed step does not prevent the later steps. The first exception is thrown at the end. Not thread-safe. */
     static final class IndependentSteps {
 
         private @Nullable RuntimeException firstFailure;
 
-        void run(Runnable stage) {
+        void run(Runnable step) {
             try {
-                stage.run();
+                step.run();
             } catch (RuntimeException e) {
                 if (firstFailure == null) {
                     firstFailure = e;
@@ -153,10 +155,10 @@ final class TaskSupervisor implements ClusterListener {
     }
 
     /**
-     * Changes them together; if that fails, one by one, as somebody may keep one of them. Two failures one after the other are the
-     * store's.
+     * Stores the changes in one batch. If the batch fails, stores them one by one, because a single row may be locked. Gives up after two
+     * consecutive failures, which indicate a problem of the whole store.
      *
-     * @return for each whether it was changed
+     * @return for each task whether its change was stored
      */
     static List<Boolean> replace(TaskStore store, List<TaskRecord> tasks) {
         try {
@@ -166,34 +168,34 @@ final class TaskSupervisor implements ClusterListener {
                 throw e;
             }
             log.warn(
-                    "{} durable tasks cannot be changed together, and are one by one: {}",
+                    "A batch update of {} durable tasks failed; updating them one by one: {}",
                     tasks.size(),
                     e.getMessage());
         }
         List<Integer> order =
                 new ArrayList<>(IntStream.range(0, tasks.size()).boxed().toList());
         Collections.shuffle(order);
-        Boolean[] done = new Boolean[tasks.size()];
-        Arrays.fill(done, false);
+        Boolean[] replacedFlags = new Boolean[tasks.size()];
+        Arrays.fill(replacedFlags, false);
         boolean failed = false;
         for (int i : order) {
             try {
-                done[i] = store.replace(List.of(tasks.get(i))).get(0);
+                replacedFlags[i] = store.replace(List.of(tasks.get(i))).get(0);
                 failed = false;
             } catch (RuntimeException e) {
-                log.warn("Durable task {} cannot be changed, which is tried again: {}", tasks.get(i), e.getMessage());
+                log.warn("Durable task {} could not be updated; retrying later: {}", tasks.get(i), e.getMessage());
                 if (failed) {
                     break;
                 }
                 failed = true;
             }
         }
-        return List.of(done);
+        return List.of(replacedFlags);
     }
 
     /**
-     * Whether the store's clock went no faster than this node's for as long as a lease lasts. When somebody sets it ahead, all leases
-     * seem to be over at once; then their holders first have the time to renew them.
+     * Returns whether the store's clock has not jumped forward during the last lease length. After such a jump all leases appear expired,
+     * so the workers first need time to renew them.
      */
     private boolean isClockStable(Instant time) {
         long nanos = nanoTime.getAsLong();
@@ -202,9 +204,10 @@ final class TaskSupervisor implements ClusterListener {
             Duration jump = Duration.between(before, time).minusNanos(nanos - lastTimeNanos);
             if (jump.compareTo(MAX_CLOCK_JUMP) > 0) {
                 log.warn(
-                        "The clock of the store of durable tasks was set ahead by {} s: no lease is ended for {} s",
-                        jump.toSeconds(),
-                        lease.length().toSeconds());
+                        "The clock of the task store jumped forward by {}. Lease expiry is suspended for {}, so that all "
+                                + "nodes can renew their leases",
+                        Durations.format(jump),
+                        Durations.format(lease.length()));
                 expiryPausedUntilNanos = nanos + lease.length().toNanos();
             }
         }
@@ -228,15 +231,15 @@ final class TaskSupervisor implements ClusterListener {
         incarnations.removeAll(gone);
     }
 
-    /** Whether tasks can be taken by others now. */
+    /** Recovers the tasks whose worker is no longer registered. Returns whether any task was changed. */
     private boolean recoverAbandoned() {
-        // With default settings, a cut-off node interrupts its runs within this time after leaving the cluster.
-        long toStop = lease.length().toNanos() * 2 / 5;
-        possiblyCutOff.values().removeIf(since -> nanoTime.getAsLong() - since >= toStop);
+        // With default settings, a disconnected node interrupts its runs within this time after leaving the cluster.
+        long stopNanos = lease.length().toNanos() * 2 / 5;
+        possiblyCutOff.values().removeIf(since -> nanoTime.getAsLong() - since >= stopNanos);
         boolean any = false;
         // A batch may be short because of large payloads. A task that cannot be changed waits for the next round.
         Set<String> tried = new HashSet<>();
-        long taken;
+        long recovered;
         do {
             List<TaskRecord> abandoned = store.abandoned(BATCH_SIZE).stream()
                     .filter(task -> tried.add(task.id()) && !wouldOverlap(task))
@@ -248,9 +251,9 @@ final class TaskSupervisor implements ClusterListener {
                                 ? Transitions.release(task, store.now())
                                 : recoverRunning(task, store.now()));
             }
-            taken = reportReassignments(abandoned, decided, replace(store, decided));
-            any |= taken > 0;
-        } while (taken > 0);
+            recovered = reportReassignments(abandoned, decided, replace(store, decided));
+            any |= recovered > 0;
+        } while (recovered > 0);
         return any;
     }
 
@@ -264,17 +267,21 @@ final class TaskSupervisor implements ClusterListener {
                         WorkerLease.incarnationOf(task.lease().worker()));
     }
 
-    /** If a scheduled run is given up, the next run waits for the end of the lease, because the node may only be frozen or cut off. */
+    /**
+     * Records the running attempt as lost. If this finishes a scheduled run, the next run is delayed by one lease length, because the node
+     * may only be paused or disconnected.
+     */
     private TaskRecord recoverRunning(TaskRecord task, Instant now) {
         TaskRecord after = Transitions.markLost(
                 task,
                 now,
-                "Node " + nodeOf(task) + " died or was cut off while it executed it, and nobody knows how far it came.",
+                "Node " + nodeOf(task)
+                        + " died or was disconnected while executing the task. The outcome of the attempt is unknown.",
                 DEATHS_TO_PARK);
         return hasRunFinished(task, after) ? Transitions.delayUntil(after, now.plus(lease.length())) : after;
     }
 
-    /** Whether it is a schedule that now waits for another planned time. */
+    /** Returns whether the task is a schedule that has advanced to another planned time. */
     private static boolean hasRunFinished(TaskRecord before, TaskRecord after) {
         return before.recurrence() != null && !Recurrence.of(before).equals(Recurrence.of(after));
     }
@@ -293,7 +300,8 @@ final class TaskSupervisor implements ClusterListener {
                 .collect(Collectors.groupingBy(
                         TaskReassignedEvent::fromNode,
                         Collectors.groupingBy(TaskReassignedEvent::state, Collectors.counting())));
-        byNode.forEach((node, states) -> log.warn("Durable tasks were taken from node {}: {}", node, states));
+        byNode.forEach((node, states) ->
+                log.warn("Recovered the durable tasks of lost node {}; their new states are {}", node, states));
         events.forEach(onReassigned);
         return events.size();
     }

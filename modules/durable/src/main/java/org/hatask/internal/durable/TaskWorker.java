@@ -24,11 +24,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Executes durable tasks on this node, and owns the threads for that. {@link TaskPoller} claims due tasks into {@link ClaimedTasks},
- * {@link AttemptRunner} executes them, and {@link ClaimReconciler} repairs differences between the store and the claimed tasks.
+ * Executes durable tasks on this node, and owns the threads that poll and check them. {@link TaskPoller} claims due tasks into
+ * {@link ClaimedTasks}, {@link AttemptRunner} executes them, and {@link ClaimReconciler} repairs differences between the store and the
+ * claimed tasks.
  *
- * <p>The node may die at any point. A {@link TaskSupervisor} then releases its LEASED tasks. The method of a RUNNING task may have been
- * called, so the supervisor follows {@code onNodeLoss}.
+ * <p>The node may die at any point. A {@link TaskSupervisor} then releases the node's LEASED tasks. The method of a RUNNING task may have
+ * been called, so the supervisor applies the task's {@code onNodeLoss} setting.
  */
 final class TaskWorker {
 
@@ -59,44 +60,44 @@ final class TaskWorker {
     private final AtomicBoolean finished = new AtomicBoolean();
 
     /**
-     * @param insteadOfRunning called with the RUNNING record before the task's method; returns the change to write instead of calling
+     * @param replacementStep called with the RUNNING record before the task's method; returns the change to write instead of calling
      *     the method, or null
      * @param onWritten receives the record after the last change of a claim, on a writer's thread
      */
     TaskWorker(
             TaskStore store,
-            TaskStoreMonitor watch,
+            TaskStoreMonitor storeMonitor,
             WorkerSettings settings,
-            TaskManager.DurableDependencies parts,
+            TaskManager.DurableDependencies dependencies,
             TaskRegistry registry,
-            Function<TaskRecord, @Nullable UnaryOperator<TaskRecord>> insteadOfRunning,
+            Function<TaskRecord, @Nullable UnaryOperator<TaskRecord>> replacementStep,
             LongSupplier nanoTime,
             Consumer<TaskRecord> onWritten) {
         this.store = store;
-        this.storeMonitor = watch;
+        this.storeMonitor = storeMonitor;
         this.settings = settings;
         this.nanoTime = nanoTime;
-        String incarnation = parts.cluster().view().self().incarnation();
-        pollJob = new PeriodicJob(this::poll, pollerThread, watch);
-        tickJob = new PeriodicJob(this::tick, tickThread, watch);
-        lease = new WorkerLease(store, watch, incarnation, settings.lease(), nanoTime, this::onLeaseChanged);
+        String incarnation = dependencies.cluster().view().self().incarnation();
+        pollJob = new PeriodicJob(this::poll, pollerThread, storeMonitor);
+        tickJob = new PeriodicJob(this::tick, tickThread, storeMonitor);
+        lease = new WorkerLease(store, storeMonitor, incarnation, settings.lease(), nanoTime, this::onLeaseChanged);
         claimedTasks = new ClaimedTasks(
                 settings.concurrency(),
                 task -> registry.find(task)
                         .filter(TaskDefinition::hasStorableSchedule)
                         .isPresent(),
-                parts.executor());
+                dependencies.executor());
         runner = new AttemptRunner(
                 store,
                 lease,
                 claimedTasks,
-                parts,
-                insteadOfRunning,
+                dependencies,
+                replacementStep,
                 settings.pollInterval(),
                 nanoTime,
                 onWritten,
                 this::onCapacityChanged);
-        poller = new TaskPoller(store, lease, claimedTasks, runner, parts, registry, settings, nanoTime);
+        poller = new TaskPoller(store, lease, claimedTasks, runner, dependencies, registry, settings, nanoTime);
         reconciler = new ClaimReconciler(store, lease, claimedTasks, runner, poller);
     }
 
@@ -142,7 +143,7 @@ final class TaskWorker {
         }
     }
 
-    /** Does not access the store, so a store outage cannot delay it. */
+    /** Checks the lease and the claimed tasks. Does not access the store, so a store outage cannot delay the check. */
     private void tick() {
         storeMonitor.tick();
         stopTasksWithoutLease();
@@ -158,18 +159,19 @@ final class TaskWorker {
     }
 
     /**
-     * Handles the tasks for which the lease is no longer certain, since other nodes may claim them soon. Waiting tasks are released, and
-     * running tasks are interrupted. A task with {@code onNodeLoss = FAIL} starts nowhere else, so it continues; a scheduled run of
-     * such a task continues until its next planned time.
+     * Handles the tasks whose lease may have expired, because other nodes may claim them soon. Waiting tasks are released, and running
+     * tasks are interrupted. A task with {@code onNodeLoss = FAIL} is not interrupted, because no other node restarts such a task. A
+     * scheduled run with that setting continues until its next planned time.
      */
     private void stopTasksWithoutLease() {
         claimedTasks.finishWaiting(claimed -> !lease.isHeldBy(claimed.worker())).forEach(runner::release);
-        Duration toStop = TICK_INTERVAL.multipliedBy(4);
+        Duration timeToStop = TICK_INTERVAL.multipliedBy(4);
         for (ClaimedTask claimed : claimedTasks.all()) {
-            // An upper bound of the store's time, which cannot be read now.
+            // Estimate an upper bound of the store's time, because the store may be unreachable.
             Instant latest = TaskRuns.startedAt(claimed.record()).plus(claimed.age(nanoTime.getAsLong()));
-            if (!lease.isHeldBy(claimed.worker()) && TaskRuns.mayRunElsewhere(claimed.record(), latest.plus(toStop))) {
-                runner.cancel(claimed, "this node's lease on it could not be renewed");
+            if (!lease.isHeldBy(claimed.worker())
+                    && TaskRuns.mayRunElsewhere(claimed.record(), latest.plus(timeToStop))) {
+                runner.cancel(claimed, "the worker lease of this node could not be renewed");
             }
         }
     }
@@ -200,7 +202,7 @@ final class TaskWorker {
     void finish(Duration atMost) {
         drain();
         long end = nanoTime.getAsLong() + atMost.toNanos();
-        claimedTasks.all().forEach(claimed -> runner.cancel(claimed, "the node stops"));
+        claimedTasks.all().forEach(claimed -> runner.cancel(claimed, "the node is stopping"));
         if (!finished.compareAndSet(false, true)) {
             return;
         }

@@ -34,7 +34,7 @@ public final class Transaction {
         return SPRING_TX_PRESENT ? TransactionObserver.postProcessor() : new BeanPostProcessor() {};
     }
 
-    /** Returns whether the calling thread is in a transaction that has not completed, as far as that can be determined. */
+    /** Returns whether the calling thread is in a transaction that has not completed yet. */
     static boolean isOpen() {
         return SPRING_TX_PRESENT && TransactionScope.isOpen();
     }
@@ -63,8 +63,8 @@ public final class Transaction {
                         write.run();
                     } catch (RuntimeException e) {
                         log.error(
-                                "Could not store {} after its transaction committed. It is not retried; repeat it when the"
-                                        + " cause is fixed.",
+                                "Could not store {} after its transaction committed. The write is not retried; repeat the operation "
+                                        + "when the cause is fixed.",
                                 change,
                                 e);
                         notWritten.accept(e);
@@ -74,7 +74,7 @@ public final class Transaction {
                 case ROLLED_BACK -> notWritten.accept(rollbackException(change));
                 case UNKNOWN -> {
                     String message = "Discarded " + change + ", because the outcome of its transaction is unknown."
-                            + " Check whether the transaction committed, and repeat it if so.";
+                            + " Check whether the transaction committed, and if so repeat the operation.";
                     log.error(message);
                     notWritten.accept(new HaException(message));
                 }
@@ -95,7 +95,8 @@ public final class Transaction {
     static void logIfSwallowed(String change, RuntimeException failure) {
         if (SPRING_TX_PRESENT && TransactionScope.swallowsExceptions()) {
             log.error(
-                    "Could not store {} in a transaction callback. It is not retried; repeat it when the cause is fixed.",
+                    "Could not store {} in a transaction callback. The write is not retried; repeat the operation when "
+                            + "the cause is fixed.",
                     change,
                     failure);
         }

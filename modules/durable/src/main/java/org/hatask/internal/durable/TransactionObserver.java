@@ -12,8 +12,8 @@ import org.springframework.transaction.support.AbstractPlatformTransactionManage
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * Starts a {@link TransactionScope} with every transaction of a transaction manager. The first submission may come only after the
- * commit, and by then Spring offers no way to find out that the commit has happened. Thread-safe.
+ * Starts a {@link TransactionScope} for every transaction of a transaction manager. The scope cannot be created on demand, because the
+ * first submission may come from an after-commit callback, where Spring does not reveal that the commit has happened. Thread-safe.
  */
 final class TransactionObserver implements TransactionExecutionListener {
 
@@ -57,7 +57,7 @@ final class TransactionObserver implements TransactionExecutionListener {
         }
     }
 
-    /** Runs after all synchronizations, so it also covers a submission that failed in one of them. */
+    /** Fails the commit after a failed submission. Spring calls this after all synchronizations, so failures in them are covered too. */
     @Override
     public void beforeCommit(TransactionExecution transaction) {
         if (transaction.isNewTransaction()) {

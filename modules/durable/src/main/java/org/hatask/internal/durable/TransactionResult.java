@@ -7,14 +7,14 @@ import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The result of a task that may have been submitted in a transaction. It is executed after the commit: to wait for it before that,
- * on the thread that is to commit, would be to wait for ever, so that throws instead.
+ * The future of a task that may have been submitted in a transaction. The task runs only after the commit, so the thread of the transaction
+ * would deadlock by waiting earlier. The blocking methods throw {@link IllegalStateException} in that case. Thread-safe.
  */
 final class TransactionResult<T extends @Nullable Object> extends CompletableFuture<T> {
 
     private final SubmittingTransaction transaction;
 
-    /** What all futures know that hang on each other. */
+    /** The state that this future shares with all its dependent futures. */
     private static final class SubmittingTransaction {
 
         private final String task;
@@ -27,8 +27,8 @@ final class TransactionResult<T extends @Nullable Object> extends CompletableFut
         void rejectWaitBeforeCommit() {
             if (thread == Thread.currentThread()) {
                 throw new IllegalStateException("Task " + task
-                        + " is executed after the transaction in which it was submitted: to wait for its result before that"
-                        + " transaction is committed would be to wait for ever. Wait for it afterwards.");
+                        + " starts only after the current transaction commits, so waiting for its result inside the transaction"
+                        + " would deadlock. Wait for the result after the commit.");
             }
         }
     }
@@ -42,7 +42,7 @@ final class TransactionResult<T extends @Nullable Object> extends CompletableFut
         this.transaction = transaction;
     }
 
-    /** There is no transaction, or not any more. */
+    /** Allows blocking waits, because the transaction has completed or there was none. */
     void markTransactionCompleted() {
         transaction.thread = null;
     }

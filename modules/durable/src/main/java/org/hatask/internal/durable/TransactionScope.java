@@ -15,20 +15,22 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 import org.springframework.transaction.support.TransactionSynchronizationUtils;
 
 /**
- * Tracks one transaction of the application: whether it has committed, and which actions wait for its completion. The thread of the
- * transaction owns the instance. Needs spring-tx.
+ * Tracks whether one transaction of the application has committed, and which actions wait for its completion. The thread of the transaction
+ * owns the instance. Needs spring-tx.
  *
- * <p>While Spring runs the callbacks of a completed transaction, it still reports an active transaction and keeps the connection
- * bound to the thread. A {@code @Transactional} method that is called there even participates in the completed transaction. Nothing
- * commits a row that is written on that connection. A scope that {@link TransactionObserver} started tracks the phase exactly. For
- * other transactions the call stack shows whether such a callback is running, and if so their connection is not used.
+ * <p>While Spring runs the callbacks of a completed transaction, Spring still reports an active transaction and keeps the connection bound
+ * to the thread. A {@code @Transactional} method that is called there even participates in the completed transaction. A row that is written
+ * on that connection is never committed.
+ *
+ * <p>A scope that {@link TransactionObserver} started tracks the commit exactly. For other transactions, the call stack shows whether such
+ * a callback is running, and if so their connection is not used.
  */
 public final class TransactionScope implements TransactionSynchronization {
 
     /** The methods in which Spring runs the callbacks of a completed transaction. */
     private static final Set<String> AFTER_METHODS = Set.of("invokeAfterCommit", "invokeAfterCompletion");
 
-    /** The methods in which Spring logs an exception of a callback instead of throwing it. */
+    /** The methods in which Spring only logs the exception of a callback. */
     private static final Set<String> SWALLOWING_METHODS = Set.of("triggerBeforeCompletion", "invokeAfterCompletion");
 
     /** The keys of the resources that this transaction has bound; null if its start was not observed. */
@@ -112,7 +114,7 @@ public final class TransactionScope implements TransactionSynchronization {
         }
     }
 
-    /** Makes the commit of the current transaction fail, unless it is first rolled back to an earlier savepoint. */
+    /** Makes the commit of the current transaction fail, unless the transaction is first rolled back to an earlier savepoint. */
     public static void preventCommit(RuntimeException failure) {
         if (isOpen()) {
             TransactionScope scope = currentOrNew();
@@ -133,7 +135,8 @@ public final class TransactionScope implements TransactionSynchronization {
     static void onCompletion(Consumer<Completion> action) {
         TransactionScope scope = currentOrNew();
         scope.actions.add(action);
-        // Synchronizations are a set, and a record equals another with the same scope.
+        // Repeated registration is harmless, because Spring keeps synchronizations in a set and reports of one scope
+        // are equal.
         TransactionSynchronizationManager.registerSynchronization(new FailureReport(scope));
     }
 
@@ -189,7 +192,7 @@ public final class TransactionScope implements TransactionSynchronization {
         complete(0, Completion.COMMITTED);
     }
 
-    /** Actions are still waiting after a commit if this scope was created during the {@code afterCommit} callbacks. */
+    /** Runs the remaining actions. Actions remain after a commit if this scope was created during the {@code afterCommit} callbacks. */
     @Override
     public void afterCompletion(int status) {
         complete(
@@ -218,7 +221,7 @@ public final class TransactionScope implements TransactionSynchronization {
         }
     }
 
-    /** Throws an action's failure to the caller of the commit. Runs late, because Spring skips the callbacks after it. */
+    /** Throws an action's failure to the caller of the commit. Runs late, because Spring skips all later callbacks after an exception. */
     private record FailureReport(TransactionScope scope) implements TransactionSynchronization {
 
         @Override

@@ -25,7 +25,7 @@ public final class Transitions {
 
     private Transitions() {}
 
-    /** A schedule about to be submitted. */
+    /** Creates the record of a new schedule, ready for submission. */
     public static TaskRecord newSchedule(
             String id,
             String task,
@@ -37,118 +37,126 @@ public final class Transitions {
             int maxAttempts) {
         TaskRecord submitted = TaskRecord.submitted(
                 id, task, signature, recurrence.arguments(), now, submittedBy, key, Duration.ZERO, null, maxAttempts);
-        return edit(submitted, change -> change.setRecurrence(recurrence));
+        return edit(submitted, draft -> draft.setRecurrence(recurrence));
     }
 
-    /** By its worker or, when that is gone, a supervisor; the method was not called: LEASED or RUNNING → PENDING or RETRY_WAIT. */
+    /**
+     * Releases a task whose method was not called: LEASED or RUNNING → PENDING or RETRY_WAIT, or CANCELLED if cancellation was requested.
+     * Called by the worker, or by a supervisor if the worker is lost.
+     */
     public static TaskRecord release(TaskRecord task, Instant dueAgain) {
         requireState(task, TaskState.LEASED, TaskState.RUNNING);
-        return edit(task, change -> {
-            change.discardAttempt();
-            // The JDBC store tells by the state whether the time to live applies.
+        return edit(task, draft -> {
+            draft.discardAttempt();
+            // The state matters, because the JDBC store derives from the state whether the time to live applies.
             boolean isRetry = task.failures() > 0
-                    && !change.attempts.isEmpty()
-                    && !change.attempts.get(change.attempts.size() - 1).wasCutShort();
+                    && !draft.attempts.isEmpty()
+                    && !draft.attempts.get(draft.attempts.size() - 1).wasCutShort();
             TaskState waiting = isRetry ? TaskState.RETRY_WAIT : TaskState.PENDING;
-            change.endClaim(task.cancelRequested() ? TaskState.CANCELLED : waiting, dueAgain);
+            draft.endClaim(task.cancelRequested() ? TaskState.CANCELLED : waiting, dueAgain);
         });
     }
 
-    /** By its worker: RUNNING → SUCCEEDED. */
+    /** Stores the result of a successful attempt: RUNNING → SUCCEEDED. Called by the worker. */
     public static TaskRecord markSucceeded(TaskRecord task, Instant now, String json) {
         requireState(task, TaskState.RUNNING);
-        return edit(task, change -> {
-            change.finishAttempt(now, TaskAttempt.End.SUCCEEDED, null);
-            change.result = json;
-            change.checkpoint = null; // Nobody goes on from there, and it would take the result's room.
-            change.endClaim(TaskState.SUCCEEDED, now);
+        return edit(task, draft -> {
+            draft.finishAttempt(now, TaskAttempt.End.SUCCEEDED, null);
+            draft.result = json;
+            draft.checkpoint = null; // No attempt follows, and the result needs the space.
+            draft.endClaim(TaskState.SUCCEEDED, now);
         });
     }
 
     /**
-     * By its worker: RUNNING → RETRY_WAIT or FAILED.
+     * Records a failed attempt: RUNNING → RETRY_WAIT or FAILED. Called by the worker.
      *
-     * @param pause until the next attempt; null when there shall be none
+     * @param retryDelay the delay before the next attempt; null if the failure is not to be retried
      */
-    public static TaskRecord markFailed(TaskRecord task, Instant now, TaskFailure why, @Nullable Duration pause) {
+    public static TaskRecord markFailed(
+            TaskRecord task, Instant now, TaskFailure failure, @Nullable Duration retryDelay) {
         requireState(task, TaskState.RUNNING);
-        TaskAttempt.End how =
-                why.kind() == TaskFailure.Kind.TIMED_OUT ? TaskAttempt.End.TIMED_OUT : TaskAttempt.End.FAILED;
-        return edit(task, change -> {
-            change.finishAttempt(now, how, why.message());
-            change.failure = why;
-            change.failures = task.failures() + 1;
-            boolean again = pause != null && change.failures < task.maxAttempts() && !task.cancelRequested();
-            change.endClaim(again ? TaskState.RETRY_WAIT : TaskState.FAILED, again ? now.plus(pause) : now);
+        TaskAttempt.End attemptEnd =
+                failure.kind() == TaskFailure.Kind.TIMED_OUT ? TaskAttempt.End.TIMED_OUT : TaskAttempt.End.FAILED;
+        return edit(task, draft -> {
+            draft.finishAttempt(now, attemptEnd, failure.message());
+            draft.failure = failure;
+            draft.failures = task.failures() + 1;
+            boolean retries = retryDelay != null && draft.failures < task.maxAttempts() && !task.cancelRequested();
+            draft.endClaim(retries ? TaskState.RETRY_WAIT : TaskState.FAILED, retries ? now.plus(retryDelay) : now);
         });
     }
 
     /**
-     * By its worker, when an error of the engine has hidden the outcome: RUNNING → RETRY_WAIT or FAILED. This uses up an attempt,
-     * because the same error may occur in every attempt.
+     * Records an attempt whose outcome is unknown because of an engine error: RUNNING → RETRY_WAIT or FAILED. Called by the worker. This
+     * counts as a failed attempt, because the same error may occur in every attempt.
      */
-    static TaskRecord markOutcomeUnknown(TaskRecord task, Instant now, String why) {
+    static TaskRecord markOutcomeUnknown(TaskRecord task, Instant now, String reason) {
         return markFailed(
                 task,
                 now,
-                new TaskFailure(TaskFailure.Kind.OUTCOME_UNKNOWN, why, null),
+                new TaskFailure(TaskFailure.Kind.OUTCOME_UNKNOWN, reason, null),
                 TaskRuns.rerunsOnNodeLoss(task) ? Duration.ZERO : null);
     }
 
-    /** By its worker, when the engine has stopped the attempt: RUNNING → PENDING, or FAILED with {@link NodeLoss#FAIL}. */
-    public static TaskRecord markInterrupted(TaskRecord task, Instant now, String why) {
+    /**
+     * Records that the engine has interrupted the attempt: RUNNING → PENDING, or FAILED with {@link NodeLoss#FAIL}. Called by the worker.
+     */
+    public static TaskRecord markInterrupted(TaskRecord task, Instant now, String reason) {
         requireState(task, TaskState.RUNNING);
-        return edit(task, change -> {
-            change.finishAttempt(now, TaskAttempt.End.INTERRUPTED, why);
-            continueOrFail(task, change, now, why);
+        return edit(task, draft -> {
+            draft.finishAttempt(now, TaskAttempt.End.INTERRUPTED, reason);
+            continueOrFail(task, draft, now, reason);
         });
     }
 
     /**
-     * By a supervisor when its worker is gone, or by a worker that stops while the method still runs or whose nested call has lost
-     * its node: RUNNING → PENDING, FAILED or PARKED.
+     * Records the attempt as lost with its node: RUNNING → PENDING, FAILED or PARKED. A supervisor calls this for a lost worker. A worker
+     * calls this when stopping while the method is still running, or when the node of a nested call was lost.
      *
-     * @param why in words
-     * @param deathsToPark with how many dead nodes a task is parked
+     * @param reason a full sentence for the history of the task
+     * @param deathsToPark the number of node deaths after which the task is parked
      */
-    public static TaskRecord markLost(TaskRecord task, Instant now, String why, int deathsToPark) {
+    public static TaskRecord markLost(TaskRecord task, Instant now, String reason, int deathsToPark) {
         requireState(task, TaskState.RUNNING);
         boolean counts = !Objects.requireNonNull(TaskRuns.lastAttempt(task)).excused();
-        return edit(task, change -> {
-            change.finishAttempt(now, TaskAttempt.End.LOST, why);
-            change.nodeDeaths = task.nodeDeaths() + (counts ? 1 : 0);
-            if (counts && change.nodeDeaths >= deathsToPark && !task.cancelRequested()) {
-                change.failure = new TaskFailure(
+        return edit(task, draft -> {
+            draft.finishAttempt(now, TaskAttempt.End.LOST, reason);
+            draft.nodeDeaths = task.nodeDeaths() + (counts ? 1 : 0);
+            if (counts && draft.nodeDeaths >= deathsToPark && !task.cancelRequested()) {
+                draft.failure = new TaskFailure(
                         TaskFailure.Kind.POISON,
-                        change.nodeDeaths + " nodes died while they executed it or its calls, the last one in attempt "
-                                + task.attempt() + ". Retry it when it is sure not to kill another.",
+                        draft.nodeDeaths
+                                + " nodes died while executing this task or its nested calls, the last one in attempt "
+                                + task.attempt()
+                                + ". Make sure that the task cannot crash a node, and then retry the task.",
                         null);
-                change.endClaim(TaskState.PARKED, now);
+                draft.endClaim(TaskState.PARKED, now);
             } else {
-                continueOrFail(task, change, now, why);
+                continueOrFail(task, draft, now, reason);
             }
         });
     }
 
-    private static void continueOrFail(TaskRecord task, MutableRecord change, Instant now, String why) {
+    private static void continueOrFail(TaskRecord task, MutableRecord draft, Instant now, String reason) {
         if (task.cancelRequested()) {
-            change.endClaim(TaskState.CANCELLED, now);
+            draft.endClaim(TaskState.CANCELLED, now);
         } else if (TaskRuns.rerunsOnNodeLoss(task)) {
-            change.endClaim(TaskState.PENDING, now);
+            draft.endClaim(TaskState.PENDING, now);
         } else {
-            change.failure = new TaskFailure(
+            draft.failure = new TaskFailure(
                     TaskFailure.Kind.OUTCOME_UNKNOWN,
-                    why + " It is not started again, because it has onNodeLoss = FAIL.",
+                    reason + " The task is not started again, because it has onNodeLoss = FAIL.",
                     null);
-            change.endClaim(TaskState.FAILED, now);
+            draft.endClaim(TaskState.FAILED, now);
         }
     }
 
     /**
-     * Records that the task has not killed the node of this attempt: the node is shutting down, or has survived the loss of its lease. A
-     * death that was already counted is taken back, and a task that was parked for it waits for a node again.
+     * Records that the task did not kill the node of this attempt, because the node is shutting down or has survived the loss of its lease.
+     * Reverts a node death that was already counted. A task that was parked for that death becomes PENDING again.
      *
-     * @return this record if there is nothing to change
+     * @return the given record if there is nothing to change
      */
     static TaskRecord excuseAttempt(TaskRecord task, int number) {
         TaskAttempt attempt = task.attempts().stream()
@@ -159,136 +167,140 @@ public final class Transitions {
         if (attempt == null || task.state().isFinal()) {
             return task;
         }
-        return edit(task, change -> {
-            change.attempts.set(task.attempts().indexOf(attempt), asExcused(attempt));
-            change.nodeDeaths = task.nodeDeaths() - (attempt.end() == null ? 0 : 1);
+        return edit(task, draft -> {
+            draft.attempts.set(task.attempts().indexOf(attempt), asExcused(attempt));
+            draft.nodeDeaths = task.nodeDeaths() - (attempt.end() == null ? 0 : 1);
             if (task.state() == TaskState.PARKED
                     && task.failure() != null
                     && task.failure().kind() == TaskFailure.Kind.POISON
                     && TaskRuns.rerunsOnNodeLoss(task)) {
-                change.state = TaskState.PENDING;
-                change.failure = null;
-                change.failedAt = null;
+                draft.state = TaskState.PENDING;
+                draft.failure = null;
+                draft.failedAt = null;
             }
         });
     }
 
-    /** Delays the attempt that continues an interrupted or lost one, if there is to be such an attempt. */
+    /** Delays the attempt that follows an interrupted or lost attempt. Changes nothing if no such attempt follows. */
     static TaskRecord delayRerunUntil(TaskRecord task, Instant earliest) {
         return task.state() == TaskState.PENDING && TaskRuns.runAttempt(task) > 0 ? delayUntil(task, earliest) : task;
     }
 
-    /** The same, but nobody begins it before this time. */
+    /** Postpones the due time of the task to {@code earliest}, unless the task is due later anyway. */
     static TaskRecord delayUntil(TaskRecord task, Instant earliest) {
-        return task.dueAt().isBefore(earliest) ? edit(task, change -> change.dueAt = earliest) : task;
+        return task.dueAt().isBefore(earliest) ? edit(task, draft -> draft.dueAt = earliest) : task;
     }
 
-    /** By its worker, when a running attempt ended as it was asked to: RUNNING → CANCELLED. */
+    /** Records that the attempt stopped after a cancellation request: RUNNING → CANCELLED. Called by the worker. */
     public static TaskRecord markCancelled(TaskRecord task, Instant now) {
         requireState(task, TaskState.RUNNING);
-        return edit(task, change -> {
-            change.finishAttempt(now, TaskAttempt.End.CANCELLED, null);
-            change.endClaim(TaskState.CANCELLED, now);
+        return edit(task, draft -> {
+            draft.finishAttempt(now, TaskAttempt.End.CANCELLED, null);
+            draft.endClaim(TaskState.CANCELLED, now);
         });
     }
 
-    /** By anyone: CANCELLED at once, or, where it runs, a request to its worker. */
+    /** Cancels the task. A RUNNING task only gets a cancellation request for its worker. Any other unfinished task becomes CANCELLED. */
     public static TaskRecord cancel(TaskRecord task, Instant now) {
         if (task.state().isFinal()) {
-            throw new IllegalTransitionException("Task " + task.id() + " is " + task.state() + " already");
+            throw new IllegalTransitionException("Task " + task.id() + " is already " + task.state());
         }
-        return edit(task, change -> {
+        return edit(task, draft -> {
             if (task.state() == TaskState.RUNNING) {
-                change.cancelRequested = true;
+                draft.cancelRequested = true;
             } else {
-                change.endClaim(TaskState.CANCELLED, now);
+                draft.endClaim(TaskState.CANCELLED, now);
             }
         });
     }
 
-    /** By the {@link Housekeeper}: the time to live is over, PENDING or RETRY_WAIT → FAILED. */
+    /** Fails a task whose time to live has expired: PENDING or RETRY_WAIT → FAILED. Called by the {@link Housekeeper}. */
     public static TaskRecord markExpired(TaskRecord task, Instant now) {
         requireState(task, TaskState.PENDING, TaskState.RETRY_WAIT);
-        return edit(task, change -> {
+        return edit(task, draft -> {
             String last = task.failure() == null
                     ? ""
-                    : ", the last with: " + task.failure().message();
-            change.failure = new TaskFailure(
+                    : ", last error: " + task.failure().message();
+            draft.failure = new TaskFailure(
                     TaskFailure.Kind.EXPIRED,
-                    "Its time to live was over before " + (task.attempt() == 0 ? "it began" : "its next attempt") + " ("
-                            + task.attempt() + " attempts made" + last + ").",
+                    "The time to live expired before "
+                            + (task.attempt() == 0 ? "the first attempt" : "the next attempt") + " (" + task.attempt()
+                            + " attempts made" + last + ").",
                     null);
-            change.endClaim(TaskState.FAILED, now);
+            draft.endClaim(TaskState.FAILED, now);
         });
     }
 
-    /** By its worker, which cannot make the attempt and sees that no other can: LEASED or RUNNING → PARKED. */
-    public static TaskRecord park(TaskRecord task, Instant now, String why) {
+    /**
+     * Parks a task that no node can execute, for example because its arguments are unreadable: LEASED or RUNNING → PARKED. Called by the
+     * worker.
+     */
+    public static TaskRecord park(TaskRecord task, Instant now, String reason) {
         requireState(task, TaskState.LEASED, TaskState.RUNNING);
-        return edit(task, change -> {
-            change.discardAttempt();
-            change.failure = new TaskFailure(TaskFailure.Kind.UNRUNNABLE, why, null);
-            change.endClaim(task.cancelRequested() ? TaskState.CANCELLED : TaskState.PARKED, now);
+        return edit(task, draft -> {
+            draft.discardAttempt();
+            draft.failure = new TaskFailure(TaskFailure.Kind.UNRUNNABLE, reason, null);
+            draft.endClaim(task.cancelRequested() ? TaskState.CANCELLED : TaskState.PARKED, now);
         });
     }
 
-    /** By an operator: FAILED or PARKED → PENDING, with all its attempts anew. */
+    /** Restarts a task with a new set of attempts: FAILED or PARKED → PENDING. Called for an operator. */
     public static TaskRecord retry(TaskRecord task, Instant now) {
         requireState(task, TaskState.FAILED, TaskState.PARKED);
-        return edit(task, change -> {
-            change.state = TaskState.PENDING;
-            change.dueAt = now;
-            change.expiresAt = null;
-            change.attemptsBefore = task.attempt();
-            change.failures = 0;
-            change.nodeDeaths = 0;
-            change.failure = null;
-            change.endedAt = null;
-            change.cancelRequested = false;
+        return edit(task, draft -> {
+            draft.state = TaskState.PENDING;
+            draft.dueAt = now;
+            draft.expiresAt = null;
+            draft.attemptsBefore = task.attempt();
+            draft.failures = 0;
+            draft.nodeDeaths = 0;
+            draft.failure = null;
+            draft.endedAt = null;
+            draft.cancelRequested = false;
         });
     }
 
-    /** By its worker: nobody could begin the schedule in time, and this run is left out. LEASED or RUNNING → PENDING. */
+    /** Skips a run that was missed: LEASED or RUNNING → PENDING, or CANCELLED if the schedule was removed. Called by the worker. */
     public static TaskRecord skipRun(TaskRecord task, Instant now) {
         requireState(task, TaskState.LEASED, TaskState.RUNNING);
-        return edit(task, change -> {
-            change.discardAttempt();
-            change.endClaim(TaskState.CANCELLED, now);
+        return edit(task, draft -> {
+            draft.discardAttempt();
+            draft.endClaim(TaskState.CANCELLED, now);
         });
     }
 
-    /** By a node whose application says so, or an operator: the schedule is another one, also when it had been ended. */
+    /** Replaces the recurrence and the settings of a schedule. A schedule that was removed becomes PENDING again. */
     public static TaskRecord withRecurrence(
             TaskRecord task, Recurrence newRecurrence, String newSignature, int newMaxAttempts) {
-        return edit(task, change -> {
-            change.signature = newSignature;
-            change.maxAttempts = newMaxAttempts;
-            change.setRecurrence(newRecurrence);
+        return edit(task, draft -> {
+            draft.signature = newSignature;
+            draft.maxAttempts = newMaxAttempts;
+            draft.setRecurrence(newRecurrence);
         });
     }
 
     /** Changes the recurrence and keeps all other settings. */
     static TaskRecord withRecurrence(TaskRecord task, Recurrence newRecurrence) {
-        return edit(task, change -> change.setRecurrence(newRecurrence));
+        return edit(task, draft -> draft.setRecurrence(newRecurrence));
     }
 
     /** Makes the schedule due now, for an operator. Unless a run waits for a node or another attempt, this adds a run for the time. */
     public static TaskRecord triggerRun(TaskRecord task, Instant time, Instant now) {
         requireState(task, TaskState.PENDING, TaskState.RETRY_WAIT);
-        return edit(task, change -> {
+        return edit(task, draft -> {
             if (!TaskRuns.hasRunInProgress(task)) {
-                change.recurrence = Recurrence.of(task).withManualRun(time);
+                draft.recurrence = Recurrence.of(task).withManualRun(time);
             }
-            change.dueAt = now;
+            draft.dueAt = now;
         });
     }
 
-    /** Stops the schedule and keeps its state. */
+    /** Makes the schedule dormant. A dormant schedule keeps its state, but no node claims the record. */
     static TaskRecord makeDormant(TaskRecord task) {
-        return edit(task, change -> {
-            change.signature =
+        return edit(task, draft -> {
+            draft.signature =
                     task.hasDormantSignature() ? task.signature() : TaskRecord.DORMANT_PREFIX + task.signature();
-            change.dueAt = Recurrence.NEVER;
+            draft.dueAt = Recurrence.NEVER;
         });
     }
 
@@ -299,41 +311,41 @@ public final class Transitions {
         }
         Instant due =
                 TaskRuns.hasRunInProgress(task) ? now : Recurrence.of(task).dueAt();
-        return edit(task, change -> {
-            change.signature = task.signature().substring(TaskRecord.DORMANT_PREFIX.length());
-            change.dueAt = due;
+        return edit(task, draft -> {
+            draft.signature = task.signature().substring(TaskRecord.DORMANT_PREFIX.length());
+            draft.dueAt = due;
         });
     }
 
     /** Returns this record, under its own id and name, with the state of another one. */
     static TaskRecord withStateOf(TaskRecord task, TaskRecord other) {
-        MutableRecord change = new MutableRecord(other);
-        change.version = task.version();
-        return change.toRecord(task);
+        MutableRecord draft = new MutableRecord(other);
+        draft.version = task.version();
+        return draft.toRecord(task);
     }
 
-    /** By whoever no longer wants the schedule; a run in hand may end. PENDING, PARKED or RETRY_WAIT → CANCELLED. */
+    /** Removes the recurrence: PENDING, PARKED or RETRY_WAIT → CANCELLED. A run that is already claimed keeps its state and may finish. */
     public static TaskRecord endSchedule(TaskRecord task, Instant now) {
         if (task.state().isFinal()) {
-            throw new IllegalTransitionException("Task " + task + " is over already");
+            throw new IllegalTransitionException("Task " + task + " has already finished");
         }
-        return edit(task, change -> {
-            change.recurrence = null;
+        return edit(task, draft -> {
+            draft.recurrence = null;
             if (!task.state().isHeld()) {
-                change.endClaim(TaskState.CANCELLED, now);
+                draft.endClaim(TaskState.CANCELLED, now);
             }
         });
     }
 
-    /** By its worker: what the running attempt says of itself. */
+    /** Stores the progress and the checkpoint of the running attempt. Called by the worker. */
     public static TaskRecord withProgress(
             TaskRecord task, @Nullable String newProgress, @Nullable String newCheckpoint) {
         requireState(task, TaskState.RUNNING);
-        return edit(task, change -> {
-            change.progress = newProgress != null && newProgress.length() > TaskRecord.MAX_PROGRESS
+        return edit(task, draft -> {
+            draft.progress = newProgress != null && newProgress.length() > TaskRecord.MAX_PROGRESS
                     ? newProgress.substring(0, TaskRecord.MAX_PROGRESS)
                     : newProgress;
-            change.checkpoint = newCheckpoint;
+            draft.checkpoint = newCheckpoint;
         });
     }
 
@@ -342,7 +354,7 @@ public final class Transitions {
         if (task.failedAt() == null) {
             throw new IllegalTransitionException("Task " + task + " has no unresolved failure");
         }
-        return edit(task, change -> change.failedAt = null);
+        return edit(task, draft -> draft.failedAt = null);
     }
 
     private static TaskAttempt asExcused(TaskAttempt attempt) {
@@ -362,17 +374,17 @@ public final class Transitions {
         EnumSet<TaskState> allowed = EnumSet.of(first, others);
         if (!allowed.contains(task.state())) {
             throw new IllegalTransitionException(
-                    "Task " + task + " cannot make this step: it would have to be one of " + allowed);
+                    "Task " + task + " cannot make this transition; its state must be one of " + allowed);
         }
     }
 
     private static TaskRecord edit(TaskRecord task, Consumer<MutableRecord> edit) {
-        MutableRecord change = new MutableRecord(task);
-        edit.accept(change);
-        return change.toRecord(task);
+        MutableRecord draft = new MutableRecord(task);
+        edit.accept(draft);
+        return draft.toRecord(task);
     }
 
-    /** What may change of a record; lives as long as one change takes. */
+    /** A mutable copy of the changeable fields of a record. Exists only during one transition. */
     private static final class MutableRecord {
 
         private long version;
@@ -417,19 +429,19 @@ public final class Transitions {
             recurrence = Recurrence.ofNullable(before);
         }
 
-        void finishAttempt(Instant now, TaskAttempt.End how, @Nullable String words) {
+        void finishAttempt(Instant now, TaskAttempt.End attemptEnd, @Nullable String error) {
             int last = attempts.size() - 1;
-            attempts.set(last, attempts.get(last).ended(now, how, words));
+            attempts.set(last, attempts.get(last).ended(now, attemptEnd, error));
         }
 
-        /** The one under way, if there is one, was not made. */
+        /** Removes the current attempt, if there is one, because the task's method was never called. */
         void discardAttempt() {
             if (state == TaskState.RUNNING) {
                 attempts.remove(attempts.size() - 1);
             }
         }
 
-        /** Nobody has it in hand any more. */
+        /** Removes the lease and enters the next state. A schedule waits for its next planned time instead of finishing. */
         void endClaim(TaskState next, Instant at) {
             lease = null;
             boolean coversFailure = failedAt == null || recurrence == null || recurrence.coversFailedRun();
@@ -457,16 +469,16 @@ public final class Transitions {
             }
         }
 
-        /** A schedule does not end: what became of its run is in the list of its attempts. */
-        private void waitForNextTime(TaskState end, Recurrence now, Instant at) {
-            Instant began = attempts.stream()
+        /** Resets the schedule for its next planned time. The outcome of the finished run remains in the list of attempts. */
+        private void waitForNextTime(TaskState end, Recurrence current, Instant at) {
+            Instant startedAt = attempts.stream()
                     .filter(attempt -> attempt.number() > attemptsBefore)
                     .findFirst()
                     .map(TaskAttempt::startedAt)
                     .orElse(at);
             boolean failed = end == TaskState.FAILED || end == TaskState.PARKED;
-            recurrence = now.withRunCounted(began, lastAttemptNumber() > attemptsBefore, failed)
-                    .afterRun(began, at);
+            recurrence = current.withRunCounted(startedAt, lastAttemptNumber() > attemptsBefore, failed)
+                    .afterRun(startedAt, at);
             attemptsBefore = lastAttemptNumber();
             failures = 0;
             nodeDeaths = 0;
@@ -483,9 +495,9 @@ public final class Transitions {
             return attempts.isEmpty() ? 0 : attempts.get(attempts.size() - 1).number();
         }
 
-        /** Whoever has it in hand, or tries it again, first ends what he does. */
+        /** Sets the recurrence. The due time of a claimed run or of a retry does not change, so that the current run finishes first. */
         void setRecurrence(Recurrence next) {
-            boolean isDueElsewhen =
+            boolean dueTimeChanges =
                     recurrence == null || state.isFinal() || !next.dueAt().equals(recurrence.dueAt());
             recurrence = next;
             if (state.isFinal()) {
@@ -497,7 +509,7 @@ public final class Transitions {
                 failure = null;
                 endedAt = null;
             }
-            if (state == TaskState.PENDING && isDueElsewhen && !next.isManualRun()) {
+            if (state == TaskState.PENDING && dueTimeChanges && !next.isManualRun()) {
                 dueAt = next.dueAt();
             }
         }

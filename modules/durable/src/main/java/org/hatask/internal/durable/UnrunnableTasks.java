@@ -8,17 +8,20 @@ import org.hatask.internal.cluster.Node;
 import org.hatask.spi.WaitingTasks;
 
 /**
- * Tasks that wait although no member of the cluster can execute them, as far as the members say what they have. They are kept, and
- * run when a node joins that can.
+ * Waiting tasks that no member of the cluster can execute, according to the task lists that the members publish. The tasks stay stored, and
+ * run when a node with a matching task joins.
  *
- * @param task their name
- * @param signature of their method at the submission
- * @param waiting how many there are
- * @param why no member can, in words
+ * @param task the name of the tasks
+ * @param signature the signature of the task's method at the time of submission
+ * @param waiting the number of tasks
+ * @param why the reason, as a phrase for operators
  */
 public record UnrunnableTasks(String task, String signature, long waiting, String why) {
 
-    /** @param members of the cluster; where there are none, nothing is known of any task */
+    /**
+     * Returns the waiting tasks that none of the members can execute. Without members the result is empty, because no task list is
+     * available.
+     */
     static List<UnrunnableTasks> find(List<WaitingTasks> waiting, List<Node> members) {
         return waiting.stream()
                 .filter(kind -> !TaskRuns.isDormantSignature(kind.signature()))
@@ -39,6 +42,6 @@ public record UnrunnableTasks(String task, String signature, long waiting, Strin
                 .collect(Collectors.joining(", "));
         return others.isEmpty()
                 ? "no node has a task of this name"
-                : "the task of this name has other parameters or another result on every node that has it: " + others;
+                : "the task has different parameter or return types on these nodes: " + others;
     }
 }

@@ -15,7 +15,10 @@ import org.hatask.internal.execute.TaskRegistry;
 import org.hatask.spi.TaskStore;
 import org.hatask.spi.WaitingTasks;
 
-/** Runs the rounds of {@link DeclaredSchedules} and finds the tasks of other versions. One thread does both and owns the fields. */
+/**
+ * Runs the rounds of {@link DeclaredSchedules}, and finds the task names of other application versions so that the rounds include their
+ * schedules. One thread does both and owns the fields.
+ */
 final class VersionMonitor {
 
     private static final int EARLY_ROUNDS = 8;
@@ -35,7 +38,7 @@ final class VersionMonitor {
     /** The names that other members had at the last search. */
     private Set<String> otherNames = Set.of();
 
-    /** @param waitingNames the names of waiting tasks, if this node reads them anyway */
+    /** @param waitingNames supplies the cached names of the waiting tasks; empty if this node does not read them */
     VersionMonitor(
             TaskStore store,
             TaskRegistry registry,
@@ -50,14 +53,14 @@ final class VersionMonitor {
         this.renames = new RenameCheck(store, registry);
     }
 
-    void start(ScheduledExecutorService scheduler, TaskStoreMonitor watch) {
+    void start(ScheduledExecutorService scheduler, TaskStoreMonitor storeMonitor) {
         // The first round usually comes before the worker is registered, so the first second has several rounds.
-        PeriodicJob rounds = new PeriodicJob(this::runRound, scheduler, watch);
+        PeriodicJob rounds = new PeriodicJob(this::runRound, scheduler, storeMonitor);
         rounds.scheduleEvery(ROUND_INTERVAL);
         for (int i = 1; i < EARLY_ROUNDS; i++) {
             scheduler.schedule(rounds::runSoon, ROUND_INTERVAL.toMillis() * i / EARLY_ROUNDS, TimeUnit.MILLISECONDS);
         }
-        PeriodicJob searching = new PeriodicJob(this::search, scheduler, watch);
+        PeriodicJob searching = new PeriodicJob(this::search, scheduler, storeMonitor);
         searching.scheduleEvery(SEARCH_INTERVAL);
         cluster.addListener((before, after) -> {
             if (!before.members().equals(after.members())) {
@@ -86,7 +89,8 @@ final class VersionMonitor {
                 .forEach(tasks -> current.addAll(tasks.keySet()));
         current.removeIf(name -> registry.find(name).isPresent());
         Set<String> names = new HashSet<>(waitingNames.get());
-        // A name of a member is looked up when it appears, and again when its last member has left.
+        // The schedule of another member's task is read when the name appears, and again when the last member with that
+        // name has left.
         current.stream().filter(name -> !otherNames.contains(name)).forEach(names::add);
         otherNames.stream().filter(name -> !current.contains(name)).forEach(names::add);
         declared.track(names);

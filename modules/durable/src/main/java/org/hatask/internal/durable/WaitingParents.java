@@ -24,8 +24,9 @@ import org.hatask.spi.TaskRecord;
 import org.hatask.spi.TaskStore;
 
 /**
- * Ends the deadlock in which every durable task on this node waits for the result of another durable task, and that task has no slot to start
- * in. The wait fails; the awaited task stays in the store and runs later.
+ * Resolves a deadlock between parent and child tasks. The deadlock occurs when every durable task on this node waits for the result of
+ * another durable task, the child, and no slot is free for the child. The parent's wait then fails. The child stays in the store and runs
+ * later.
  *
  * <p>Any thread may register a wait. One thread at a time calls {@link #check}.
  */
@@ -50,11 +51,14 @@ final class WaitingParents {
 
     /** @param hasSlot whether a task of this name could start on this node now */
     WaitingParents(
-            TaskStore store, TaskManager.DurableDependencies parts, Predicate<String> hasSlot, LongSupplier nanoTime) {
+            TaskStore store,
+            TaskManager.DurableDependencies dependencies,
+            Predicate<String> hasSlot,
+            LongSupplier nanoTime) {
         this.store = store;
-        this.dependencies = parts;
-        this.executor = parts.executor();
-        this.callbacks = parts.callbacks();
+        this.dependencies = dependencies;
+        this.executor = dependencies.executor();
+        this.callbacks = dependencies.callbacks();
         this.hasSlot = hasSlot;
         this.nanoTime = nanoTime;
     }

@@ -12,20 +12,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Registers this node as a worker and renews its lease. One lease covers all claimed tasks. A dedicated thread renews it five times per
- * lease length, so neither the number of tasks nor a slow task delays a renewal.
+ * Registers this node as a worker and renews its lease. One lease covers all claimed tasks. A dedicated thread renews the lease five times
+ * per lease length, so neither the number of tasks nor a slow task delays a renewal.
  *
- * <p>The store counts the lease from the arrival of a renewal. This node counts from sending it, and uses only two thirds of the length.
- * So the lease ends on this node first, without a comparison of clocks, even if the process was paused.
+ * <p>The store counts the lease from the arrival of a renewal. This node counts from the time of sending, and uses only two thirds of the
+ * length. The lease therefore ends on this node first, without a comparison of clocks, even if the process was paused.
  *
- * <p>The lease's thread owns the state; any thread may read it.
+ * <p>The lease's thread owns the state; any thread may read the state.
  */
 final class WorkerLease {
 
     private static final Logger log = LoggerFactory.getLogger(WorkerLease.class);
     private static final int RENEWALS_PER_LEASE = 5;
 
-    /** A failed renewal is repeated this many times as often, so that a short store outage interrupts no task. */
+    /** A failed renewal is retried at the next tick, so that a short store outage interrupts no task. */
     private static final int TICKS_PER_RENEWAL = 6;
 
     private final TaskStore store;
@@ -47,22 +47,22 @@ final class WorkerLease {
     private record Renewal(String worker, long sentNanos, long heldSinceNanos) {}
 
     /**
-     * @param watch receives the result of each renewal
-     * @param changed runs on the lease's thread when the lease has ended, is held again, or has a new worker id
+     * @param storeMonitor receives the result of each renewal
+     * @param onChanged runs on the lease's thread when the lease has ended, is held again, or has a new worker id
      */
     WorkerLease(
             TaskStore store,
-            TaskStoreMonitor watch,
+            TaskStoreMonitor storeMonitor,
             String incarnation,
             Duration length,
             LongSupplier nanoTime,
-            Runnable changed) {
+            Runnable onChanged) {
         this.store = store;
-        this.storeMonitor = watch;
+        this.storeMonitor = storeMonitor;
         this.incarnation = incarnation;
         this.length = length;
         this.nanoTime = nanoTime;
-        this.onChanged = changed;
+        this.onChanged = onChanged;
     }
 
     /** Returns the incarnation that has registered as this worker. */
@@ -114,7 +114,7 @@ final class WorkerLease {
             if (e instanceof Error) {
                 GuardedScheduler.logFailure(e);
             }
-            // The next renewal may succeed, and no task starts without one.
+            // Keep the thread running. The next renewal may succeed, and no task starts without a lease.
             storeMonitor.onFailure(String.valueOf(e.getMessage()));
         }
     }
@@ -152,7 +152,7 @@ final class WorkerLease {
         thread.shutdownNow();
         try {
             if (!thread.awaitTermination(2, TimeUnit.SECONDS)) {
-                log.debug("A renewal of the lease is still under way");
+                log.debug("A lease renewal is still in progress; releasing the lease anyway");
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

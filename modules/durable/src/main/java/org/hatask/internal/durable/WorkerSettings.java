@@ -3,11 +3,12 @@ package org.hatask.internal.durable;
 import java.time.Duration;
 
 /**
- * How this node works on durable tasks.
+ * The settings for executing durable tasks on this node.
  *
- * @param lease how long a node that is not heard of keeps its tasks
- * @param concurrency how many of one name it executes at the same time while there are no others, see {@link org.hatask.internal.execute.FairShares}
- * @param pollInterval how often it looks for tasks that are due, where the store does not tell
- * @param retention how long final tasks are kept
+ * @param lease how long a node keeps its claimed tasks without renewing its lease
+ * @param concurrency how many tasks of one name run at the same time while no other name uses a slot; see
+ *     {@link org.hatask.internal.execute.FairShares}
+ * @param pollInterval how often the node polls for due tasks, in addition to notifications from the store
+ * @param retention how long finished tasks are kept
  */
 public record WorkerSettings(Duration lease, int concurrency, Duration pollInterval, Duration retention) {}

@@ -35,7 +35,7 @@ class ArgumentWideningTest {
     }
 
     @Test
-    void whatWouldLoseSomethingOrIsNoNumberStaysAndIsAMisfit() {
+    void narrowingAndNonNumericMismatchesAreReported() {
         Object[] narrower = {'A', 1L, 1f, 1.0, "1", 1.0};
         assertThat(ArgumentWidening.widen(NUMBERS, narrower)).containsExactly(narrower);
         for (int i = 0; i < narrower.length; i++) {

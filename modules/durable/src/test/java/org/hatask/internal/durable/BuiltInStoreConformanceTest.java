@@ -113,7 +113,7 @@ public abstract class BuiltInStoreConformanceTest extends TaskStoreConformanceTe
         return storeUnderTest().find(List.of(id)).get(0);
     }
 
-    /** Makes the change, and makes sure that the store has it as it was made. */
+    /** Stores the change, and checks that the store returns the record unchanged. */
     public TaskRecord change(TaskRecord changed) {
         assertThat(storeUnderTest().replace(List.of(changed))).containsExactly(true);
         TaskRecord kept = find(changed.id());
@@ -125,7 +125,7 @@ public abstract class BuiltInStoreConformanceTest extends TaskStoreConformanceTe
         storeUnderTest().register(worker, LEASE);
     }
 
-    /** What has not begun, due or not. */
+    /** Returns the tasks that have not started, whether or not they are due. */
     public static List<TaskRecord> pending(TaskStore store) {
         List<String> ids = store.list(new TaskQuery(null, Set.of(TaskState.PENDING), null, TaskQuery.MAX)).stream()
                 .map(TaskRecord::id)
@@ -139,7 +139,7 @@ public abstract class BuiltInStoreConformanceTest extends TaskStoreConformanceTe
         return new ClaimRequest(new Lease(worker, "n1"), tasks, Duration.ZERO, atMost, false);
     }
 
-    /** For what another view, or time, brings about. */
+    /** Retries an assertion that depends on another view of the store, or on the passing of time. */
     public static void eventually(org.awaitility.core.ThrowingRunnable assertion) {
         Awaitility.await().atMost(Duration.ofSeconds(30)).untilAsserted(assertion);
     }
@@ -168,7 +168,7 @@ public abstract class BuiltInStoreConformanceTest extends TaskStoreConformanceTe
         T call(int number) throws Exception;
     }
 
-    /** Makes tasks about to be submitted. */
+    /** Builds records for submission. */
     public static final class Builder {
 
         private final String name;

@@ -57,7 +57,7 @@ class BulkChangeTest {
     }
 
     @Test
-    void asManyAsThereMayBeLeaveNothingToDo() {
+    void exactlyTheLimitLeavesNoMoreTasks() {
         submit("mail", 250);
 
         assertThat(change(Set.of(TaskState.PENDING), 249, this::cancelled))
@@ -67,7 +67,7 @@ class BulkChangeTest {
     }
 
     @Test
-    void whatIsLeftAloneDoesNotStandBeforeTheOthers() {
+    void skippedTasksDoNotBlockTheOthers() {
         submit("mail", 150);
         Set<String> newest = Set.copyOf(store.list(new TaskQuery("mail", Set.of(), null, 100)).stream()
                 .map(TaskRecord::id)
@@ -81,7 +81,7 @@ class BulkChangeTest {
     }
 
     @Test
-    void whatChangesMeanwhileIsChangedAllTheSameWhenItIsStillAskedFor() {
+    void aConcurrentlyChangedTaskIsChangedIfItStillMatches() {
         submit("mail", 3);
 
         assertThat(change(Set.of(TaskState.PENDING, TaskState.LEASED), 10, this::leasedMeanwhile))
@@ -90,7 +90,7 @@ class BulkChangeTest {
     }
 
     @Test
-    void whatChangesMeanwhileIsLeftAloneWhenItIsAskedForNoMore() {
+    void aConcurrentlyChangedTaskIsSkippedIfItNoLongerMatches() {
         submit("mail", 3);
 
         assertThat(change(Set.of(TaskState.PENDING), 10, this::leasedMeanwhile))

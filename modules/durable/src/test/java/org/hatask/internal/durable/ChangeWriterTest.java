@@ -109,7 +109,7 @@ class ChangeWriterTest {
     }
 
     @Test
-    void whatCannotBeWrittenNowIsWrittenWhenTheStoreIsBack() throws Exception {
+    void aFailedWriteIsRepeatedWhenTheStoreRecovers() throws Exception {
         ClaimedTask claimed = claimed("a");
         ClaimedTask other = claimed("b");
         get(start(claimed));
@@ -127,7 +127,7 @@ class ChangeWriterTest {
     }
 
     @Test
-    void stepIsMadeFromWhatSomebodyElseHasWritten() throws Exception {
+    void stepIsAppliedAgainAfterAConcurrentChange() throws Exception {
         ClaimedTask claimed = claimed("a");
         get(start(claimed));
         store.replace(List.of(Transitions.cancel(kept("a"), store.now())));
@@ -142,7 +142,7 @@ class ChangeWriterTest {
     }
 
     @Test
-    void changeOfATaskInOtherHandsComesTooLate() throws Exception {
+    void changeOfATaskClaimedByAnotherWorkerComesTooLate() throws Exception {
         ClaimedTask claimed = claimed("a");
         get(start(claimed));
         store.replace(List.of(Transitions.markLost(kept("a"), store.now(), "it died", 2)));
@@ -232,9 +232,9 @@ class ChangeWriterTest {
         assertThat(get(written)).isEqualTo(WriteResult.WRITTEN);
     }
 
-    /** As where somebody keeps its row locked. */
+    /** Simulates a locked row. */
     @Test
-    void whatCannotBeWrittenForNowDoesNotHoldUpTheOthers() throws Exception {
+    void aLockedTaskDoesNotBlockTheOthers() throws Exception {
         flaky.lock("a");
         flaky.set(NetworkState.DISCONNECTED);
         List<CompletableFuture<WriteResult>> others = new ArrayList<>();
@@ -256,7 +256,7 @@ class ChangeWriterTest {
     }
 
     @Test
-    void closingWritesWhatIsLeftAndThenNothingMore() throws Exception {
+    void closingWritesPendingChangesAndRejectsNewOnes() throws Exception {
         ClaimedTask claimed = claimed("a");
         get(start(claimed));
         flaky.set(NetworkState.DISCONNECTED);
@@ -283,7 +283,7 @@ class ChangeWriterTest {
     }
 
     @Test
-    void whoIsInterruptedWhileTheStoreFailsGivesUp() throws Exception {
+    void anInterruptEndsTheWaitDuringAStoreOutage() throws Exception {
         TaskStore gone = (TaskStore) Proxy.newProxyInstance(
                 TaskStore.class.getClassLoader(), new Class<?>[] {TaskStore.class}, (proxy, method, arguments) -> {
                     Thread.currentThread().interrupt();

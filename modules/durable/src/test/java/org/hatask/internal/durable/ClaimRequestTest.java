@@ -17,7 +17,7 @@ import org.hatask.spi.TaskFailure;
 import org.hatask.spi.TaskRecord;
 import org.junit.jupiter.api.Test;
 
-/** In which order nodes try to take a task. */
+/** Tests the order in which nodes try to claim a task. */
 class ClaimRequestTest {
 
     private static final Instant DUE = Instant.parse("2026-06-01T12:00:00Z");
@@ -59,7 +59,7 @@ class ClaimRequestTest {
     }
 
     @Test
-    void nobodyWaitsForTheNodeOfTheLastAttempt() {
+    void noNodeWaitsForTheNodeOfTheLastAttempt() {
         List<String> first = new ArrayList<>();
         for (int i = 0; i < 100; i++) {
             TaskRecord failed = Transitions.markFailed(

@@ -166,7 +166,7 @@ class DeclaredSchedulesTest {
         assertThat(writes).as("writes in the steady state").isZero();
     }
 
-    /** Lets every node run what is due under one of its names. */
+    /** Lets every node execute the runs that are due under one of its names. */
     private void runDue() {
         for (SchedulingNode node : living) {
             Map<String, ClaimRequest.Claimable> wanted = node.registry.signatures().entrySet().stream()

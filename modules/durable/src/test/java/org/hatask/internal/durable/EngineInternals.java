@@ -33,7 +33,7 @@ public final class EngineInternals {
         Transaction.onCompletion(completion -> action.accept(completion.name()));
     }
 
-    /** Writes a change as a worker does, checks that it counts as written, and returns the worker's copy of the record. */
+    /** Writes a change as a worker does, checks that the result is WRITTEN, and returns the worker's copy of the record. */
     public static TaskRecord writeAsWorker(TaskStore store, TaskRecord running, UnaryOperator<TaskRecord> change)
             throws Exception {
         ClaimedTask claimed = new ClaimedTask(running.lease().worker(), mock(TaskDefinition.class), running, 0);

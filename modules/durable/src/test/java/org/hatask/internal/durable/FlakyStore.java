@@ -10,15 +10,15 @@ import org.hatask.spi.TaskRecord;
 import org.hatask.spi.TaskStore;
 import org.jspecify.annotations.Nullable;
 
-/** One node's way to a store that others share: it can be cut, before the store hears of a call or before it answers. */
+/** Simulates one node's unreliable connection to a shared task store. Requests or responses can be lost. Thread-safe. */
 public final class FlakyStore {
 
-    /** What happens to a call. */
+    /** The state of the simulated connection. */
     public enum NetworkState {
         CONNECTED,
-        /** The store does not hear of it. */
+        /** The request does not reach the store. */
         DISCONNECTED,
-        /** The store does it, and the answer is lost. */
+        /** The store executes the request, but the response is lost. */
         RESPONSES_LOST
     }
 
@@ -33,13 +33,13 @@ public final class FlakyStore {
         this.target = target;
     }
 
-    /** As a database, it does not tell when something may have changed. */
+    /** Disables change notifications, like a JDBC store. */
     public FlakyStore withoutNotifications() {
         notifiesListeners = false;
         return this;
     }
 
-    /** Of tasks without retry it only gives: whoever takes one writes himself that it begins. */
+    /** Makes every claim return LEASED tasks, so that the worker must store the start separately. */
     public FlakyStore withoutStartOnClaim() {
         startsOnClaim = false;
         return this;
@@ -49,11 +49,11 @@ public final class FlakyStore {
         return new ClaimRequest(request.holder(), request.tasks(), request.leaveToOthers(), request.atMost(), true);
     }
 
-    public void set(NetworkState newLine) {
-        set(newLine, method -> true);
+    public void set(NetworkState newState) {
+        set(newState, method -> true);
     }
 
-    /** Changes of this task are not answered any more, as where somebody keeps its row locked. */
+    /** Makes every change of this task fail, as if its row were locked. */
     public FlakyStore lock(String id) {
         lockedId = id;
         return this;
@@ -69,16 +69,20 @@ public final class FlakyStore {
                         .stream().anyMatch(one -> ((TaskRecord) one).id().equals(lockedId));
     }
 
-    /** @param methods names of those it is true of */
-    public void set(NetworkState newLine, Predicate<String> methods) {
+    /**
+     * Sets the state of the connection for some methods only.
+     *
+     * @param methods selects the affected methods of {@link TaskStore} by name
+     */
+    public void set(NetworkState newState, Predicate<String> methods) {
         affectedMethods = methods;
-        networkState = newLine;
+        networkState = newState;
     }
 
     public TaskStore store() {
         return (TaskStore) Proxy.newProxyInstance(
                 TaskStore.class.getClassLoader(), new Class<?>[] {TaskStore.class}, (proxy, method, arguments) -> {
-                    NetworkState now = affectedMethods.test(method.getName()) ? networkState : NetworkState.CONNECTED;
+                    NetworkState state = affectedMethods.test(method.getName()) ? networkState : NetworkState.CONNECTED;
                     boolean local =
                             method.getName().equals("addListener") || method.getDeclaringClass() == Object.class;
                     if (method.getName().equals("addListener") && !notifiesListeners) {
@@ -87,7 +91,7 @@ public final class FlakyStore {
                     if (isLocked(method.getName(), arguments)) {
                         throw new StoreUnavailableException("locked", null);
                     }
-                    if (now == NetworkState.DISCONNECTED && !local) {
+                    if (state == NetworkState.DISCONNECTED && !local) {
                         throw new StoreUnavailableException("cut off", null);
                     }
                     if (method.getName().equals("claim") && !startsOnClaim) {
@@ -99,7 +103,7 @@ public final class FlakyStore {
                     } catch (InvocationTargetException e) {
                         throw e.getTargetException();
                     }
-                    if (now == NetworkState.RESPONSES_LOST && !local) {
+                    if (state == NetworkState.RESPONSES_LOST && !local) {
                         throw new StoreUnavailableException("the answer got lost", null);
                     }
                     return result;

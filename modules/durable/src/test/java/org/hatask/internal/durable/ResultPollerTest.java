@@ -26,7 +26,7 @@ class ResultPollerTest {
     }
 
     @Test
-    void endIsHandedOverOnceHoweverLongTheCallbacksTake() {
+    void aResultIsPassedToSlowCallbacksOnlyOnce() {
         TaskRecord task = submit("t");
         CompletableFuture<TaskRecord> first = watch.register("t");
         CompletableFuture<TaskRecord> second = watch.register("t");
@@ -44,7 +44,7 @@ class ResultPollerTest {
     }
 
     @Test
-    void unknownTaskIsToldOnceAfterAMoment() {
+    void aWaitForAnUnknownTaskFailsOnceAfterATimeout() {
         CompletableFuture<TaskRecord> end = watch.register("nobody");
         watch.poll();
         assertThat(callbacks).isEmpty();
@@ -59,9 +59,9 @@ class ResultPollerTest {
         assertThat(end).isCompletedExceptionally();
     }
 
-    /** Also what the callbacks have and do not get to. */
+    /** Includes futures whose completion is still queued in the callback executor. */
     @Test
-    void whoStillWaitsAtTheEndIsTold() {
+    void closingFailsThePendingWaits() {
         TaskRecord task = submit("t");
         CompletableFuture<TaskRecord> end = watch.register("t");
         store.replace(List.of(Transitions.cancel(task, store.now())));

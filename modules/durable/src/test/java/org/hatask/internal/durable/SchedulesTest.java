@@ -142,7 +142,7 @@ class SchedulesTest {
         return store.find(List.of(all.get(0).id())).get(0);
     }
 
-    /** Takes it and asks whether it may run. */
+    /** Claims the run and checks whether the run may start. */
     private UnaryOperator<TaskRecord> begin(Schedules node, String task) {
         return begin(node, task, NodeLoss.RERUN);
     }
@@ -181,7 +181,7 @@ class SchedulesTest {
     }
 
     @Test
-    void oneRunMakesUpForAllThatWasMissedAndTheApplicationHearsOfIt() {
+    void oneRunCoversAllMissedTimesAndAnEventIsPublished() {
         Schedules node = node(Tasks.of(Jobs.class, "nightly"));
         time.now = at("04T09:00");
 
@@ -192,7 +192,7 @@ class SchedulesTest {
     }
 
     @Test
-    void runsFailuresAndWhatWasMissedAreCounted() {
+    void runsFailuresAndMissedTimesAreCounted() {
         Schedules node = node(Tasks.of(Jobs.class, "nightly"));
         time.now = at("04T09:00");
         run(node, "nightly", Duration.ofMinutes(1));
@@ -210,7 +210,7 @@ class SchedulesTest {
     }
 
     @Test
-    void whatIsToBeSkippedWaitsForTheNextPlannedTime() {
+    void aSkippedRunWaitsForTheNextPlannedTime() {
         Schedules node = node(Tasks.of(Often.class, "skipping"));
         time.now = at("01T12:05").plusSeconds(30);
 
@@ -238,7 +238,7 @@ class SchedulesTest {
     }
 
     @Test
-    void withoutACertainLeaseARunGoesOnUntilAnotherMayHaveBegun() {
+    void withoutALeaseARunContinuesUntilAnotherMayHaveStarted() {
         Schedules node = node(Tasks.of(Jobs.class, "nightly"), Tasks.of(Often.class, "delay"));
         time.now = at("02T02:00");
         begin(node, "nightly", NodeLoss.FAIL);
@@ -255,12 +255,12 @@ class SchedulesTest {
     }
 
     @Test
-    void nodesOfTwoTimeZonesGoByOneAndAskForIt(CapturedOutput output) {
+    void nodesInTwoTimeZonesUseOneZoneAndLogAWarning(CapturedOutput output) {
         TimeZone here = TimeZone.getDefault();
         try {
             TimeZone.setDefault(TimeZone.getTimeZone("Europe/Berlin"));
             node(Tasks.of(Often.class, "anywhere"));
-            assertThat(output).doesNotContain("without a zone");
+            assertThat(output).doesNotContain("without a time zone");
             TimeZone.setDefault(TimeZone.getTimeZone("America/New_York"));
             node(Tasks.of(Often.class, "anywhere"));
         } finally {
@@ -270,12 +270,12 @@ class SchedulesTest {
         assertThat(only("anywhere").dueAt()).isEqualTo(at("02T00:00"));
         assertThat(output)
                 .contains(
-                        "Task anywhere is scheduled without a zone. The cluster goes on with Europe/Berlin, though this"
-                                + " node's is America/New_York");
+                        "Task anywhere is scheduled without a time zone. The cluster keeps using Europe/Berlin, although the "
+                                + "default zone of this node is America/New_York");
     }
 
     @Test
-    void anUpgradeBringsItsTimesAndTakingItBackHasMissedNothing() {
+    void anUpgradeAppliesItsTimingsAndARollbackMissesNoRun() {
         node(Tasks.of(Jobs.class, "nightly"));
         time.now = at("02T01:59");
         node(Tasks.of(LaterJobs.class, "nightly"));
@@ -316,7 +316,7 @@ class SchedulesTest {
     }
 
     @Test
-    void aRunOutOfTurnTakesNoPlannedTimeAway() {
+    void aManualRunReplacesNoPlannedRun() {
         Schedules node = node(Tasks.of(Jobs.class, "nightly"));
         node.run("nightly", "", null);
         run(node, "nightly", Duration.ofMinutes(1));
@@ -328,7 +328,7 @@ class SchedulesTest {
     }
 
     @Test
-    void eachRunOutOfTurnHasAnIdOfItsOwn() {
+    void eachManualRunHasItsOwnId() {
         Schedules node = node(Tasks.of(Jobs.class, "nightly"));
         List<String> ids = new ArrayList<>(List.of(TaskRuns.runId(only("nightly"))));
         for (int i = 0; i < 2; i++) {
@@ -357,7 +357,7 @@ class SchedulesTest {
     }
 
     @Test
-    void whatWasMissedAfterAllNodesDiedInARunIsTold() {
+    void timesMissedAfterAllNodesDiedInARunAreReported() {
         Schedules node = node(Tasks.of(Jobs.class, "nightly"));
         time.now = at("02T02:00");
         begin(node, "nightly", NodeLoss.FAIL);
@@ -387,7 +387,7 @@ class SchedulesTest {
     }
 
     @Test
-    void oneOfATasksSchedulesIsPausedWhoeverPutsItAgain() {
+    void aPausedScheduleStaysPausedWhenItIsPutAgain() {
         TaskDefinition task = Tasks.of(Jobs.class, "nightly");
         Timing often = Timing.atRate(Duration.ofMinutes(5));
         Schedules node = node();
@@ -402,7 +402,7 @@ class SchedulesTest {
     }
 
     @Test
-    void toResumeItLetsNoRunBeginBesideOneThatWasLost() {
+    void resumingStartsNoRunThatOverlapsALostRun() {
         Schedules node = node();
         node.put(Tasks.of(Jobs.class, "nightly"), "anna", Timing.atRate(Duration.ofSeconds(1)), "[]");
         time.now = at("01T12:05");
@@ -414,7 +414,7 @@ class SchedulesTest {
     }
 
     @Test
-    void whatIsRemovedAndPutAgainDuringARunKeepsItsFirstTime() {
+    void aScheduleRemovedAndPutAgainDuringARunKeepsItsFirstTime() {
         TaskDefinition task = Tasks.of(Jobs.class, "nightly");
         Schedules node = node();
         node.put(task, "anna", Timing.atRate(Duration.ofMinutes(5)), "[]");
@@ -429,7 +429,7 @@ class SchedulesTest {
     }
 
     @Test
-    void whatIsRemovedDuringARunIsNotTriedAgain() {
+    void aScheduleRemovedDuringARunIsNotRetried() {
         Schedules node = node();
         node.put(Tasks.of(LaterJobs.class, "nightly"), "anna", Timing.atRate(Duration.ofMinutes(5)), "[]");
         time.now = at("01T12:05");
@@ -589,7 +589,7 @@ class SchedulesTest {
     }
 
     @Test
-    void itIsTheSameWhenItWasWrittenAndRead() {
+    void aScheduleSurvivesSerialization() {
         node(Tasks.of(Often.class, "delay"), Tasks.of(Jobs.class, "nightly"))
                 .override("nightly", "", Timing.cron("0 0 5 * * *", ZoneId.of("Europe/Berlin")));
         for (String task : List.of("delay", "nightly")) {
@@ -604,12 +604,12 @@ class SchedulesTest {
     }
 
     /**
-     * Histories of a task that is due every second, on nodes that take long, fail, die and are away: from their seeds everything follows.
-     * The runs, in their order, must cover all seconds, and each second once.
+     * Simulates a task that is due every second, on nodes that are slow, fail, die or are absent. A seed determines each history. The runs,
+     * in their order, must cover every second exactly once.
      */
     @ParameterizedTest
     @EnumSource(Which.class)
-    void whateverHappensEachPlannedTimeIsSeenToOnce(Which which) {
+    void eachPlannedTimeIsCoveredOnceInRandomHistories(Which which) {
         TaskDefinition task = Tasks.of(Often.class, which.name().toLowerCase(Locale.ROOT));
         Map<String, Integer> seen = new TreeMap<>();
         Logger log = (Logger) LoggerFactory.getLogger(Schedules.class);
@@ -638,7 +638,7 @@ class SchedulesTest {
             if (!record.isDue(clock.now)) {
                 continue;
             }
-            // The clock of the claim may be a little behind that by which it was due.
+            // The time of the claim may be slightly earlier than the time at which the task became due.
             Instant began = clock.now.minusMillis(random.nextInt(5));
             Instant first = null;
             boolean over = false;

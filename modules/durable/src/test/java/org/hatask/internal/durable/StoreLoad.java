@@ -10,34 +10,34 @@ import java.util.function.IntFunction;
 import org.hatask.spi.TaskRecord;
 import org.hatask.spi.TaskStore;
 
-/** What runs that measure stores have in common. */
+/** Helpers for the throughput measurements of task stores. */
 public final class StoreLoad {
 
     private StoreLoad() {}
 
-    /** Something to be measured. */
+    /** An action whose duration is measured. */
     public interface MeasuredAction {
         void run() throws Exception;
     }
 
-    /** How many tasks a second it was, when the step is about so many. */
-    public static double perSecond(int tasks, MeasuredAction step) throws Exception {
+    /** Runs the action, which processes the given number of tasks, and returns the tasks per second. */
+    public static double perSecond(int tasks, MeasuredAction action) throws Exception {
         long start = System.nanoTime();
-        step.run();
+        action.run();
         return tasks * 1e9 / (System.nanoTime() - start);
     }
 
-    /** Changes them all, as nobody else does. */
+    /** Stores the changes and returns the records with their new versions. Throws on a version conflict. */
     public static List<TaskRecord> replaceAll(TaskStore store, List<TaskRecord> changed) {
         if (store.replace(changed).contains(false)) {
-            throw new IllegalStateException("somebody else changed it");
+            throw new IllegalStateException("A task was changed concurrently");
         }
         return changed.stream()
                 .map(task -> task.withVersion(task.version() + 1))
                 .toList();
     }
 
-    /** Does the work in so many threads, which are numbered from 0, and waits for all. */
+    /** Runs the work on the given number of threads, which are numbered from 0, and waits for all of them. */
     public static void runInThreads(int threads, IntFunction<Callable<?>> work) throws Exception {
         ExecutorService pool = Executors.newFixedThreadPool(threads);
         try {

@@ -80,14 +80,14 @@ class TaskJsonTest {
                 "{\"id\":\"x\"}",
                 "{\"id\":\"x\",\"state\":\"DREAMING\"}",
             })
-    void whatCannotBeUnderstoodIsEmpty(String json) {
+    void malformedJsonIsReadAsEmpty(String json) {
         assertThat(read(json)).isEmpty();
         assertThat(TaskJson.readAttempts("[" + json)).isEmpty();
         assertThat(TaskJson.readFailure(json)).isEmpty();
     }
 
     @Test
-    void whatContradictsItselfIsEmpty() {
+    void anInconsistentRecordIsReadAsEmpty() {
         String json = new String(TaskJson.write(RUNNING), StandardCharsets.UTF_8);
         assertThat(read(json)).isPresent();
         assertThat(read(json.replace("RUNNING", "PENDING"))).isEmpty();

@@ -62,7 +62,7 @@ class TaskRecordTest {
         assertThat(oneOfEach()).hasSize(TaskState.values().length);
     }
 
-    /** The whole table: which step leads from where to where; whatever is not named here is refused. */
+    /** The complete transition table. Every transition that is not listed here must be rejected. */
     @TestFactory
     Stream<DynamicTest> everyOtherStepIsRefused() {
         Map<String, UnaryOperator<TaskRecord>> steps = new LinkedHashMap<>();
@@ -162,7 +162,7 @@ class TaskRecordTest {
     }
 
     @Test
-    void whatWasNotStartedIsNoAttempt() {
+    void aReleasedTaskHasUsedNoAttempt() {
         TaskRecord back = Transitions.release(running(1), LATER);
         assertThat(back.attempts()).isEmpty();
         assertThat(back.leasedTo(LEASE).started(LATER, 0, NodeLoss.RERUN).attempt())
@@ -228,7 +228,7 @@ class TaskRecordTest {
     }
 
     @Test
-    void itsTimeToLiveEndsWhatHasNotBegun() {
+    void theTimeToLiveFailsATaskThatHasNotStarted() {
         TaskRecord task = pending(1);
         assertThat(task.isOutdated(NOW.plusSeconds(59))).isFalse();
         assertThat(task.isOutdated(NOW.plusSeconds(60))).isTrue();

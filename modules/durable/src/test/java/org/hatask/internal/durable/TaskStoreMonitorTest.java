@@ -20,20 +20,20 @@ class TaskStoreMonitorTest {
     }
 
     @Test
-    void aStoreThatKeepsAQuestionIsSilentLongBeforeTheQuestionFails() {
+    void aHangingRequestStartsAnOutageBeforeItFails() {
         watch.onRequestSent();
         tick(11);
         assertThat(watch.outage()).isNull();
 
         tick(1);
-        assertThat(watch.outage()).isEqualTo(new TaskStoreOutage(NOON, "no answer within seconds"));
+        assertThat(watch.outage()).isEqualTo(new TaskStoreOutage(NOON, "no response for 3s"));
 
         watch.onFailure("no connection");
         assertThat(watch.outage()).isEqualTo(new TaskStoreOutage(NOON, "no connection"));
     }
 
     @Test
-    void onlyAnAnswerEndsTheSilence() {
+    void onlyAResponseEndsTheOutage() {
         watch.onRequestSent();
         watch.onFailure("cut off");
 
@@ -44,6 +44,6 @@ class TaskStoreMonitorTest {
 
         assertThat(watch.outage()).isNull();
         tick(100);
-        assertThat(watch.outage()).as("nobody has asked").isNull();
+        assertThat(watch.outage()).as("no renewal is pending").isNull();
     }
 }

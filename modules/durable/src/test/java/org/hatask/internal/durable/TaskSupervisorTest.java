@@ -35,7 +35,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What becomes of the tasks of a node that dies between any two steps of theirs. */
+/** Tests the recovery of tasks whose node dies between any two steps. */
 @Timeout(60)
 class TaskSupervisorTest {
 
@@ -134,7 +134,7 @@ class TaskSupervisorTest {
         assertThat(task("once").failure()).extracting(TaskFailure::kind).isEqualTo(TaskFailure.Kind.OUTCOME_UNKNOWN);
     }
 
-    /** It may only be cut off, and stops a run when its lease is over. */
+    /** The node may only be disconnected, and then stops its run when its lease expires. */
     @Test
     void aScheduleWaitsUntilANodeThatHasLeftCannotRunItAnyMore() {
         startSchedules();
@@ -188,7 +188,7 @@ class TaskSupervisorTest {
     }
 
     @Test
-    void taskWithWhichASecondNodeDiesIsLaidAside() {
+    void taskIsParkedAfterTheSecondNodeDeath() {
         change(Transitions.markLost(running("t", 9), store.now(), "another died", 2));
         change(task("t").leasedTo(new Lease(workerOf(OTHER), "b")));
         change(task("t").started(store.now(), 0, NodeLoss.RERUN));
@@ -199,7 +199,7 @@ class TaskSupervisorTest {
     }
 
     @Test
-    void nodeThatSaidThatItStopsKeepsItsTasksUntilItGivesThemBackOrItsLeaseIsOver() {
+    void drainingNodeKeepsItsTasksUntilItReleasesThemOrItsLeaseExpires() {
         TaskRecord before = running("t", 2);
         Node stopping = node("b", NodeState.DRAINING);
         cluster.setMembers(List.of(SELF, stopping), OperatorCommands.NONE);
@@ -210,7 +210,7 @@ class TaskSupervisorTest {
     }
 
     @Test
-    void nodeThatIsBackBeforeAnybodyLookedKeepsItsTasks() {
+    void nodeThatRejoinsBeforeTheNextRoundKeepsItsTasks() {
         TaskRecord before = running("t", 2);
         cluster.setMembers(List.of(SELF), OperatorCommands.NONE);
         cluster.setMembers(List.of(SELF, OTHER), OperatorCommands.NONE);
@@ -237,9 +237,9 @@ class TaskSupervisorTest {
         assertThat(task("t")).isEqualTo(before);
     }
 
-    /** As where somebody keeps its row locked. */
+    /** Simulates a locked row. */
     @Test
-    void taskThatCannotBeTakenForNowKeepsNobodyFromTheOthersAndFromWhatIsOutdated() {
+    void lockedTaskBlocksNeitherRecoveryNorExpiryOfOtherTasks() {
         for (String id : List.of("t1", "t2", "t3")) {
             leased(id, 1);
         }
@@ -273,7 +273,7 @@ class TaskSupervisorTest {
         watching.supervise();
         assertThat(store.workers()).contains(workerOf(OTHER), shorter.worker());
 
-        // Whoever has not renewed his when there was time for it is gone.
+        // A node that had time to renew its lease and did not is lost.
         renewForOneLength(shorter);
         watching.supervise();
         assertThat(store.workers()).doesNotContain(workerOf(OTHER)).contains(shorter.worker());
@@ -288,7 +288,7 @@ class TaskSupervisorTest {
         assertThat(renewed.isStable()).isTrue();
     }
 
-    /** Tasks that are over for so long. */
+    /** Stores tasks that finished the given time ago. */
     private void end(Duration before, List<String> ids) {
         store.submit(ids.stream()
                 .map(id -> TaskRecord.submitted(
@@ -305,7 +305,7 @@ class TaskSupervisorTest {
     }
 
     @Test
-    void whatEndedLongAgoIsForgottenEveryMinute() {
+    void oldFinishedTasksAreDeletedEveryMinute() {
         end(RETENTION.minusHours(1), List.of("young"));
         end(RETENTION.plusHours(1), List.of("old"));
 
@@ -326,7 +326,7 @@ class TaskSupervisorTest {
     }
 
     @Test
-    void howeverManyEndedLongAgoAreForgottenAtOnce() {
+    void anyNumberOfOldFinishedTasksIsDeletedWithoutAPause() {
         List<String> ids = IntStream.range(0, 450).mapToObj(i -> "old" + i).toList();
         end(RETENTION.plusHours(1), ids);
         assertThat(store.find(ids)).hasSameSizeAs(ids);
@@ -353,7 +353,7 @@ class TaskSupervisorTest {
         assertThat(store.find(ids)).isEmpty();
     }
 
-    /** Stands still, but for what somebody has set it ahead. */
+    /** A clock that moves only when the test advances the time. */
     private static final class SettableClock extends Clock {
 
         private final Instant start = Instant.now();

@@ -14,16 +14,16 @@ class TransactionResultTest {
     private final TransactionResult<String> result = new TransactionResult<>("desk.report");
 
     @Test
-    void whoIsToCommitMayNotWaitBefore() {
+    void theTransactionThreadMayNotWaitBeforeTheCommit() {
         for (CompletableFuture<String> each : List.of(result, result.thenApply(text -> text + "!"))) {
             assertThatIllegalStateException().isThrownBy(each::join).withMessageContaining("desk.report");
-            assertThatIllegalStateException().isThrownBy(each::get).withMessageContaining("afterwards");
+            assertThatIllegalStateException().isThrownBy(each::get).withMessageContaining("after the commit");
             assertThatIllegalStateException().isThrownBy(() -> each.get(1, TimeUnit.MINUTES));
         }
     }
 
     @Test
-    void othersMayAndWhoHasCommittedAsWell() {
+    void otherThreadsMayWaitAndSoMayTheCallerAfterTheCommit() {
         CompletableFuture<String> waiting = CompletableFuture.supplyAsync(result::join);
         CompletableFuture<String> more = result.thenApply(text -> text + "!");
 
@@ -35,7 +35,7 @@ class TransactionResultTest {
     }
 
     @Test
-    void whatIsCompleteIsToldAtOnce() {
+    void aCompletedResultIsReturnedImmediately() {
         result.complete("done");
 
         assertThat(result.join()).isEqualTo("done");

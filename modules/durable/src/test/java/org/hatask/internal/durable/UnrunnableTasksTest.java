@@ -24,7 +24,7 @@ class UnrunnableTasksTest {
     }
 
     @Test
-    void whatNoNodeHasAsItWasIsTold() {
+    void aTaskThatNoNodeHasWithItsSignatureIsReported() {
         List<UnrunnableTasks> found = UnrunnableTasks.find(
                 WAITING,
                 List.of(
@@ -39,11 +39,11 @@ class UnrunnableTasksTest {
                                 "mail",
                                 "(int)void",
                                 3,
-                                "the task of this name has other parameters or another result on every node that has it: n1, n3"));
+                                "the task has different parameter or return types on these nodes: n1, n3"));
     }
 
     @Test
-    void whatOneNodeHasIsRunnable() {
+    void aTaskThatOneNodeHasIsRunnable() {
         assertThat(UnrunnableTasks.find(
                         WAITING,
                         List.of(node("n1", Map.of("mail", "(int)void")), node("n2", Map.of("bill", "()void")))))
@@ -51,7 +51,7 @@ class UnrunnableTasksTest {
     }
 
     @Test
-    void nothingIsToldAsLongAsANodeDoesNotSayWhatItHasOrNoneIsKnown() {
+    void nothingIsReportedWithoutMembersOrWithAnUnknownTaskList() {
         assertThat(UnrunnableTasks.find(WAITING, List.of(node("n1", Map.of()), node("n2", null))))
                 .isEmpty();
         assertThat(UnrunnableTasks.find(WAITING, List.of())).isEmpty();

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** On a clock that only the test moves. */
+/** Tests the lease with a clock that only the test advances. */
 @Timeout(60)
 class WorkerLeaseTest {
 
@@ -74,9 +74,9 @@ class WorkerLeaseTest {
         await().until(lease::isHeld);
     }
 
-    /** A third before, so that what it tells to stop has the time to. */
+    /** The lease ends one third earlier on the node, so that interrupted tasks have time to stop. */
     @Test
-    void nodeKnowsItsLeaseIsOverBeforeTheStoreEndsIt() {
+    void leaseEndsOnTheNodeBeforeItEndsInTheStore() {
         nanos.set(LENGTH.toNanos() * 66 / 100);
         assertThat(lease.isHeld()).isTrue();
         nanos.set(LENGTH.toNanos() * 67 / 100);
@@ -91,7 +91,7 @@ class WorkerLeaseTest {
     }
 
     @Test
-    void leaseThatNobodyEndedGoesOnButIsNotSteadyForAWhile() {
+    void leaseThatWasNotRemovedContinuesButIsNotStableForAWhile() {
         renewForOneLength();
         flaky.set(NetworkState.DISCONNECTED);
         renewForOneLength();
@@ -109,7 +109,7 @@ class WorkerLeaseTest {
         assertThat(watch.outage()).isNull();
     }
 
-    /** Others may have waited for their renewals as long. */
+    /** The renewals of other nodes may have been equally slow. */
     @Test
     void leaseWhoseRenewalTookLongIsNotSteadyForAWhile() {
         renewForOneLength();
@@ -141,7 +141,7 @@ class WorkerLeaseTest {
     }
 
     @Test
-    void processThatWasPausedFindsItsLeaseOverAtItsFirstQuestion() {
+    void pausedProcessDetectsItsExpiredLeaseAtTheFirstCheck() {
         nanos.set(LENGTH.toNanos());
 
         assertThat(lease.isHeld()).isFalse();

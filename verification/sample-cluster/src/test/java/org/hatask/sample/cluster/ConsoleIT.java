@@ -173,7 +173,7 @@ class ConsoleIT extends ProcessTest {
         report("FIGURE the database killed: the page is red after %s", millis(killed, Instant.now()));
         page.awaitText("#concerns", "The store of durable tasks does not answer");
         int before = log(asked).length();
-        String allClear = "answers this node again";
+        String allClear = "The task store responds again";
         await().during(Duration.ofSeconds(6))
                 .until(() -> !log(asked).substring(before).contains(allClear));
 

@@ -396,7 +396,7 @@ class DurableTasksIT extends ProcessTest {
 
     /** Returns whether the task failed because its node was lost, the only failure allowed here for {@code onNodeLoss = FAIL}. */
     private static boolean isLostWithItsNode(Task task) {
-        return task.state().equals("FAILED") && String.valueOf(task.error()).contains("died or was cut off");
+        return task.state().equals("FAILED") && String.valueOf(task.error()).contains("died or was disconnected");
     }
 
     private void verify(int tasks, int kills, Map<String, Task> found) {
