@@ -1,5 +1,6 @@
 package org.hatask.internal.jdbc;
 
+import org.hatask.internal.text.Durations;
 import java.sql.SQLException;
 import java.sql.SQLTransientConnectionException;
 import java.time.Duration;
@@ -10,8 +11,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * A few of HA Task's own connections for one purpose. Each purpose has its own pool, so that it never waits for another purpose or for
- * the application. Connections are opened on demand. Thread-safe; the pool has no thread of its own.
+ * A small pool of HA Task's own connections for one purpose. Each purpose has its own pool, so that its statements
+ * never wait for another purpose or for the application. Connections are opened on demand. Thread-safe; the pool has no
+ * thread of its own.
  */
 public final class ConnectionPool implements AutoCloseable {
 
@@ -31,15 +33,15 @@ public final class ConnectionPool implements AutoCloseable {
 
     private record Idle(OwnConnection connection, long sinceNanos) {}
 
-    /** What the pool does if its connections are borrowed from the application's pool. */
+    /** How the pool behaves if its connections are borrowed from the application's pool. */
     public enum Kind {
-        /** Uses one connection and keeps it, because the application's pool may be exhausted when it is needed again. */
+        /** Uses one connection and keeps the connection open, because the application's pool may be exhausted later. */
         RESERVED,
         /** Returns each connection after use. */
         ON_DEMAND
     }
 
-    /** @param size the largest number of connections */
+    /** Creates a pool of at most {@code size} connections. */
     public ConnectionPool(ConnectionSource source, int size, Kind kind) {
         this(source, size, kind, System::nanoTime);
     }
@@ -53,10 +55,10 @@ public final class ConnectionPool implements AutoCloseable {
     }
 
     /**
-     * Runs the callback on a connection. After a failure that may be the connection's fault, the pool discards all its idle connections
-     * too: a failover breaks all of them, or makes all of them read-only.
+     * Runs the callback on a connection. After a failure that the connection may have caused, the pool also discards
+     * all idle connections, because a failover breaks all of them or makes them read-only.
      *
-     * @param timeout limits the wait for a free connection, and each wait for the database's answer
+     * @param timeout limits the wait for a free connection, and each wait for a response from the database
      */
     public <T> T execute(Duration timeout, SqlCallback<OwnConnection, T> callback) throws SQLException {
         int needed = kind == Kind.RESERVED && source.borrows() ? size : 1;
@@ -90,8 +92,7 @@ public final class ConnectionPool implements AutoCloseable {
         try {
             if (!permits.tryAcquire(needed, timeout.toNanos(), TimeUnit.NANOSECONDS)) {
                 throw new SQLTransientConnectionException(
-                        "HA Task's connections for this purpose (" + size + ") were all busy for " + timeout.toSeconds()
-                                + "s",
+                        "All " + size + " connections that HA Task reserves for this kind of statement were busy for " + Durations.format(timeout),
                         "08001");
             }
             try {
@@ -103,7 +104,7 @@ public final class ConnectionPool implements AutoCloseable {
         } catch (InterruptedException e) {
             interrupted = true;
             throw new SQLTransientConnectionException(
-                    "The thread was interrupted while it waited for a connection", "08001", e);
+                    "The thread was interrupted while waiting for a database connection", "08001", e);
         } finally {
             if (interrupted) {
                 Thread.currentThread().interrupt();
@@ -149,7 +150,10 @@ public final class ConnectionPool implements AutoCloseable {
         return nanoTime.getAsLong() - connection.sinceNanos() >= duration.toNanos();
     }
 
-    /** Closes the connections. A later call, for example from a bean that is being destroyed, opens a connection and closes it again. */
+    /**
+     * Closes the connections. A later {@link #execute}, for example from a bean that is being destroyed, still works:
+     * the call opens a temporary connection.
+     */
     @Override
     public void close() {
         closed = true;

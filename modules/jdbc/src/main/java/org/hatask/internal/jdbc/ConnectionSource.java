@@ -1,5 +1,6 @@
 package org.hatask.internal.jdbc;
 
+import org.hatask.internal.text.Durations;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.SQLTimeoutException;
@@ -34,21 +35,25 @@ public final class ConnectionSource {
     private final DataSource dataSource;
     private final String name;
 
-    /** Chosen when the first connection is opened. Threads that choose at the same time get the same result. */
+    /** Chosen when the first connection is opened. Threads that choose concurrently get the same result. */
     private volatile @Nullable Route route;
 
-    /** @param hikari null if connections are borrowed from the data source */
+    /**
+     * How connections are obtained.
+     *
+     * @param hikari opens direct connections; null if connections are borrowed from the data source
+     */
     private record Route(@Nullable HikariConnector hikari) {}
 
-    /** @param name of the data source, for messages */
+    /** Creates a source. The name identifies the data source in messages. */
     public ConnectionSource(DataSource dataSource, String name) {
         this.dataSource = dataSource;
         this.name = name;
     }
 
     /**
-     * Opens a connection on a new thread. That bounds the wait for a server that hangs, and it hides the caller's transaction and routing
-     * key from the data source.
+     * Opens a connection on a new thread. The extra thread bounds the wait for an unresponsive server, and hides the
+     * caller's transaction and routing key from the data source.
      */
     OwnConnection open() throws SQLException, InterruptedException {
         CompletableFuture<OwnConnection> opened = new CompletableFuture<>();
@@ -56,13 +61,13 @@ public final class ConnectionSource {
         try {
             return opened.get(OPEN_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS);
         } catch (ExecutionException e) {
-            throw e.getCause() instanceof SQLException refused
-                    ? refused
-                    : new SQLException("Opening a connection failed: " + e.getCause(), "08001", e.getCause());
+            throw e.getCause() instanceof SQLException cause
+                    ? cause
+                    : new SQLException("Opening a database connection failed: " + e.getCause(), "08001", e.getCause());
         } catch (TimeoutException e) {
             opened.thenAccept(OwnConnection::close);
             throw new SQLTimeoutException(
-                    "Data source " + name + " gave no connection within " + OPEN_TIMEOUT.toSeconds() + "s", "08001");
+                    "Data source " + name + " did not provide a connection within " + Durations.format(OPEN_TIMEOUT), "08001");
         } catch (InterruptedException e) {
             opened.thenAccept(OwnConnection::close);
             throw e;
@@ -79,22 +84,23 @@ public final class ConnectionSource {
     }
 
     private Route route() throws SQLException {
-        Route known = route;
-        if (known != null && (known.hikari() == null || known.hikari().isBehind(dataSource))) {
-            return known;
+        Route cached = route;
+        if (cached != null && (cached.hikari() == null || cached.hikari().isBehind(dataSource))) {
+            return cached;
         }
         HikariConnector hikari = HIKARI_PRESENT ? HikariConnector.of(dataSource) : null;
         if (hikari == null || !hikari.isPool(dataSource) && !reachesSameTables(hikari)) {
             log.info(
-                    "HA Task cannot open connections with the settings of data source {} ({}), so it borrows them and keeps up to three."
-                            + " If the data source is a pool, add three connections to its size",
+                    "HA Task cannot open its own connections with the settings of data source {} ({}), so it "
+                            + "borrows up to three connections and keeps them. If the data source is a pool, add three "
+                            + "connections to its size",
                     name,
                     dataSource.getClass().getName());
             hikari = null;
         }
-        known = new Route(hikari);
-        route = known;
-        return known;
+        cached = new Route(hikari);
+        route = cached;
+        return cached;
     }
 
     /** Compares a wrapped connection with a direct one, because a wrapper may switch the schema. */
@@ -109,9 +115,12 @@ public final class ConnectionSource {
         return Arrays.asList(connection.getMetaData().getURL(), connection.getCatalog(), connection.getSchema());
     }
 
-    /** Returns whether connections are borrowed from the application's pool. False before the first one is open. */
+    /**
+     * Returns whether connections are borrowed from the application's pool. Returns false until the first connection is
+     * opened.
+     */
     public boolean borrows() {
-        Route known = route;
-        return known != null && known.hikari() == null;
+        Route cached = route;
+        return cached != null && cached.hikari() == null;
     }
 }

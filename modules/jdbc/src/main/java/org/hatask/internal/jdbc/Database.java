@@ -6,16 +6,19 @@ import java.sql.Savepoint;
 import java.sql.Statement;
 import java.util.Locale;
 
-/** Which database a connection leads to, as far as anything here depends on it. */
+/** The supported database products, with the behavior that differs between them. */
 public enum Database {
     H2("schema-h2.sql", "CAST(FLOOR(EXTRACT(EPOCH FROM CURRENT_TIMESTAMP) * 1000) AS BIGINT)"),
-    /** The clock is that of the statement: one that runs on within it could not be compared with an index. */
+    /**
+     * Uses the statement's start time, because a clock that advances during a statement cannot be used for an index
+     * lookup.
+     */
     POSTGRESQL("schema-postgresql.sql", "CAST(FLOOR(EXTRACT(EPOCH FROM STATEMENT_TIMESTAMP()) * 1000) AS BIGINT)"),
-    /** MariaDB too. The clock is read in UTC, as local time is ambiguous in one hour of the year. */
+    /** MySQL and MariaDB. The clock is read in UTC, because local time is ambiguous when daylight saving time ends. */
     MYSQL(
             "schema-mysql.sql",
             "(TIMESTAMPDIFF(MICROSECOND, TIMESTAMP '1970-01-01 00:00:00', UTC_TIMESTAMP(3)) DIV 1000)"),
-    /** Any other; script and clock are those which come closest to the standard. */
+    /** Any other product. Uses H2's script and clock expression, which are closest to standard SQL. */
     OTHER(H2.script, H2.now);
 
     private final String script;
@@ -26,7 +29,7 @@ public enum Database {
         this.now = now;
     }
 
-    /** The time, in milliseconds since 1970. */
+    /** Returns the SQL expression for the database's current time, in milliseconds since the Unix epoch. */
     public String now() {
         return now;
     }
@@ -40,9 +43,10 @@ public enum Database {
     }
 
     /**
-     * Returns whether an insert can skip an existing row, with {@code ON CONFLICT DO NOTHING} or {@code ON DUPLICATE KEY UPDATE}. A
-     * failed insert would abort the transaction in PostgreSQL, and would leave a shared lock in MySQL, on which two transactions can
-     * deadlock. MySQL's clause takes an exclusive lock instead and, unlike {@code IGNORE}, hides no other error.
+     * Returns whether an insert can skip an existing row, with {@code ON CONFLICT DO NOTHING} or {@code ON DUPLICATE
+     * KEY UPDATE}. A failed insert would abort the transaction in PostgreSQL. In MySQL, a failed insert would leave a
+     * shared lock, on which two transactions can deadlock. MySQL's clause takes an exclusive lock instead and, unlike
+     * {@code IGNORE}, hides no other error.
      */
     public boolean ignoresDuplicates() {
         return this == POSTGRESQL || this == MYSQL;
@@ -53,7 +57,7 @@ public enum Database {
         void run() throws SQLException;
     }
 
-    /** Inserts one row unless it is there, in somebody's running transaction, which goes on in either case. */
+    /** Inserts one row unless the row exists. The connection's current transaction stays usable in both cases. */
     public void insertUnlessThere(Connection connection, Insert insert) throws SQLException {
         if (ignoresDuplicates()) {
             insert.run();

@@ -19,7 +19,7 @@ import org.springframework.util.ReflectionUtils;
 /** Opens connections with the settings of a HikariCP pool, without using the pool. Thread-safe. */
 final class HikariConnector {
 
-    /** Exists from HikariCP 7 on. */
+    /** Null before HikariCP 7, which introduced this method. */
     private static final @Nullable Method CREDENTIALS_PROVIDER =
             ClassUtils.getMethodIfAvailable(HikariConfig.class, "getCredentialsProvider");
 
@@ -31,7 +31,10 @@ final class HikariConnector {
         this.driver = driver;
     }
 
-    /** Returns null if the data source does not lead to a HikariCP pool, or the pool gets its connections from JNDI. */
+    /**
+     * Returns a connector for the HikariCP pool behind the data source. Returns null if there is no such pool, or if
+     * the pool gets its connections from JNDI.
+     */
     static @Nullable HikariConnector of(DataSource dataSource) {
         HikariDataSource pool = poolBehind(dataSource);
         if (pool == null) {
@@ -64,12 +67,15 @@ final class HikariConnector {
                         pool.getJdbcUrl(), pool.getDriverClassName(), pool.getDataSourceProperties(), null, null);
     }
 
-    /** Whether the data source is the pool itself, without a wrapper. */
+    /** Returns whether the data source is the pool itself, without a wrapper. */
     boolean isPool(DataSource dataSource) {
         return dataSource == pool;
     }
 
-    /** Whether the data source still leads to this pool. A router or a refreshed bean may lead to another pool after a failover. */
+    /**
+     * Returns whether the data source still delegates to this pool. A routing data source or a refreshed bean may
+     * switch to another pool after a failover.
+     */
     boolean isBehind(DataSource dataSource) {
         return poolBehind(dataSource) == pool;
     }

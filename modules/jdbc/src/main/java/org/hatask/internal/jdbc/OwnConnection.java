@@ -12,8 +12,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A connection that only HA Task uses. It is in auto-commit mode between transactions. No method leaves a change in the server's
- * session, because a proxy such as PgBouncer hands that session to the application next. For one thread at a time.
+ * A connection that only HA Task uses. The connection is in auto-commit mode between transactions. No method leaves a
+ * changed setting in the server's session, because a proxy such as PgBouncer may pass that session to the application
+ * next. Used by one thread at a time.
  */
 public final class OwnConnection {
 
@@ -21,7 +22,10 @@ public final class OwnConnection {
 
     private static final int VALIDATION_SECONDS = 2;
 
-    /** Shorter than the default lease of a worker, so that its locks are gone when its tasks are taken over. */
+    /**
+     * The idle timeout of a transaction. The value is shorter than the default worker lease, so that a frozen worker's
+     * locks are released before its tasks are taken over.
+     */
     private static final int IDLE_SECONDS = 10;
 
     private static final Duration PLAN_LIFETIME = Duration.ofSeconds(2);
@@ -46,7 +50,7 @@ public final class OwnConnection {
         this.database = database;
     }
 
-    /** Takes ownership of the connection, and closes it on failure. */
+    /** Wraps the connection and takes ownership. Closes the connection on failure. */
     static OwnConnection of(Connection connection) throws SQLException {
         try {
             OwnConnection own = new OwnConnection(connection, Database.of(connection));
@@ -96,7 +100,7 @@ public final class OwnConnection {
         return database;
     }
 
-    /** Whether a statement outside a transaction runs at READ COMMITTED. */
+    /** Returns whether a statement outside a transaction runs at READ COMMITTED. */
     public boolean isReadCommitted() {
         return readCommitted;
     }
@@ -110,7 +114,7 @@ public final class OwnConnection {
         T result;
         try {
             if (database == Database.MYSQL) {
-                // MySQL has no such timeout for one transaction, so it is restored afterwards.
+                // MySQL has no idle timeout for a single transaction, so the session's timeout is restored afterwards.
                 execute("SET wait_timeout = " + IDLE_SECONDS);
             }
             if (!readCommitted) {
@@ -136,9 +140,10 @@ public final class OwnConnection {
     }
 
     /**
-     * Makes PostgreSQL plan this session's prepared statements again, at most every two seconds. The best plan for an almost empty
-     * table reads the whole table. PostgreSQL would keep that plan while thousands of rows arrive, until it analyzes the table a
-     * minute or more later. Not for borrowed connections, whose plans also belong to the application.
+     * Makes PostgreSQL replan this session's prepared statements, at most every two seconds. The best plan for an
+     * almost empty table reads the whole table. PostgreSQL would keep that plan while thousands of rows arrive, until
+     * the table is analyzed a minute or more later. Do not call this method on a borrowed connection, whose plans also
+     * belong to the application.
      */
     public void discardOldPlans() throws SQLException {
         if (database == Database.POSTGRESQL && System.nanoTime() - plansDiscardedNanos >= PLAN_LIFETIME.toNanos()) {
@@ -183,7 +188,7 @@ public final class OwnConnection {
         }
     }
 
-    /** Closes the physical connection, so that a pool from which it was borrowed does not hand it out again. */
+    /** Closes the physical connection, so that the application's pool cannot reuse a broken borrowed connection. */
     void discard() {
         try {
             connection.abort(Runnable::run);

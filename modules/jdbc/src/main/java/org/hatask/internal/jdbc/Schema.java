@@ -17,11 +17,12 @@ import org.slf4j.LoggerFactory;
 import org.springframework.core.io.ClassPathResource;
 
 /**
- * The tables of one component, as its script defines them. Runs only those statements of the script whose table, index or version row is
- * missing: in PostgreSQL even {@code CREATE INDEX IF NOT EXISTS} waits for all open transactions on the table, and blocks all later ones.
+ * Creates and checks the tables of one component, as defined by the component's SQL script. Runs only the statements
+ * whose table, index or version row is missing. In PostgreSQL, even {@code CREATE INDEX IF NOT EXISTS} waits for all
+ * open transactions on the table, and blocks all later ones.
  *
- * @param folder the class path folder of the scripts; applications name it in their migrations
- * @param defaultTable the name of the main table in the scripts; the other names start with it
+ * @param folder the class path folder of the scripts; applications refer to this folder in their migrations
+ * @param defaultTable the name of the main table in the scripts, which is also the prefix of the other names
  * @param table the configured name of the main table
  */
 public record Schema(String folder, String defaultTable, String table) {
@@ -32,7 +33,10 @@ public record Schema(String folder, String defaultTable, String table) {
     private static final Pattern INDEX = Pattern.compile("CREATE (?:UNIQUE )?INDEX IF NOT EXISTS (\\S+)\\s+ON (\\S+)");
     private static final Pattern VERSION = Pattern.compile("INSERT INTO (\\S+) \\(version\\) SELECT (\\d+)");
 
-    /** Nodes that start together can make each other's attempts fail. Each such failure leaves less to create. */
+    /**
+     * Nodes that start together can make each other's attempts fail. After each such failure, fewer objects are
+     * missing.
+     */
     private static final int ATTEMPTS = 10;
 
     private static final int TIMEOUT_SECONDS = 2;
@@ -63,13 +67,15 @@ public record Schema(String folder, String defaultTable, String table) {
     public String remedy(Database database) {
         return "Run the script " + scriptLocation(database) + " from the jar, for example as a migration"
                 + (table.equals(defaultTable) ? "" : ", with " + defaultTable + " replaced by " + table)
-                + ", or set ha.jdbc.initialize-schema=always. If the tables exist, check their columns and the rights of the user.";
+                + ", or set ha.jdbc.initialize-schema=always. If the tables exist, check their columns and "
+                        + "the privileges of the database user.";
     }
 
     /**
-     * Creates what is missing, if that is allowed, and checks the result. Several nodes may do this at the same time.
+     * Creates the missing tables and indexes if allowed, and checks the result. Several nodes may call this method at
+     * the same time.
      *
-     * @param create whether to create what is missing; H2 always gets its tables
+     * @param create whether to create missing objects; in H2 they are always created
      * @param probes queries that fail unless the tables have the expected columns
      * @throws SQLException with a state of class 42 if the tables are missing or have another version
      */
@@ -182,7 +188,10 @@ public record Schema(String folder, String defaultTable, String table) {
         }
     }
 
-    /** Returns false if the table is empty. A compatible migration adds its version and keeps the older rows. */
+    /**
+     * Returns whether the version table lists the expected version. Returns false if the table is empty, and throws if
+     * the table lists only other versions. A compatible migration adds its version and keeps the older rows.
+     */
     private static boolean hasVersion(Connection connection, String table, int expected) throws SQLException {
         List<Integer> versions = new ArrayList<>();
         try (Statement statement = connection.createStatement();

@@ -3,7 +3,7 @@ package org.hatask.internal.jdbc;
 import java.sql.SQLException;
 
 /**
- * Works with a connection, a session or a row, and does not keep a reference to it afterwards.
+ * Works with a connection, a session or a row. The callback must not keep a reference to the resource.
  *
  * @param <R> the database resource
  * @param <T> the result

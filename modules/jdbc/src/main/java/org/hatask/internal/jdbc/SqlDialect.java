@@ -9,19 +9,22 @@ import org.springframework.util.ConcurrentLruCache;
 /**
  * Turns a statement template into the SQL of one database. Thread-safe.
  *
- * <p>A template is SQL with named parameters ({@code :id}), line comments, and placeholders in braces, which may be nested. A component
- * defines placeholders for its tables and column lists. These are always available:
+ * <p>A template is SQL with named parameters ({@code :id}), line comments, and placeholders in braces, which may be
+ * nested. A component defines placeholders for its tables and column lists. The following placeholders are always
+ * available:
  *
  * <ul>
- *   <li>{@code {h2 text}}, {@code {mysql text}}, {@code {postgresql text}}: the text in that database, and nothing in the others.
- *   <li>{@code {index ready}}: after a table, forces the index whose name is that of the main table followed by {@code _ready}.
- *       Otherwise the database may scan a table that is or was small, and lock other rows or wait for them. PostgreSQL accepts no hints;
- *       the next three placeholders lead its planner to the index.
- *   <li>{@code {filter condition}}: hides how selective the condition is. If the planner expects fewer matches than the limit, as it
- *       does in a new table, it reads and sorts all candidates.
- *   <li>{@code {limit n}}: a limit that the planner cannot see, so it prefers the plan that returns the first rows soonest.
- *   <li>{@code {first n query}}: the query with a hidden limit, inside a visible one. The planner estimates a hidden limit as a tenth
- *       of all rows, and would spend time on JIT compilation for that cost.
+ * <li>{@code {h2 text}}, {@code {mysql text}}, {@code {postgresql text}}: the text in that database, and nothing in the
+ * others.
+ * <li>{@code {index ready}}: after a table, forces the index whose name is the main table's name followed by {@code
+ * _ready}. Otherwise the database may scan a table that is or was small, and lock other rows or wait for them.
+ * PostgreSQL accepts no hints; the next three placeholders lead its planner to the index.
+ * <li>{@code {filter condition}}: hides the selectivity of the condition. If the planner expects fewer matches than the
+ * limit, as in a new table, the plan reads and sorts all candidates.
+ * <li>{@code {limit n}}: a limit that is hidden from the planner. The planner then prefers the plan that returns the
+ * first rows soonest.
+ * <li>{@code {first n query}}: the query with a hidden limit, inside a visible one. The planner estimates a hidden
+ * limit as a tenth of all rows, and would spend time on JIT compilation for that cost.
  * </ul>
  */
 public final class SqlDialect {
@@ -34,8 +37,11 @@ public final class SqlDialect {
     private final ConcurrentLruCache<String, String> statements = new ConcurrentLruCache<>(256, this::expand);
 
     /**
+     * Creates the dialect of one component.
+     *
      * @param table the name of the component's main table
-     * @param placeholders the component's placeholders. Their values become part of the SQL, so they must be trusted
+     * @param placeholders the component's placeholders. Their values become part of the SQL, so they must be
+     *     trusted
      */
     public SqlDialect(Database database, String table, Map<String, String> placeholders) {
         this.database = database;

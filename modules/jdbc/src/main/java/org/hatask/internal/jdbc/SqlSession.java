@@ -33,21 +33,25 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Runs {@linkplain SqlDialect statement templates} on one given connection, through Spring's {@link NamedParameterJdbcTemplate}.
- * Does not commit, configure or close the connection, and throws the driver's exceptions untranslated. For one thread.
+ * Runs {@linkplain SqlDialect statement templates} on one given connection, through Spring's {@link
+ * NamedParameterJdbcTemplate}. Does not commit, configure or close the connection, and throws the driver's exceptions
+ * untranslated. An instance is used by one thread.
  *
- * <p>A parameter is a single value, a non-empty list for {@code IN (:list)}, or an array for PostgreSQL. Use {@link #nullable} for a
- * value that may be null.
+ * <p>A parameter is a single value, a non-empty list for {@code IN (:list)}, or an array for PostgreSQL. Use {@link
+ * #nullable} for a value that may be null.
  *
- * @param timeoutSeconds limits each statement; 0 leaves the timeout as the connection sets it
- * @param cachePlans false to make PostgreSQL plan every execution, where {@link OwnConnection#discardOldPlans} is not allowed
+ * @param timeoutSeconds the timeout of each statement; 0 keeps the connection's default
+ * @param cachePlans false to make PostgreSQL plan every execution, where {@link OwnConnection#discardOldPlans} is
+ *     not allowed
  */
 public record SqlSession(Connection connection, SqlDialect dialect, int timeoutSeconds, boolean cachePlans) {
 
     /** The largest size of a list parameter. */
     public static final int MAX_LIST = 512;
 
-    /** The key under which a statement's connection is bound to the thread. Never asked for a connection. */
+    /**
+     * The key under which a statement's connection is bound to the thread. This data source never opens a connection.
+     */
     private static final DataSource BOUND = new SingleConnectionDataSource();
 
     private static final NamedParameterJdbcTemplate JDBC = new NamedParameterJdbcTemplate(new BoundTemplate());
@@ -84,14 +88,17 @@ public record SqlSession(Connection connection, SqlDialect dialect, int timeoutS
         return execute(template, true, sql -> JDBC.batchUpdate(sql, sources));
     }
 
-    /** Prepares a statement and lets the callback execute it. */
+    /** Prepares a statement and passes the statement to the callback for execution. */
     public <T> T withStatement(String template, Map<String, ?> parameters, SqlCallback<PreparedStatement, T> callback)
             throws SQLException {
         return execute(
                 template, false, sql -> Objects.requireNonNull(JDBC.execute(sql, source(parameters), callback::run)));
     }
 
-    /** Gives a null its {@linkplain java.sql.Types type}, for which Spring would otherwise ask the database. */
+    /**
+     * Attaches the {@linkplain java.sql.Types SQL type} to a null value. Otherwise Spring would query the database for
+     * the type.
+     */
     public static Object nullable(@Nullable Object value, int sqlType) {
         return value == null ? new SqlParameterValue(sqlType, null) : value;
     }
@@ -105,7 +112,10 @@ public record SqlSession(Connection connection, SqlDialect dialect, int timeoutS
         return parts;
     }
 
-    /** Repeats the last value until there are 1, 8, 32, 128 or 512 values, so that a statement with a list has five texts. */
+    /**
+     * Repeats the last value until there are 1, 8, 32, 128 or 512 values. A statement with a list then has only five
+     * different SQL texts, which keeps statement caches small.
+     */
     public static <T> List<T> pad(List<T> values) {
         int size = 1;
         while (size < values.size()) {
@@ -129,7 +139,10 @@ public record SqlSession(Connection connection, SqlDialect dialect, int timeoutS
         return source;
     }
 
-    /** Pads lists, and replaces the character NUL, which PostgreSQL rejects. A progress text must not keep a task from finishing. */
+    /**
+     * Pads lists, and replaces the character NUL, which PostgreSQL rejects. A NUL in a progress text must not prevent a
+     * task from finishing.
+     */
     private static @Nullable Object storable(@Nullable Object value) {
         if (value instanceof List<?> list) {
             return pad(list.stream().map(SqlSession::storable).toList());
@@ -139,7 +152,10 @@ public record SqlSession(Connection connection, SqlDialect dialect, int timeoutS
         return value instanceof String text ? text.replace('\0', '\uFFFD') : value;
     }
 
-    /** Binds the connection as a transaction manager does. Otherwise Spring would enlist it in the thread's current transaction. */
+    /**
+     * Binds the connection to the thread as a transaction manager does. Otherwise Spring would enlist the connection in
+     * the thread's current transaction.
+     */
     private <T> T execute(String template, boolean batch, Function<String, T> call) throws SQLException {
         String sql = dialect.sql(template);
         TransactionSynchronizationManager.bindResource(BOUND, new Binding(this, sql, batch));
@@ -147,7 +163,7 @@ public record SqlSession(Connection connection, SqlDialect dialect, int timeoutS
             return call.apply(sql);
         } catch (UncategorizedSQLException e) {
             SQLException cause = Objects.requireNonNull(e.getSQLException());
-            // The exception of a batch only says that the batch failed. The next exception says why.
+            // A BatchUpdateException only reports that the batch failed. The next exception has the reason.
             throw cause instanceof BatchUpdateException && cause.getNextException() != null
                     ? cause.getNextException()
                     : cause;

@@ -7,7 +7,7 @@ import java.util.Set;
 /** Classifies the errors of the supported databases. */
 public final class SqlStates {
 
-    /** PostgreSQL's state, MySQL's, and H2's three. */
+    /** The SQL states for a missing table in PostgreSQL, MySQL and H2. */
     private static final Set<String> MISSING_TABLE = Set.of("42P01", "42S02", "42S03", "42S04");
 
     /** MySQL and MariaDB report a read-only server with a general state and one of these codes. */
@@ -15,17 +15,20 @@ public final class SqlStates {
 
     private SqlStates() {}
 
-    /** Whether the database rolled the transaction back after a deadlock or a serialization failure. It may be repeated. */
+    /**
+     * Returns whether the database rolled the transaction back after a deadlock or a serialization failure. Such a
+     * transaction can be retried.
+     */
     public static boolean isRolledBack(SQLException e) {
         return hasClass(e, "40");
     }
 
-    /** Whether a table or column is missing, or the user has no right to access it. */
+    /** Returns whether a table or column is missing, or the user lacks the privilege for the access. */
     public static boolean isAboutTables(SQLException e) {
         return hasClass(e, "42");
     }
 
-    /** Whether the session or the server refused a write because it is read-only. Nothing was written. */
+    /** Returns whether a write was rejected because the session or the server is read-only. Nothing was written. */
     public static boolean isReadOnly(SQLException e) {
         return "25006".equals(e.getSQLState()) || READ_ONLY_CODES.contains(e.getErrorCode());
     }
@@ -34,7 +37,10 @@ public final class SqlStates {
         return e.getSQLState() != null && MISSING_TABLE.contains(e.getSQLState());
     }
 
-    /** Whether the database cancelled a statement that ran or waited for too long. The connection is intact. */
+    /**
+     * Returns whether the database cancelled a statement that ran or waited for too long. The connection is still
+     * usable.
+     */
     static boolean isStatementTimeout(SQLException e) {
         return e instanceof SQLTimeoutException || "57014".equals(e.getSQLState()) || "55P03".equals(e.getSQLState());
     }

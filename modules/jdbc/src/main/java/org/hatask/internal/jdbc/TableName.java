@@ -2,11 +2,11 @@ package org.hatask.internal.jdbc;
 
 import java.util.regex.Pattern;
 
-/** Names of tables in configuration, which become part of statements. */
+/** Validates configured table names, because they are inserted into SQL statements without escaping. */
 public final class TableName {
 
-    /** What is expected, in words. */
-    public static final String EXPECTED = "a plain SQL name, with its schema before a dot where it needs one";
+    /** Describes a valid name, for error messages. */
+    public static final String EXPECTED = "a plain SQL name, optionally qualified as schema.table";
 
     private static final Pattern PLAIN = Pattern.compile("[A-Za-z_][A-Za-z0-9_$]*(\\.[A-Za-z_][A-Za-z0-9_$]*)*");
 

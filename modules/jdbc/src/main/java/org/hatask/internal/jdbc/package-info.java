@@ -1,4 +1,7 @@
-/** What all who work with the application's database know of it. */
+/**
+ * Provides the JDBC infrastructure that the coordination store, the task store and the fence share: connections, SQL
+ * dialects, error classification and schema scripts.
+ */
 @NullMarked
 package org.hatask.internal.jdbc;
 

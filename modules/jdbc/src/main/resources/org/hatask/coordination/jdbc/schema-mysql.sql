@@ -1,6 +1,6 @@
--- For MySQL from 8.0 on and MariaDB from 10.6 on.
--- One row for each cluster. Its records change only together with its revision; signed_at is the master's last sign of life, in
--- milliseconds since 1970.
+-- For MySQL 8.0 or later and MariaDB 10.6 or later.
+-- One row per cluster. The column records changes only together with the column revision.
+-- signed_at is the time of the last heartbeat of the master, in milliseconds since 1970.
 CREATE TABLE IF NOT EXISTS ha_coordination (
     cluster    VARCHAR(128) NOT NULL PRIMARY KEY,
     revision   BIGINT       NOT NULL,
@@ -8,7 +8,7 @@ CREATE TABLE IF NOT EXISTS ha_coordination (
     records    LONGTEXT     NOT NULL
 ) ENGINE = InnoDB DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin;
 
--- One row for each running node. Who is not heard of until expires_at, by the database's clock, loses it.
+-- One row per running node. The session expires at expires_at, by the database clock, unless the node renews the row.
 CREATE TABLE IF NOT EXISTS ha_coordination_session (
     id         BIGINT       NOT NULL PRIMARY KEY,
     cluster    VARCHAR(128) NOT NULL,

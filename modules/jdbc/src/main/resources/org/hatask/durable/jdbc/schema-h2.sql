@@ -52,7 +52,7 @@ CREATE INDEX IF NOT EXISTS ha_task_ended ON ha_task (cluster, ended_at);
 CREATE INDEX IF NOT EXISTS ha_task_failed ON ha_task (cluster, failed_task, failed_at);
 CREATE INDEX IF NOT EXISTS ha_task_state ON ha_task (cluster, task, state_group, submitted_at DESC, id DESC);
 
--- Tasks that have ended.
+-- Finished tasks.
 CREATE TABLE IF NOT EXISTS ha_task_history (
     cluster          VARCHAR NOT NULL,
     id               VARCHAR NOT NULL PRIMARY KEY,
@@ -92,7 +92,7 @@ CREATE INDEX IF NOT EXISTS ha_task_history_ended ON ha_task_history (cluster, re
 CREATE INDEX IF NOT EXISTS ha_task_history_failed ON ha_task_history (cluster, failed_task, failed_at);
 CREATE INDEX IF NOT EXISTS ha_task_history_state ON ha_task_history (cluster, task, state_group, submitted_at DESC, id DESC);
 
--- Idempotency keys of the tasks in both.
+-- The idempotency keys of the tasks in the task table and in the history table.
 CREATE TABLE IF NOT EXISTS ha_task_key (
     cluster          VARCHAR NOT NULL,
     task             VARCHAR NOT NULL,
@@ -101,7 +101,7 @@ CREATE TABLE IF NOT EXISTS ha_task_key (
     PRIMARY KEY (cluster, task, idempotency_key)
 );
 
--- Those that may hold tasks, and until when, in milliseconds since 1970.
+-- The workers that may claim tasks. lease_end is the end of the lease, in milliseconds since 1970.
 CREATE TABLE IF NOT EXISTS ha_task_worker (
     cluster          VARCHAR NOT NULL,
     worker           VARCHAR NOT NULL,
@@ -109,7 +109,7 @@ CREATE TABLE IF NOT EXISTS ha_task_worker (
     PRIMARY KEY (cluster, worker)
 );
 
--- Names of tasks that are not given out.
+-- The names of the paused tasks. Workers do not claim tasks with these names.
 CREATE TABLE IF NOT EXISTS ha_task_paused (
     cluster          VARCHAR NOT NULL,
     task             VARCHAR NOT NULL,

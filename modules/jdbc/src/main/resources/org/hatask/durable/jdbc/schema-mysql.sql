@@ -1,5 +1,5 @@
 -- Every row belongs to one cluster (ha.cluster), so several applications can share these tables.
--- For MySQL from 8.0 on and MariaDB from 10.6 on.
+-- For MySQL 8.0 or later and MariaDB 10.6 or later.
 -- Tasks that go on, and those that have ended just now. Rows that are not due have no value in the index ha_task_ready.
 CREATE TABLE IF NOT EXISTS ha_task (
     cluster          VARCHAR(255) CHARACTER SET ascii COLLATE ascii_bin NOT NULL,
@@ -51,7 +51,7 @@ CREATE TABLE IF NOT EXISTS ha_task (
     INDEX ha_task_state (cluster, task, state_group, submitted_at, id)
 ) ENGINE = InnoDB DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin;
 
--- Tasks that have ended.
+-- Finished tasks.
 CREATE TABLE IF NOT EXISTS ha_task_history (
     cluster          VARCHAR(255) CHARACTER SET ascii COLLATE ascii_bin NOT NULL,
     id               VARCHAR(100) NOT NULL PRIMARY KEY,
@@ -91,7 +91,8 @@ CREATE TABLE IF NOT EXISTS ha_task_history (
     INDEX ha_task_history_state (cluster, task, state_group, submitted_at, id)
 ) ENGINE = InnoDB DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin;
 
--- Idempotency keys of the tasks in both: the bytes of their UTF-8, since texts that differ in spaces at the end are equal here.
+-- The idempotency keys of the tasks in the task table and in the history table.
+-- Keys are stored as UTF-8 bytes, because MySQL ignores trailing spaces when comparing text.
 CREATE TABLE IF NOT EXISTS ha_task_key (
     cluster          VARCHAR(255) CHARACTER SET ascii COLLATE ascii_bin NOT NULL,
     task             VARCHAR(255)   NOT NULL,
@@ -100,7 +101,7 @@ CREATE TABLE IF NOT EXISTS ha_task_key (
     PRIMARY KEY (cluster, task, idempotency_key)
 ) ENGINE = InnoDB DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin;
 
--- Those that may hold tasks, and until when, in milliseconds since 1970.
+-- The workers that may claim tasks. lease_end is the end of the lease, in milliseconds since 1970.
 CREATE TABLE IF NOT EXISTS ha_task_worker (
     cluster          VARCHAR(255) CHARACTER SET ascii COLLATE ascii_bin NOT NULL,
     worker           VARCHAR(255) NOT NULL,
@@ -108,7 +109,7 @@ CREATE TABLE IF NOT EXISTS ha_task_worker (
     PRIMARY KEY (cluster, worker)
 ) ENGINE = InnoDB DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin;
 
--- Names of tasks that are not given out.
+-- The names of the paused tasks. Workers do not claim tasks with these names.
 CREATE TABLE IF NOT EXISTS ha_task_paused (
     cluster          VARCHAR(255) CHARACTER SET ascii COLLATE ascii_bin NOT NULL,
     task             VARCHAR(255) NOT NULL,

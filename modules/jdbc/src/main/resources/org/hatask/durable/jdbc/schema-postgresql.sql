@@ -50,10 +50,10 @@ CREATE INDEX IF NOT EXISTS ha_task_expires ON ha_task (cluster, outdated_at) WHE
 CREATE INDEX IF NOT EXISTS ha_task_held ON ha_task (cluster, worker) WHERE worker IS NOT NULL;
 CREATE INDEX IF NOT EXISTS ha_task_ended ON ha_task (cluster, ended_at) WHERE ended_at IS NOT NULL;
 CREATE INDEX IF NOT EXISTS ha_task_failed ON ha_task (cluster, failed_task, failed_at) WHERE failed_task IS NOT NULL;
--- The condition is always true. It keeps the planner from choosing this index for a claim when statistics are stale.
+-- The condition is always true and keeps the planner from choosing this index for a claim when statistics are stale.
 CREATE INDEX IF NOT EXISTS ha_task_state ON ha_task (cluster, task, state_group, submitted_at, id) WHERE state_group IS NOT NULL;
 
--- Tasks that have ended.
+-- Finished tasks.
 CREATE TABLE IF NOT EXISTS ha_task_history (
     cluster          TEXT COLLATE "C" NOT NULL,
     id               TEXT COLLATE "C" NOT NULL PRIMARY KEY,
@@ -95,7 +95,7 @@ CREATE INDEX IF NOT EXISTS ha_task_history_failed ON ha_task_history (cluster, f
 CREATE INDEX IF NOT EXISTS ha_task_history_state ON ha_task_history (cluster, task, state_group, submitted_at, id)
     WHERE state_group IS NOT NULL;
 
--- Idempotency keys of the tasks in both.
+-- The idempotency keys of the tasks in the task table and in the history table.
 CREATE TABLE IF NOT EXISTS ha_task_key (
     cluster          TEXT COLLATE "C" NOT NULL,
     task             TEXT COLLATE "C" NOT NULL,
@@ -104,7 +104,7 @@ CREATE TABLE IF NOT EXISTS ha_task_key (
     PRIMARY KEY (cluster, task, idempotency_key)
 );
 
--- Those that may hold tasks, and until when, in milliseconds since 1970.
+-- The workers that may claim tasks. lease_end is the end of the lease, in milliseconds since 1970.
 CREATE TABLE IF NOT EXISTS ha_task_worker (
     cluster          TEXT COLLATE "C" NOT NULL,
     worker           TEXT COLLATE "C" NOT NULL,
@@ -112,7 +112,7 @@ CREATE TABLE IF NOT EXISTS ha_task_worker (
     PRIMARY KEY (cluster, worker)
 );
 
--- Names of tasks that are not given out.
+-- The names of the paused tasks. Workers do not claim tasks with these names.
 CREATE TABLE IF NOT EXISTS ha_task_paused (
     cluster          TEXT COLLATE "C" NOT NULL,
     task             TEXT COLLATE "C" NOT NULL,

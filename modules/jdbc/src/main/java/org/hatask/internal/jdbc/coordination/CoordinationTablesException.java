@@ -3,14 +3,16 @@ package org.hatask.internal.jdbc.coordination;
 import org.hatask.HaException;
 import org.jspecify.annotations.Nullable;
 
-/** The tables by which nodes find each other are missing, or not what they must be. */
+/** Thrown if the coordination tables are missing or have an unexpected structure. */
 public class CoordinationTablesException extends HaException {
 
     /**
-     * @param problem which tables of which data source, and what the database says of them
-     * @param cure what to do
+     * Creates the exception.
+     *
+     * @param problem names the tables and the data source, and includes the database's error message
+     * @param remedy how to fix the problem
      */
-    public CoordinationTablesException(String problem, String cure, @Nullable Throwable cause) {
-        super(problem, cure, cause);
+    public CoordinationTablesException(String problem, String remedy, @Nullable Throwable cause) {
+        super(problem, remedy, cause);
     }
 }

@@ -4,15 +4,15 @@ import java.time.Duration;
 import org.hatask.internal.jdbc.Schema;
 
 /**
- * How a {@link JdbcStore} works.
+ * The settings of a {@link JdbcStore}.
  *
- * @param cluster name of the cluster; nodes with the same name and the same database belong together
- * @param nodeId this node, for people who look into the table of sessions
- * @param dataSourceName what messages call the data source
- * @param address where the database is, for people
- * @param table name of the table of clusters, with its schema before a dot where it needs one; that of the sessions begins with it
- * @param sessionTimeout after which a silent node has lost its session
- * @param createTables whether to create missing tables; H2 always gets them
+ * @param cluster the cluster name; nodes with the same cluster name and the same database form a cluster
+ * @param nodeId the id of this node, which is written to the session table for diagnostics
+ * @param dataSourceName the name of the data source in messages
+ * @param address the address of the database in messages
+ * @param table the name of the cluster table, optionally with a schema; also the prefix of the other table names
+ * @param sessionTimeout the time after which a session expires unless its node renews the session
+ * @param createTables whether to create missing tables; in H2 they are always created
  */
 public record JdbcCoordinationSettings(
         String cluster,
@@ -23,10 +23,13 @@ public record JdbcCoordinationSettings(
         Duration sessionTimeout,
         boolean createTables) {
 
-    /** Name of the table, unless configured. */
+    /** The default name of the cluster table. */
     public static final String DEFAULT_TABLE = "ha_coordination";
 
-    /** The shortest session: a statement can be limited to whole seconds only, and must leave time for another one. */
+    /**
+     * The minimum session timeout. JDBC statement timeouts are whole seconds, and a timed-out statement must leave time
+     * for a retry.
+     */
     public static final Duration MIN_SESSION = Duration.ofSeconds(2);
 
     /** Returns the schema of the coordination tables. */

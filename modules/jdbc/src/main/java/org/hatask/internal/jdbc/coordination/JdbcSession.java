@@ -9,15 +9,16 @@ import org.hatask.internal.coordination.StoreWrite;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A row of the table of sessions. When the database renews it, it counts its timeout from a moment that is not before the one at which
- * this node has asked: so long, less a tenth for clocks that run at different speeds, it certainly lives.
+ * A session of the {@link JdbcStore}, which is one row of the session table. The database restarts the timeout no
+ * earlier than this node sent the renewal. The session is therefore valid for the timeout after that moment, minus a
+ * tenth for clock drift. The store's loop writes the state, and any thread may read the state.
  */
 final class JdbcSession implements StoreSession {
 
     private final JdbcStore store;
     private final long id;
 
-    /** By this node's monotonic clock. Written by the loop, for any thread. */
+    /** When the last successful renewal was sent, on this node's monotonic clock. */
     private volatile long renewedNanos;
 
     JdbcSession(JdbcStore store, long id, long openedNanos) {
@@ -26,14 +27,12 @@ final class JdbcSession implements StoreSession {
         this.renewedNanos = openedNanos;
     }
 
-    /**
-     * @param askedNanos when the database was asked
-     */
-    void renewed(long askedNanos) {
-        renewedNanos = askedNanos;
+    /** Records a successful renewal that was sent at the given time. */
+    void renewed(long sentNanos) {
+        renewedNanos = sentNanos;
     }
 
-    /** How long ago the database was asked for what it has renewed. */
+    /** Returns the time since the last successful renewal was sent. */
     Duration age() {
         return Duration.ofNanos(store.loop().nanoTime() - renewedNanos);
     }
@@ -54,7 +53,10 @@ final class JdbcSession implements StoreSession {
         return left.isNegative() ? Duration.ZERO : left;
     }
 
-    /** After an interruption nothing is connected before it was renewed. */
+    /**
+     * Returns whether this session is connected. After an interruption, the store reconnects a session only after a
+     * successful renewal.
+     */
     @Override
     public boolean isConfirmed() {
         return store.session() == this;
@@ -76,8 +78,8 @@ final class JdbcSession implements StoreSession {
     }
 
     @Override
-    public void watchDeletion(String path, Runnable ended) {
-        store.watchEnd(this, path, ended);
+    public void watchDeletion(String path, Runnable onDeleted) {
+        store.watchEnd(this, path, onDeleted);
     }
 
     @Override

@@ -1,5 +1,6 @@
 package org.hatask.internal.jdbc.coordination;
 
+import org.hatask.internal.text.Durations;
 import java.security.SecureRandom;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -40,41 +41,52 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A database as the {@link Store} of coordination. All records of the cluster are one row, which is replaced under the condition that it
- * has not changed; so every change is one statement, and nobody ever holds a lock while he thinks, or is stopped. A session is a row
- * that its node renews; once it has expired, by the database's clock, whoever sees it first deletes it, and the records it owned are
- * nobody's. Whether something has changed is asked now and then: often after a change, and more and more seldom in the quiet.
+ * Implements the coordination {@link Store} on a relational database.
  *
- * <p>The loop owns all state. One statement is under way at a time, on a connection that only this store uses.
+ * <p>All records of a cluster are stored in one row, which is replaced with a compare-and-set on its revision. Every
+ * change is therefore one statement, and a paused or stopped node never holds a lock.
+ *
+ * <p>A session is a row that its node renews. When a session has expired by the database's clock, the first node that
+ * notices deletes the row. All nodes then ignore the records that the session owned.
+ *
+ * <p>The store polls for changes. The interval is short after a change and grows while nothing changes.
+ *
+ * <p>The loop owns all state. One statement runs at a time, on a connection that only this store uses.
  */
 public final class JdbcStore implements Store, Coordination {
 
     private static final Logger log = LoggerFactory.getLogger(JdbcStore.class);
     private static final String PROBLEM = "database";
 
-    private static final Duration SOONEST_LOOK = Duration.ofMillis(50);
-    private static final Duration LATEST_LOOK = Duration.ofMillis(500);
+    private static final Duration MIN_POLL_DELAY = Duration.ofMillis(50);
+    private static final Duration MAX_POLL_DELAY = Duration.ofMillis(500);
 
-    /** Of many nodes each looks less often, so that all together ask no more than thirty times a second. */
-    private static final Duration LATEST_LOOK_PER_NODE = Duration.ofMillis(33);
+    /**
+     * In a large cluster the poll interval grows with the number of nodes, so that all nodes together poll about thirty
+     * times per second.
+     */
+    private static final Duration POLL_DELAY_PER_NODE = Duration.ofMillis(33);
 
-    private static final Duration FIRST_RETRY = Duration.ofMillis(20);
-    private static final Duration LAST_RETRY = Duration.ofSeconds(1);
+    private static final Duration MIN_RETRY_DELAY = Duration.ofMillis(20);
+    private static final Duration MAX_RETRY_DELAY = Duration.ofSeconds(1);
     private static final int RENEWALS_PER_SESSION = 4;
     private static final Duration CLOSE_WAIT = Duration.ofSeconds(2);
 
-    /** Revisions grow by a random step: after a failover that lost some, new ones are not taken for those. */
-    private static final int LARGEST_STEP = 1 << 20;
+    /**
+     * Revisions grow by a random step. If a database failover loses revisions, the new revisions are then not mistaken
+     * for the lost ones.
+     */
+    private static final int MAX_REVISION_STEP = 1 << 20;
 
-    /** Their sum is a number, too. */
-    private static final long LARGEST_ID = 1L << 48;
+    /** Bounds the session ids, so that their sum fits into a {@code long}. */
+    private static final long MAX_SESSION_ID = 1L << 48;
 
     private static final CompletableFuture<Boolean> DONE = CompletableFuture.completedFuture(true);
 
     private final JdbcCoordinationSettings settings;
     private final Loop loop;
     private final SqlExecutor executor;
-    private final Runnable end;
+    private final Runnable cleanup;
     private final RandomGenerator random;
     private final StorePaths paths;
     private final CoordinationProblems problems;
@@ -83,30 +95,30 @@ public final class JdbcStore implements Store, Coordination {
     private volatile Condition condition;
     private volatile @Nullable JdbcSession session;
 
-    // All below belongs to the loop.
+    // Only the loop accesses the following fields.
 
-    /** The last session, connected or not. */
-    private @Nullable JdbcSession last;
+    /** The most recent session, even if it is not connected. */
+    private @Nullable JdbcSession lastSession;
 
-    /** Completes with the last request. */
+    /** Completes when the most recently queued request has finished. */
     private CompletableFuture<?> requests = CompletableFuture.completedFuture(null);
 
     private Set<Long> sessions = Set.of();
-    private Instant signedAt = Instant.EPOCH;
+    private Instant heartbeatAt = Instant.EPOCH;
     private Instant clock = Instant.EPOCH;
     private long clockNanos;
-    private Duration pause = SOONEST_LOOK;
-    private Duration retry = FIRST_RETRY;
+    private Duration pollDelay = MIN_POLL_DELAY;
+    private Duration retryDelay = MIN_RETRY_DELAY;
 
-    /** Since when an answer is awaited, or null. */
-    private @Nullable Long askedNanos;
+    /** When the running statement was sent, or null if no statement is running. */
+    private @Nullable Long statementSentNanos;
 
     private boolean connecting;
     private boolean closed;
 
     private record Condition(Connectivity state, Instant since) {}
 
-    /** @param dataSource of the application; the store opens one connection of its own to the same database */
+    /** Creates a store that opens one connection of its own to the database of the application's data source. */
     public static JdbcStore over(DataSource dataSource, JdbcCoordinationSettings settings) {
         JdbcTables tables = new JdbcTables(dataSource, settings);
         SingleThreadLoop loop = new SingleThreadLoop("ha-coordination");
@@ -115,29 +127,30 @@ public final class JdbcStore implements Store, Coordination {
             tables.require();
         } catch (SQLException e) {
             log.warn(
-                    "[{}] the coordination tables could not be checked; trying again at their first use: {}",
+                    "[{}] The coordination tables could not be checked at startup; the check is repeated at "
+                            + "their first use: {}",
                     settings.cluster(),
                     e.getMessage());
         }
         SqlExecutor executor = new SqlExecutor() {
             @Override
             public <T> CompletableFuture<T> execute(SqlCallback<Tables, T> callback) {
-                CompletableFuture<T> answer = new CompletableFuture<>();
+                CompletableFuture<T> response = new CompletableFuture<>();
                 statements.execute(() -> {
                     try {
                         T value = callback.run(tables);
                         HeapGuard.awaitAvailable();
-                        answer.complete(value);
+                        response.complete(value);
                     } catch (SQLException | RuntimeException e) {
                         HeapGuard.awaitAvailable();
-                        answer.completeExceptionally(e);
+                        response.completeExceptionally(e);
                     } catch (Error e) {
-                        // A statement has no state here. Its outcome is unknown, as after a lost connection.
+                        // The statement's outcome is unknown, so the error is handled like a lost connection.
                         GuardedScheduler.logFailure(e);
-                        answer.completeExceptionally(new SQLException(e.toString(), e));
+                        response.completeExceptionally(new SQLException(e.toString(), e));
                     }
                 });
-                return answer;
+                return response;
             }
         };
         return new JdbcStore(settings, loop, executor, new SecureRandom(), () -> {
@@ -147,23 +160,21 @@ public final class JdbcStore implements Store, Coordination {
         });
     }
 
-    /**
-     * @param end of the loop and the line
-     */
+    /** Creates a store. {@code cleanup} runs on close, and releases the loop and the executor. */
     JdbcStore(
-            JdbcCoordinationSettings settings, Loop loop, SqlExecutor executor, RandomGenerator random, Runnable end) {
+            JdbcCoordinationSettings settings, Loop loop, SqlExecutor executor, RandomGenerator random, Runnable cleanup) {
         this.settings = settings;
         this.loop = loop;
         this.executor = executor;
         this.random = random;
-        this.end = end;
+        this.cleanup = cleanup;
         this.paths = new StorePaths(settings.cluster());
         this.problems = new CoordinationProblems(settings.cluster(), loop::nanoTime);
         this.watches = new ContentsWatcher(loop);
         this.condition = new Condition(Connectivity.CONNECTING, loop.now());
     }
 
-    /** Starts to connect. Returns at once, whether or not the database can be reached. */
+    /** Starts to connect. Returns immediately, even if the database is unreachable. */
     @Override
     public void start() {
         loop.execute(() -> {
@@ -173,44 +184,47 @@ public final class JdbcStore implements Store, Coordination {
         });
     }
 
-    // ---- the session
+    // Session
 
     private void connect() {
         if (closed || connecting || session != null) {
             return;
         }
         connecting = true;
-        long asked = loop.nanoTime();
-        JdbcSession former = last;
-        JdbcSession next = former != null ? former : new JdbcSession(this, 1 + random.nextLong(LARGEST_ID), asked);
+        long sentNanos = loop.nanoTime();
+        JdbcSession previous = lastSession;
+        JdbcSession next = previous != null ? previous : new JdbcSession(this, 1 + random.nextLong(MAX_SESSION_ID), sentNanos);
         execute(tables -> {
-                    if (former != null) {
-                        return tables.renew(former.id());
+                    if (previous != null) {
+                        return tables.renew(previous.id());
                     }
                     tables.open(next.id());
                     return true;
                 })
-                .thenCompose(stands -> {
-                    if (!stands) {
+                .thenCompose(renewedOk -> {
+                    if (!renewedOk) {
                         lost();
                         return CompletableFuture.completedFuture(false);
                     }
-                    last = next;
-                    next.renewed(asked);
+                    lastSession = next;
+                    next.renewed(sentNanos);
                     return refresh().thenApply(read -> connected(next));
                 })
                 .exceptionally(error -> failed(error, false))
                 .thenRun(() -> {
                     connecting = false;
                     if (session == null) {
-                        loop.schedule(retry, this::connect);
-                        retry = shorter(retry.multipliedBy(2), LAST_RETRY);
+                        loop.schedule(retryDelay, this::connect);
+                        retryDelay = shorter(retryDelay.multipliedBy(2), MAX_RETRY_DELAY);
                     }
                 })
                 .whenComplete(loop::reportFailure);
     }
 
-    /** Handles the failure of a request. A failed statement was already logged; an {@link Error} comes from a step on the loop. */
+    /**
+     * Returns the fallback result for a failed request. A failed statement was already logged; an {@link Error} comes
+     * from code on the loop and is reported here.
+     */
     private <T extends @Nullable Object> T failed(Throwable error, T result) {
         if (FirstError.isError(error)) {
             loop.reportFailure(null, error);
@@ -223,12 +237,12 @@ public final class JdbcStore implements Store, Coordination {
             return false;
         }
         log.info(
-                "[{}] connected to the database at {} after {} ms",
+                "[{}] Connected to the database at {} after {}",
                 settings.cluster(),
                 settings.address(),
-                Duration.between(condition.since(), loop.now()).toMillis());
-        retry = FIRST_RETRY;
-        pause = SOONEST_LOOK;
+                Durations.format(Duration.between(condition.since(), loop.now())));
+        retryDelay = MIN_RETRY_DELAY;
+        pollDelay = MIN_POLL_DELAY;
         problems.clear(PROBLEM);
         session = current;
         condition = new Condition(Connectivity.CONNECTED, loop.now());
@@ -236,11 +250,11 @@ public final class JdbcStore implements Store, Coordination {
         return true;
     }
 
-    private void unanswered(Throwable error) {
-        String text = "the database at " + settings.address() + " (data source " + settings.dataSourceName()
-                + ") does not answer as it should: " + error.getMessage();
+    private void onStatementFailed(Throwable error) {
+        String text = "a coordination statement failed in the database at " + settings.address() + " (data source " + settings.dataSourceName()
+                + "): " + error.getMessage();
         if (problems.show(PROBLEM, text)) {
-            log.warn("[{}] {}; trying again", settings.cluster(), text);
+            log.warn("[{}] Coordination is interrupted: {}. Retrying", settings.cluster(), text);
         }
         if (session != null) {
             session = null;
@@ -251,42 +265,43 @@ public final class JdbcStore implements Store, Coordination {
     }
 
     private void lost() {
-        log.warn("[{}] the session with the database is lost; beginning another", settings.cluster());
-        last = null;
+        log.warn("[{}] The database session of this node has expired, so the node has lost its membership "
+                + "and any mastership. Opening a new session", settings.cluster());
+        lastSession = null;
         session = null;
         condition = new Condition(Connectivity.LOST, loop.now());
         listeners.forEach(SessionListener::onInterrupted);
         listeners.forEach(SessionListener::onSessionLost);
     }
 
-    // ---- what the database has
+    // Reading the database
 
     private <T> CompletableFuture<T> execute(SqlCallback<Tables, T> callback) {
-        askedNanos = loop.nanoTime();
-        CompletableFuture<T> answer = new CompletableFuture<>();
+        statementSentNanos = loop.nanoTime();
+        CompletableFuture<T> response = new CompletableFuture<>();
         executor.execute(callback)
                 .handleAsync(
                         (value, error) -> {
-                            askedNanos = null;
+                            statementSentNanos = null;
                             if (error != null) {
-                                unanswered(error);
-                                return answer.completeExceptionally(error);
+                                onStatementFailed(error);
+                                return response.completeExceptionally(error);
                             }
-                            return answer.complete(value);
+                            return response.complete(value);
                         },
                         loop)
                 .whenComplete(loop::reportFailure);
-        return answer;
+        return response;
     }
 
-    /** Sees to it that what is known here is not older than this question. */
+    /** Refreshes the cached records and sessions, so that they are at least as new as this call. */
     private CompletableFuture<Boolean> refresh() {
-        return execute(Tables::probeVersion).thenCompose(seen -> {
-            VersionProbe probe = seen.orElse(null);
+        return execute(Tables::probeVersion).thenCompose(probed -> {
+            VersionProbe probe = probed.orElse(null);
             if (probe == null) {
-                return reload().thenCompose(made -> refresh());
+                return reload().thenCompose(created -> refresh());
             }
-            signedAt = probe.signedAt();
+            heartbeatAt = probe.signedAt();
             clock = probe.now();
             clockNanos = loop.nanoTime();
             if (probe.expired() > 0) {
@@ -303,7 +318,10 @@ public final class JdbcStore implements Store, Coordination {
         });
     }
 
-    /** Records first: then who owns one of them and has no session any more has none for ever. */
+    /**
+     * Reloads the records and then the sessions. In this order, a record owner that is missing from the sessions has
+     * certainly expired, and is not a session that was just opened.
+     */
     private CompletableFuture<Boolean> reload() {
         return execute(Tables::contents).thenCompose(read -> {
             StoreContents contents = read.orElse(null);
@@ -313,7 +331,7 @@ public final class JdbcStore implements Store, Coordination {
                             tables.create(first);
                             return true;
                         })
-                        .thenCompose(made -> reload());
+                        .thenCompose(created -> reload());
             }
             return execute(Tables::sessions).thenApply(alive -> {
                 sessions = alive;
@@ -330,15 +348,15 @@ public final class JdbcStore implements Store, Coordination {
 
     private void learn(StoreContents contents) {
         if (watches.update(contents)) {
-            pause = SOONEST_LOOK;
+            pollDelay = MIN_POLL_DELAY;
         }
     }
 
     private long nextRevision() {
-        return watches.contents().revision() + 1 + random.nextInt(LARGEST_STEP);
+        return watches.contents().revision() + 1 + random.nextInt(MAX_REVISION_STEP);
     }
 
-    /** The database's, as far as it is known here. */
+    /** Returns the estimated current time of the database. */
     private Instant now() {
         return clock.plusNanos(loop.nanoTime() - clockNanos);
     }
@@ -348,10 +366,10 @@ public final class JdbcStore implements Store, Coordination {
             return;
         }
         JdbcSession current = session;
-        CompletableFuture<Boolean> looked = current == null ? DONE : request(current, this::refresh, () -> false);
-        looked.thenRun(() -> {
-                    loop.schedule(pause, this::look);
-                    pause = shorter(pause.multipliedBy(2), pollInterval());
+        CompletableFuture<Boolean> polled = current == null ? DONE : request(current, this::refresh, () -> false);
+        polled.thenRun(() -> {
+                    loop.schedule(pollDelay, this::look);
+                    pollDelay = shorter(pollDelay.multipliedBy(2), pollInterval());
                 })
                 .whenComplete(loop::reportFailure);
     }
@@ -360,10 +378,10 @@ public final class JdbcStore implements Store, Coordination {
         if (current.age().compareTo(sessionTimeout().dividedBy(RENEWALS_PER_SESSION)) < 0) {
             return DONE;
         }
-        long asked = loop.nanoTime();
-        return execute(tables -> tables.renew(current.id())).thenCompose(stands -> {
-            if (stands) {
-                current.renewed(asked);
+        long sentNanos = loop.nanoTime();
+        return execute(tables -> tables.renew(current.id())).thenCompose(renewedOk -> {
+            if (renewedOk) {
+                current.renewed(sentNanos);
                 return DONE;
             }
             return reload();
@@ -374,75 +392,78 @@ public final class JdbcStore implements Store, Coordination {
         return one.compareTo(other) < 0 ? one : other;
     }
 
-    /** Reports a database that hangs, which causes no error until a timeout expires. */
+    /** Reports an unresponsive database. Such a database causes no error until a timeout expires. */
     private void watchForSilence() {
         if (closed) {
             return;
         }
-        Duration patience = sessionTimeout().dividedBy(3);
-        Long asked = askedNanos;
-        Duration waiting = asked == null ? Duration.ZERO : Duration.ofNanos(loop.nanoTime() - asked);
-        if (waiting.compareTo(patience) >= 0) {
-            String text = "the data source " + settings.dataSourceName() + " has given no answer for "
-                    + waiting.toMillis() + " ms: the database at "
+        Duration threshold = sessionTimeout().dividedBy(3);
+        Long sentNanos = statementSentNanos;
+        Duration waiting = sentNanos == null ? Duration.ZERO : Duration.ofNanos(loop.nanoTime() - sentNanos);
+        if (waiting.compareTo(threshold) >= 0) {
+            String text = "the data source " + settings.dataSourceName() + " has not responded for "
+                    + Durations.format(waiting) + ": the database at "
                     + settings.address()
-                    + " hangs or accepts no connection, or a pooler such as PgBouncer has no free server connection. A master whose session cannot be renewed stops its tasks";
+                    + " hangs or accepts no connection, or a pooler such as PgBouncer has no free server "
+                            + "connection. A master whose session cannot be renewed stops its tasks";
             if (problems.show(PROBLEM, text)) {
                 log.warn("[{}] {}", settings.cluster(), text);
             }
         } else if (session != null) {
             problems.clear(PROBLEM);
         }
-        loop.schedule(patience, this::watchForSilence);
+        loop.schedule(threshold, this::watchForSilence);
     }
 
-    // ---- requests of the session
+    // Requests of the session
 
     /**
-     * Carries a request out after all before it. Where answers take long many wait here, of a master most; so before each one the
-     * session is renewed if it is time.
+     * Runs a request after all earlier requests. With a slow database the queue can grow long, especially on the
+     * master, so the session is renewed before each request if a renewal is due.
      *
-     * @param unanswered what to say when no answer comes
+     * @param fallback supplies the result if the request fails or the session is not connected
      */
     private <T extends @Nullable Object> CompletableFuture<T> request(
-            JdbcSession by, Supplier<CompletableFuture<T>> request, Supplier<T> unanswered) {
-        CompletableFuture<T> answer = new CompletableFuture<>();
+            JdbcSession requester, Supplier<CompletableFuture<T>> request, Supplier<T> fallback) {
+        CompletableFuture<T> response = new CompletableFuture<>();
         Runnable enqueue = () -> requests = requests.handle((done, error) -> true)
-                .thenCompose(next -> session == by ? renewIfDue(by) : DONE)
+                .thenCompose(next -> session == requester ? renewIfDue(requester) : DONE)
                 .thenCompose(
-                        next -> session == by ? request.get() : CompletableFuture.completedFuture(unanswered.get()))
-                .handle((value, error) -> answer.complete(error == null ? value : failed(error, unanswered.get())))
+                        next -> session == requester ? request.get() : CompletableFuture.completedFuture(fallback.get()))
+                .handle((value, error) -> response.complete(error == null ? value : failed(error, fallback.get())))
                 .whenComplete(loop::reportFailure);
         if (loop.isCurrent()) {
             enqueue.run();
         } else {
             loop.execute(enqueue);
         }
-        return answer;
+        return response;
     }
 
-    private StoreResponse unanswered(JdbcSession by) {
-        return by == last
-                ? StoreResponse.failure(ResultCode.UNKNOWN, -1, "no answer")
+    private StoreResponse failureResponse(JdbcSession requester) {
+        return requester == lastSession
+                ? StoreResponse.failure(ResultCode.UNKNOWN, -1, "no response from the database")
                 : StoreResponse.failure(ResultCode.SESSION_ENDED, -1, "the session has ended");
     }
 
-    CompletableFuture<StoreResponse> write(JdbcSession by, List<StoreWrite> writes) {
-        return request(by, () -> write(by, writes, false), () -> unanswered(by));
+    CompletableFuture<StoreResponse> write(JdbcSession requester, List<StoreWrite> writes) {
+        return request(requester, () -> write(requester, writes, false), () -> failureResponse(requester));
     }
 
     /**
-     * @param fresh whether what is known here was read after the request was made
+     * Applies the writes to the cached records and stores the result with a compare-and-set. Retries after a conflict.
+     *
+     * @param fresh whether the cached records were read after the request was made
      */
-    private CompletableFuture<StoreResponse> write(JdbcSession by, List<StoreWrite> writes, boolean fresh) {
-        if (session != by) {
-            return CompletableFuture.completedFuture(unanswered(by));
+    private CompletableFuture<StoreResponse> write(JdbcSession requester, List<StoreWrite> writes, boolean fresh) {
+        if (session != requester) {
+            return CompletableFuture.completedFuture(failureResponse(requester));
         }
         StoreContents before = watches.contents();
-        ApplyResult outcome = before.apply(writes, by.id(), nextRevision(), now());
+        ApplyResult outcome = before.apply(writes, requester.id(), nextRevision(), now());
         boolean changesNothing = !outcome.modified() && !outcome.touched();
         if (changesNothing && !fresh) {
-            return refresh().thenCompose(read -> write(by, writes, true));
+            return refresh().thenCompose(read -> write(requester, writes, true));
         } else if (changesNothing) {
             return CompletableFuture.completedFuture(
                     outcome.result() == ResultCode.DONE
@@ -453,13 +474,13 @@ public final class JdbcStore implements Store, Coordination {
                                     outcome.result().name()));
         }
         return execute(tables -> outcome.modified()
-                        ? tables.replace(before.revision(), outcome.contents(), by.id())
-                        : tables.heartbeat(before.revision(), by.id()))
+                        ? tables.replace(before.revision(), outcome.contents(), requester.id())
+                        : tables.heartbeat(before.revision(), requester.id()))
                 .thenCompose(done -> {
                     if (!done) {
-                        return renewIfDue(by)
+                        return renewIfDue(requester)
                                 .thenCompose(renewed -> reload())
-                                .thenCompose(read -> write(by, writes, true));
+                                .thenCompose(read -> write(requester, writes, true));
                     }
                     if (outcome.modified()) {
                         learn(outcome.contents());
@@ -468,27 +489,27 @@ public final class JdbcStore implements Store, Coordination {
                 });
     }
 
-    CompletableFuture<StoreResponse> read(JdbcSession by, List<String> wanted) {
+    CompletableFuture<StoreResponse> read(JdbcSession requester, List<String> requestedPaths) {
         return request(
-                by,
+                requester,
                 () -> refresh().thenApply(read -> {
                     List<@Nullable StoreRecord> found = new ArrayList<>();
-                    wanted.forEach(path -> found.add(read(path)));
+                    requestedPaths.forEach(path -> found.add(read(path)));
                     return StoreResponse.read(found, Set.of());
                 }),
-                () -> unanswered(by));
+                () -> failureResponse(requester));
     }
 
     private @Nullable StoreRecord read(String path) {
         StoreRecord entry = watches.contents().get(path);
-        return entry == null || !path.equals(paths.lease()) || !signedAt.isAfter(entry.changedAt())
+        return entry == null || !path.equals(paths.lease()) || !heartbeatAt.isAfter(entry.changedAt())
                 ? entry
-                : new StoreRecord(path, entry.value(), entry.version(), entry.owner(), entry.revision(), signedAt);
+                : new StoreRecord(path, entry.value(), entry.version(), entry.owner(), entry.revision(), heartbeatAt);
     }
 
-    CompletableFuture<@Nullable List<String>> names(JdbcSession by, String path, @Nullable Runnable changed) {
+    CompletableFuture<@Nullable List<String>> names(JdbcSession requester, String path, @Nullable Runnable changed) {
         return request(
-                by,
+                requester,
                 () -> refresh().thenApply(read -> {
                     if (watches.contents().get(path) == null) {
                         return null;
@@ -503,9 +524,9 @@ public final class JdbcStore implements Store, Coordination {
                 () -> null);
     }
 
-    void watchEnd(JdbcSession by, String path, Runnable ended) {
+    void watchEnd(JdbcSession requester, String path, Runnable ended) {
         var unused = request(
-                by,
+                requester,
                 () -> refresh().thenApply(read -> {
                     watches.watchDeletion(path, ended);
                     return true;
@@ -513,24 +534,24 @@ public final class JdbcStore implements Store, Coordination {
                 () -> false);
     }
 
-    CompletableFuture<StoreResponse> createMissing(JdbcSession by, List<String> wanted) {
-        return request(by, () -> refresh().thenCompose(read -> createMissingNow(by, wanted)), () -> unanswered(by));
+    CompletableFuture<StoreResponse> createMissing(JdbcSession requester, List<String> requestedPaths) {
+        return request(requester, () -> refresh().thenCompose(read -> createMissingNow(requester, requestedPaths)), () -> failureResponse(requester));
     }
 
-    private CompletableFuture<StoreResponse> createMissingNow(JdbcSession by, List<String> wanted) {
-        List<StoreWrite> missing = wanted.stream()
+    private CompletableFuture<StoreResponse> createMissingNow(JdbcSession requester, List<String> requestedPaths) {
+        List<StoreWrite> missing = requestedPaths.stream()
                 .filter(path -> watches.contents().get(path) == null)
                 .map(path -> StoreWrite.create(path, new byte[0]))
                 .toList();
         return missing.isEmpty()
                 ? CompletableFuture.completedFuture(StoreResponse.done(null))
-                : write(by, missing, false)
-                        .thenCompose(answer -> answer.result() == ResultCode.EXISTS
-                                ? createMissingNow(by, wanted)
-                                : CompletableFuture.completedFuture(answer));
+                : write(requester, missing, false)
+                        .thenCompose(response -> response.result() == ResultCode.EXISTS
+                                ? createMissingNow(requester, requestedPaths)
+                                : CompletableFuture.completedFuture(response));
     }
 
-    // ---- the store
+    // Store interface
 
     @Override
     public String name() {
@@ -559,8 +580,8 @@ public final class JdbcStore implements Store, Coordination {
 
     @Override
     public Duration pollInterval() {
-        Duration latest = LATEST_LOOK_PER_NODE.multipliedBy(sessions.size());
-        return latest.compareTo(LATEST_LOOK) > 0 ? latest : LATEST_LOOK;
+        Duration latest = POLL_DELAY_PER_NODE.multipliedBy(sessions.size());
+        return latest.compareTo(MAX_POLL_DELAY) > 0 ? latest : MAX_POLL_DELAY;
     }
 
     @Override
@@ -600,12 +621,15 @@ public final class JdbcStore implements Store, Coordination {
                 now.state(), now.since(), settings.address(), sessionTimeout(), problems.summary());
     }
 
-    /** Ends the session, so that the others see at once what was left of this node go. */
+    /**
+     * Deletes the session, so that the other nodes remove this node's ephemeral records without waiting for the
+     * timeout.
+     */
     CompletableFuture<?> finish() {
         CompletableFuture<Boolean> ended = new CompletableFuture<>();
         loop.execute(() -> {
             closed = true;
-            JdbcSession current = last;
+            JdbcSession current = lastSession;
             session = null;
             if (current == null) {
                 ended.complete(true);
@@ -624,6 +648,6 @@ public final class JdbcStore implements Store, Coordination {
     public void close() {
         finish().completeOnTimeout(null, CLOSE_WAIT.toMillis(), TimeUnit.MILLISECONDS)
                 .join();
-        end.run();
+        cleanup.run();
     }
 }

@@ -22,10 +22,10 @@ import org.hatask.internal.jdbc.SqlSession;
 import org.hatask.internal.jdbc.SqlStates;
 import org.jspecify.annotations.Nullable;
 
-/** Runs the statements of coordination on one connection of its own. For one thread at a time. */
+/** Runs the coordination statements on one dedicated connection. Used by one thread at a time. */
 final class JdbcTables implements Tables, AutoCloseable {
 
-    private static final Duration LONGER_THAN_STATEMENT = Duration.ofSeconds(1);
+    private static final Duration NETWORK_TIMEOUT_MARGIN = Duration.ofSeconds(1);
 
     /** Queries that fail unless the tables have the expected columns. */
     private static final List<String> PROBES = List.of(
@@ -54,19 +54,19 @@ final class JdbcTables implements Tables, AutoCloseable {
     /** Runs the callback in auto-commit mode. */
     private <T> T run(SqlCallback<SqlSession, T> callback) throws SQLException {
         try {
-            return pool.execute(LONGER_THAN_STATEMENT.plusSeconds(timeoutSeconds), connection -> {
-                SqlDialect known = dialect == null ? newDialect(connection.database()) : dialect;
-                dialect = known;
+            return pool.execute(NETWORK_TIMEOUT_MARGIN.plusSeconds(timeoutSeconds), connection -> {
+                SqlDialect currentDialect = dialect == null ? newDialect(connection.database()) : dialect;
+                dialect = currentDialect;
                 if (!tablesChecked) {
                     settings.schema()
                             .ensure(
                                     connection,
                                     settings.createTables(),
-                                    PROBES.stream().map(known::sql).toList());
+                                    PROBES.stream().map(currentDialect::sql).toList());
                     tablesChecked = true;
                 }
                 // These tables stay small, so a cached plan stays good.
-                return callback.run(new SqlSession(connection.jdbc(), known, timeoutSeconds, true));
+                return callback.run(new SqlSession(connection.jdbc(), currentDialect, timeoutSeconds, true));
             });
         } catch (SQLException e) {
             if (SqlStates.isAboutTables(e)) {
@@ -94,7 +94,10 @@ final class JdbcTables implements Tables, AutoCloseable {
         return run(session -> session.update(sql, all)) > 0;
     }
 
-    /** At a strict isolation level, the database may roll a statement back in favor of a concurrent one. Nothing was changed then. */
+    /**
+     * Runs an update, and returns false if the database rolled the statement back. At a strict isolation level, a
+     * concurrent statement can cause such a rollback.
+     */
     private boolean tryUpdate(String sql, Map<String, ?> parameters) throws SQLException {
         try {
             return update(sql, parameters);
@@ -207,9 +210,11 @@ final class JdbcTables implements Tables, AutoCloseable {
     }
 
     /**
-     * Checks the tables, and creates them if the settings allow it. If the database is unreachable, the first statement does that later.
+     * Checks the tables, and creates them if the settings allow. If the database is unreachable, the first statement
+     * repeats the check.
      *
-     * @throws CoordinationTablesException if the database is reachable and the tables are missing or have another version
+     * @throws CoordinationTablesException if the database is reachable and the tables are missing or have another
+     *     version
      */
     void require() throws SQLException {
         try {

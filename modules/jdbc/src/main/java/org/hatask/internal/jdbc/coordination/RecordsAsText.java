@@ -11,21 +11,18 @@ import org.hatask.internal.coordination.StoreRecord;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * The records of a cluster as the database keeps them: one text, which whoever changes some replaces, provided that it still has the
- * revision which he has seen.
- */
+/** Converts all records of a cluster to and from the JSON text that is stored in the cluster's row. */
 final class RecordsAsText {
 
     private static final Logger log = LoggerFactory.getLogger(RecordsAsText.class);
     private static final ObjectMapper JSON = new ObjectMapper();
 
-    /** A record as it is written. */
+    /** The JSON form of one record. The component names are the stored keys. */
     private record Row(String path, String value, int version, long owner, long revision, long changedAt) {}
 
     private RecordsAsText() {}
 
-    /** All values of ours are texts. */
+    /** Returns the JSON text. All record values that HA Task writes are UTF-8 text. */
     static String write(StoreContents contents) {
         List<Row> rows = contents.records().values().stream()
                 .map(entry -> new Row(
@@ -39,11 +36,11 @@ final class RecordsAsText {
         try {
             return JSON.writeValueAsString(rows);
         } catch (JsonProcessingException e) {
-            throw new IllegalStateException("records of texts and numbers cannot be written", e);
+            throw new IllegalStateException("Serializing the coordination records as JSON failed", e);
         }
     }
 
-    /** What nobody of ours has written is as good as nothing: the nodes then write anew what they know. */
+    /** Parses the JSON text. Corrupt text is treated as empty, and the nodes then recreate their records. */
     static StoreContents read(long revision, String text) {
         TreeMap<String, StoreRecord> records = new TreeMap<>();
         try {
@@ -59,7 +56,8 @@ final class RecordsAsText {
                                 Instant.ofEpochMilli(row.changedAt())));
             }
         } catch (JsonProcessingException | RuntimeException e) {
-            log.warn("the records of the cluster in the database cannot be read and are written anew", e);
+            log.warn("The coordination records in the database are corrupt. They are treated as empty, and the"
+                    + " nodes recreate them", e);
             records.clear();
         }
         return new StoreContents(revision, records);

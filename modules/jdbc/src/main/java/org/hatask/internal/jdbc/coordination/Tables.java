@@ -7,45 +7,50 @@ import java.util.Set;
 import org.hatask.internal.coordination.StoreContents;
 
 /**
- * The two data tables, for one cluster and one node. Every method is one statement that commits by itself: so no row is locked while a
- * node thinks, or is stopped in the middle.
+ * The statements on the cluster table and the session table, for one cluster and one node. Every method runs one
+ * statement in auto-commit mode, so that a paused or stopped node never holds a row lock.
  */
 interface Tables {
 
     /**
-     * What tells whether anything has changed.
+     * A cheap summary that shows whether the records or the sessions have changed.
      *
-     * @param signedAt the master's last sign of life
-     * @param now the database's time
-     * @param sessions sum of the ids of all sessions
-     * @param expired how many of them have expired
+     * @param signedAt the time of the master's last heartbeat
+     * @param now the database's current time
+     * @param sessions the sum of the ids of all sessions
+     * @param expired the number of expired sessions
      */
     record VersionProbe(long revision, Instant signedAt, Instant now, long sessions, int expired) {}
 
-    /** Empty when the cluster has no records yet. */
+    /** Reads the summary. Returns empty if the cluster has no row yet. */
     Optional<VersionProbe> probeVersion() throws SQLException;
 
     Optional<StoreContents> contents() throws SQLException;
 
-    /** Ids of all sessions. */
+    /** Returns the ids of all sessions of the cluster. */
     Set<Long> sessions() throws SQLException;
 
-    /** Makes the cluster's row unless it is there. */
+    /** Inserts the cluster's row unless the row exists. */
     void create(StoreContents first) throws SQLException;
 
-    /** Writes the contents in the place of those with that revision, if the session still stands. */
+    /**
+     * Replaces the records if they still have the given revision and the session still exists. Returns whether they
+     * were replaced.
+     */
     boolean replace(long revision, StoreContents next, long session) throws SQLException;
 
-    /** The master gives a sign of life, if the contents still have that revision and the session stands. */
+    /** Records a heartbeat of the master if the records still have the given revision and the session still exists. */
     boolean heartbeat(long revision, long session) throws SQLException;
 
-    /** Begins a session. */
+    /** Inserts a new session. */
     void open(long session) throws SQLException;
 
-    /** Has the session begin its time anew, if it stands. */
+    /** Restarts the timeout of a session. Returns false if the session no longer exists. */
     boolean renew(long session) throws SQLException;
 
-    /** Ends all sessions whose time is over: who was late by a moment, and asked before anybody else, goes on. */
+    /**
+     * Deletes all expired sessions. A session that is renewed late, but before any node runs this statement, survives.
+     */
     void expire() throws SQLException;
 
     void end(long session) throws SQLException;

@@ -1,4 +1,4 @@
-/** The application's database as the store of coordination. */
+/** Implements the coordination store in the application's database, as an alternative to ZooKeeper. */
 @NullMarked
 package org.hatask.internal.jdbc.coordination;
 

@@ -19,12 +19,13 @@ import org.hatask.internal.jdbc.fence.LockState.Held;
 import org.hatask.internal.jdbc.fence.LockState.Writer;
 
 /**
- * Runs the SQL that takes the row lock of one fence, and the SQL that inspects this lock from another connection.
+ * Runs the SQL that takes the row lock of one fence, and the SQL that inspects this lock from another connection. An
+ * instance is used by one thread.
  *
- * <p>Every statement that takes the lock also publishes the writer's session and epoch, until the transaction ends. This is the
- * proof that a successor needs before it ends the transaction. PostgreSQL publishes them as transaction-level advisory locks.
- * MySQL, MariaDB and H2 publish them in the uncommitted row, which {@code READ UNCOMMITTED} can read. Neither way needs a
- * privilege or changes session state.
+ * <p>Every statement that takes the lock also publishes the writer's session and epoch until the transaction ends. A
+ * new master needs this evidence before terminating the transaction. In PostgreSQL the values are published as
+ * transaction-level advisory locks. In MySQL, MariaDB and H2 they are published in the uncommitted row, which {@code
+ * READ UNCOMMITTED} can read. Neither way needs a privilege or changes session state.
  */
 final class FenceLock {
 
@@ -86,14 +87,15 @@ final class FenceLock {
         this.name = name;
     }
 
-    /** Inserts the row unless it exists. Waits for another transaction that is inserting it. */
+    /** Inserts the row unless the row exists. Waits if another transaction is inserting the same row. */
     void create(Waiter waiter, long epoch) throws SQLException {
         String sql = database == Database.POSTGRESQL ? CREATE_IN_POSTGRESQL : CREATE;
         database.insertUnlessThere(connection, () -> update(waiter, sql, epoch));
     }
 
     /**
-     * Raises the row to the epoch and locks it. The counter changes the row every time, since some drivers count only changed rows.
+     * Raises the row to the epoch and locks the row. The counter {@code passes} changes the row every time, because
+     * some drivers count only changed rows.
      *
      * @return false if the row has a newer epoch or is missing
      */
@@ -112,8 +114,8 @@ final class FenceLock {
     }
 
     /**
-     * Checks whether the row is locked, and ends the transactions that entered this fence with an older epoch. Does not wait for the
-     * row lock. The connection must be in auto-commit mode.
+     * Checks whether the row is locked, and terminates the transactions that entered this fence with an older epoch.
+     * Does not wait for the row lock. The connection must be in auto-commit mode.
      */
     LockState inspect(long epoch) throws SQLException {
         if (database == Database.OTHER) {
@@ -133,7 +135,7 @@ final class FenceLock {
                 : read(Connection.TRANSACTION_READ_COMMITTED, select("passes") + " FOR UPDATE SKIP LOCKED")
                         .isEmpty();
         return locked
-                ? new Held(passes, "it did not pass the fence with an older epoch", Held.END_IT)
+                ? new Held(passes, "that transaction did not pass the fence with an older epoch", Held.END_IT)
                 : new LockState.Free();
     }
 
@@ -144,9 +146,10 @@ final class FenceLock {
             } catch (SQLException e) {
                 return new Held(
                         passes,
-                        "the database refused to end session " + writer.session() + " of the former master with epoch "
+                        "the database refused to terminate session " + writer.session() + " of the former master with epoch "
                                 + writer.epoch() + " (" + e.getMessage() + ")",
-                        "End that session. To let HA Task do so, connect all nodes as the same database user, or grant "
+                        "Terminate that session. To let HA Task do so, connect all nodes as the same database "
+                                + "user, or grant "
                                 + privilege() + " to this node's user.");
             }
         }
@@ -155,7 +158,8 @@ final class FenceLock {
 
     private void endSession(long session) throws SQLException {
         if (database == Database.POSTGRESQL) {
-            // Repeats the check, so that a pause of this node cannot end a later transaction of the session.
+            // The statement checks the locks again. Otherwise, after a pause of this node, it could terminate a later
+            // transaction of the session.
             Map<String, Object> parameters = parameters();
             parameters.put("session", session);
             query(
@@ -184,7 +188,7 @@ final class FenceLock {
         };
     }
 
-    /** Returns the writer whose version of the row is not committed, if there is one. */
+    /** Returns the writer that has an uncommitted version of the row, or an empty list. */
     private List<Writer> uncommittedWriter() throws SQLException {
         String select = select("holder, epoch, passes");
         List<long[]> before = read(Connection.TRANSACTION_READ_UNCOMMITTED, select);
@@ -199,7 +203,7 @@ final class FenceLock {
                 .toList();
     }
 
-    /** Returns the transactions that hold the row lock or are queued for it. */
+    /** Returns the transactions that hold the row lock or wait for the lock. */
     private List<Writer> advisoryLockOwners() throws SQLException {
         return query("SELECT pid, high, low " + FROM_LOCK_OWNERS, parameters()).stream()
                 .map(row -> new Writer(row[0], row[1] << 32 | row[2]))
@@ -213,15 +217,15 @@ final class FenceLock {
         return new HashMap<>(Map.of("name", name, "nameHigh", (int) (hash >> 32), "nameLow", (int) hash));
     }
 
-    /** Reads this fence's row at the isolation level, and leaves the level of the session as it was. */
+    /** Reads this fence's row at the given isolation level, without changing the level of the session permanently. */
     private List<long[]> read(int isolation, String select) throws SQLException {
         if (database == Database.H2) {
-            int usual = connection.getTransactionIsolation();
+            int original = connection.getTransactionIsolation();
             connection.setTransactionIsolation(isolation);
             try {
                 return query(select, parameters());
             } finally {
-                connection.setTransactionIsolation(usual);
+                connection.setTransactionIsolation(original);
             }
         }
         if (database == Database.MYSQL) {

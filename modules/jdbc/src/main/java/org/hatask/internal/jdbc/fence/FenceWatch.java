@@ -30,13 +30,15 @@ import org.slf4j.LoggerFactory;
 /**
  * Tracks this node's writers of each fence, and acts when they wait for a lock that no writer of this node holds.
  *
- * <p>Writers queue in the database and not in this class, so the database's deadlock detection and the transaction's timeout apply.
- * A fence is <em>stalled</em> while it has waiters and no local holder of their epoch. A stalled fence is inspected on a connection
- * of HA Task's own, which ends the transaction of a former master. If the lock stays held, the fence is <em>blocked</em>: its waiters are
- * cancelled and new callers are rejected, because each of them occupies a connection of the application's pool.
+ * <p>Writers queue in the database and not in this class, so the database's deadlock detection and the transaction's
+ * timeout apply. A fence is <em>stalled</em> while there are waiters but no local holder of their epoch. A stalled
+ * fence is inspected on one of HA Task's own connections, and the inspection terminates the transaction of a former
+ * master. If the lock stays held, the fence is <em>blocked</em>. The waiters of a blocked fence are cancelled and new
+ * callers are rejected, because each of them occupies a connection of the application's pool.
  *
- * <p>Time is counted in ticks, so that a pause of this process does not count as waiting. The monitor of this object guards all
- * state, and is never held during a database call. The threads exist only while writers wait or a fence is blocked.
+ * <p>Time is counted in ticks, so that a pause of this process does not count as waiting. The monitor of this object
+ * guards all state, and is never held during a database call. The threads exist only while writers wait or a fence is
+ * blocked.
  */
 final class FenceWatch {
 
@@ -54,7 +56,7 @@ final class FenceWatch {
     /** How many callers may wait for blocked fences on this node. A waiter proceeds as soon as the lock is released. */
     private static final int MAX_BLOCKED_WAITERS = 2;
 
-    /** H2 gives up after two seconds by default, and leaves the transaction intact. */
+    /** The error code of H2's lock timeout, which is two seconds by default and leaves the transaction intact. */
     private static final int H2_LOCK_TIMEOUT = 50200;
 
     private static final Logger log = LoggerFactory.getLogger(TableFence.class);
@@ -97,11 +99,12 @@ final class FenceWatch {
     }
 
     /**
-     * Registers a writer that is about to take the lock. The caller must call {@link Waiter#leave} when its statements have returned.
+     * Registers a writer that is about to take the lock. The caller must call {@link Waiter#leave} when its statements
+     * have returned.
      *
-     * @param durable whether the writer is a durable task. Such a writer is never rejected: the task would fail permanently, and
-     *     {@code ha.durable.concurrency} already limits the connections of durable tasks
-     * @throws FenceBlockedException if the fence is blocked and enough callers already wait
+     * @param durable whether the writer is a durable task. Such a writer is never rejected, because the task would
+     *     fail permanently, and {@code ha.durable.concurrency} already limits the connections of durable tasks
+     * @throws FenceBlockedException if the fence is blocked and the maximum number of callers already wait
      */
     synchronized Waiter enter(String name, long epoch, boolean durable) {
         Fence fence = fences.computeIfAbsent(name, Fence::new);
@@ -143,7 +146,10 @@ final class FenceWatch {
         }
     }
 
-    /** Schedules the next tick if one is needed, and returns the pool if no fence needs it any longer. */
+    /**
+     * Schedules the next tick if one is needed. Returns the pool to close if no fence needs an inspection, otherwise
+     * null.
+     */
     private synchronized @Nullable ConnectionPool finishTick() {
         ticking = false;
         if (fences.values().stream().anyMatch(fence -> !fence.waiters.isEmpty() || fence.blocked != null)) {
@@ -174,7 +180,7 @@ final class FenceWatch {
             }
             // If the inspection must borrow its connection, the waiters themselves may have taken the last one.
             if (fence.blocked == null && ++fence.unansweredTicks >= UNANSWERED_AFTER_TICKS && source.borrows()) {
-                block(fence, new Held(Held.UNKNOWN, "no connection was available to inspect it", Held.END_IT));
+                block(fence, new Held(Held.UNKNOWN, "no connection was available to inspect the lock", Held.END_IT));
             }
             if (fence.blocked == null
                     ? fence.stalledTicks >= INSPECT_AFTER_TICKS
@@ -199,7 +205,7 @@ final class FenceWatch {
         return rejected;
     }
 
-    /** @param due the fences, each with the epoch that waits for it */
+    /** Inspects the locks of the due fences. The map has the waiting epoch of each fence. */
     private void inspect(ConnectionPool connections, Map<Fence, Long> due) {
         try {
             for (Fence fence : List.copyOf(due.keySet())) {
@@ -214,7 +220,7 @@ final class FenceWatch {
             }
         } catch (SQLException | RuntimeException | Error e) {
             log.debug("Inspecting the locks of the fence table {} failed", table, e);
-            Held unknown = new Held(Held.UNKNOWN, "inspecting it failed (" + e + ")", Held.END_IT);
+            Held unknown = new Held(Held.UNKNOWN, "inspecting the lock failed (" + e + ")", Held.END_IT);
             due.keySet().forEach(fence -> record(fence, unknown));
         } finally {
             synchronized (this) {
@@ -233,8 +239,8 @@ final class FenceWatch {
             for (Writer writer : ended.writers()) {
                 if (fence.ended.add(writer)) {
                     log.warn(
-                            "Fence '{}' was locked by a former master with epoch {} while epoch {} waited. Its database session {}"
-                                    + " was ended, and its transaction is rolled back",
+                            "Fence '{}' was locked by a former master with epoch {} while epoch {} waited. The former"
+                                    + " master's database session {} was terminated, and its transaction is rolled back",
                             fence.name,
                             writer.epoch(),
                             fence.epoch,
@@ -256,7 +262,7 @@ final class FenceWatch {
                     fence,
                     state instanceof Held held
                             ? held
-                            : new Held(Held.UNKNOWN, "the database is still rolling it back", "Try again later."));
+                            : new Held(Held.UNKNOWN, "the database is still rolling that transaction back", "Try again later."));
         }
     }
 
@@ -271,8 +277,9 @@ final class FenceWatch {
                 }
             }
             log.warn(
-                    "Fence '{}' in table {} is blocked for epoch {} by another transaction, which was not ended: {}. Until the lock"
-                            + " is released, calls fail with FenceBlockedException and durable tasks wait. {}",
+                    "Fence '{}' in table {} is blocked for epoch {} by another transaction, which was not "
+                            + "terminated: {}. Until the lock is released, calls fail with FenceBlockedException and "
+                            + "durable tasks wait. {}",
                     fence.name,
                     table,
                     fence.epoch,
@@ -303,7 +310,7 @@ final class FenceWatch {
     private FenceBlockedException blockedException(String name, long epoch, Held held, @Nullable Throwable cause) {
         return new FenceBlockedException(
                 "Fence '" + name + "' in table " + table + " is blocked for epoch " + epoch
-                        + " by another transaction, which was not ended: " + held.reason()
+                        + " by another transaction, which was not terminated: " + held.reason()
                         + ". The calling transaction writes nothing.",
                 held.remedy(),
                 cause);
@@ -350,7 +357,9 @@ final class FenceWatch {
             return waiters.stream().anyMatch(waiter -> !waiter.durable && waiter.rejection == null);
         }
 
-        /** Returns whether a writer has committed since the last inspection: the fence is then busy, not blocked. */
+        /**
+         * Returns whether a writer has committed since the last inspection. If so, the fence is busy and not blocked.
+         */
         boolean hasNewCommit(long passesNow) {
             if (passesNow == Held.UNKNOWN) {
                 return false;
@@ -361,7 +370,7 @@ final class FenceWatch {
         }
     }
 
-    /** One call of {@code pass}. Used by the caller's thread, unless a method says otherwise. */
+    /** One call of {@code pass}. Used by the caller's thread, unless a method documents otherwise. */
     final class Waiter {
 
         private final Fence fence;
@@ -380,8 +389,8 @@ final class FenceWatch {
         }
 
         /**
-         * Waits while another local writer tries to insert the row. If several inserts wait for an uncommitted row and that row is
-         * rolled back, InnoDB aborts all but one of them as a deadlock.
+         * Waits while another local writer tries to insert the row. If several inserts wait for an uncommitted row and
+         * that row is rolled back, InnoDB aborts all but one of them as a deadlock.
          */
         void awaitTurnToCreate() {
             synchronized (FenceWatch.this) {
@@ -390,10 +399,10 @@ final class FenceWatch {
             }
         }
 
-        /** Executes a statement that may wait for the row lock, and lets the watch cancel it. */
+        /** Executes a statement that may wait for the row lock, and registers the statement for cancellation. */
         void execute(PreparedStatement locking) throws SQLException {
             while (true) {
-                // A durable task waits here, where the database's lock timeout cannot fail it.
+                // A durable task waits here instead of in the database, where a lock timeout would fail the task.
                 awaitWhile(() -> durable && fence.blocked != null);
                 setStatement(locking);
                 try {
@@ -484,7 +493,10 @@ final class FenceWatch {
             statement = running;
         }
 
-        /** Called on every tick until the waiter has left, since a driver ignores a cancel that arrives before the statement. */
+        /**
+         * Cancels the running statement. Called on every tick until the waiter has left, because a driver ignores a
+         * cancel that arrives before the statement.
+         */
         private synchronized void cancel() {
             try {
                 if (statement != null) {

@@ -20,11 +20,12 @@ import org.hatask.spi.FenceBlockedException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Raises the fences of earlier application versions to their {@link FenceFloors}, once per process and fence name. This rejects a frozen
- * node of such a version, and ends its transaction if it has already passed.
+ * Raises the fences of earlier application versions to their {@link FenceFloors}, once per process and fence name. A
+ * frozen node of such a version is then rejected, and its transaction is terminated if the node has already passed the
+ * fence.
  *
- * <p>The rows are raised on a connection of HA Task's own and committed one by one. In the caller's transaction, their locks would hold up
- * the current masters of other partitions. Thread-safe.
+ * <p>The rows are raised on one of HA Task's own connections and committed one by one. In the caller's transaction,
+ * their locks would block the current masters of other partitions. Thread-safe.
  */
 final class FormerFences {
 
@@ -44,7 +45,7 @@ final class FormerFences {
     }
 
     /**
-     * Returns when no former master can write behind a fence of this name.
+     * Raises the fences, and returns when no former master can pass a fence of this name.
      *
      * @param name the name of the fence, without a partition
      * @param durable whether the caller is a durable task, which waits for a blocked fence instead of failing
@@ -101,7 +102,7 @@ final class FormerFences {
         return true;
     }
 
-    /** Also creates a missing row, which a frozen node could otherwise create with its old epoch. */
+    /** Raises one row. Also creates a missing row, which a frozen node could otherwise create with its old epoch. */
     private void raiseRow(OwnConnection own, String name, long floor, boolean durable) throws SQLException {
         FenceLock lock = new FenceLock(own.jdbc(), own.database(), table, name);
         Waiter waiter = watch.enter(name, floor, durable);
@@ -115,7 +116,10 @@ final class FormerFences {
         }
     }
 
-    /** Wildcards in the name do no harm: a row that this query does not find is raised again. */
+    /**
+     * Returns the committed epochs of the rows whose names start with the name. LIKE wildcards in the name are
+     * harmless, because a row that this query misses is only raised again.
+     */
     private Map<String, Long> committedEpochs(OwnConnection own, String name) throws SQLException {
         return own.inTransaction(same -> {
             Map<String, Long> epochs = new HashMap<>();

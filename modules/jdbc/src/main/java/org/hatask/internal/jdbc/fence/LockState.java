@@ -9,24 +9,25 @@ sealed interface LockState {
     record Free() implements LockState {}
 
     /**
-     * The database was asked to end the transactions of former masters.
+     * The inspection has requested the termination of the transactions of former masters.
      *
-     * @param writers not empty
+     * @param writers the terminated transactions; not empty
      */
     record Ended(List<Writer> writers) implements LockState {}
 
     /**
-     * A transaction holds the lock and was not ended.
+     * A transaction holds the lock and was not terminated.
      *
-     * @param passes the committed value of the column, which changes when a writer commits; {@link #UNKNOWN} if there is none
-     * @param reason why the transaction was not ended, as a clause
+     * @param passes the committed value of the column, which changes when a writer commits; {@link #UNKNOWN} if
+     *     there is none
+     * @param reason why the transaction was not terminated, as a clause
      * @param remedy a sentence for the operator
      */
     record Held(long passes, String reason, String remedy) implements LockState {
 
         static final long UNKNOWN = -1;
 
-        static final String END_IT = "End the transaction that locks the row, or stop its process.";
+        static final String END_IT = "Terminate the transaction that locks the row, or stop its process.";
     }
 
     /**

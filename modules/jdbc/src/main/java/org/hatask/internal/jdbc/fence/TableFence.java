@@ -30,13 +30,16 @@ import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
-/** Implements the fence with one row per name. One guarded statement raises the epoch of the row and locks the row until the commit. */
+/**
+ * Implements the fence with one row per name. One conditional update raises the epoch of the row and locks the row
+ * until the commit. Thread-safe.
+ */
 public final class TableFence implements JdbcFence, InitializingBean {
 
-    /** Name of the table, unless configured. */
+    /** The default name of the fence table. */
     public static final String DEFAULT_TABLE = "ha_fence";
 
-    /** As wide as the column. */
+    /** The width of the column {@code name}. */
     static final int MAX_NAME_LENGTH = 100;
 
     private static final Logger log = LoggerFactory.getLogger(TableFence.class);
@@ -45,50 +48,55 @@ public final class TableFence implements JdbcFence, InitializingBean {
     private final JdbcTemplate jdbc;
     private final String table;
     private final String defaultName;
-    private final @Nullable LongSupplier alone;
+    private final @Nullable LongSupplier standaloneEpoch;
     private final FenceWatch watch;
     private final FormerFences formerFences;
 
-    /** Names whose rows are known to be committed, so that they need not be made. Only grows, but for rows that vanish. */
+    /**
+     * The fence names whose rows are committed and need no insert. Names are never removed; a deleted row is detected
+     * when the update fails.
+     */
     private final Set<String> committed = ConcurrentHashMap.newKeySet();
 
-    /** Found out at the first connection, always to the same value. */
+    /** Detected on the first connection. Concurrent threads detect the same value. */
     private volatile @Nullable Database database;
 
     /**
-     * The fence of a cluster's node.
+     * Creates the fence for a node of a cluster.
      *
-     * @param dataSource of the transactions that pass
-     * @param table name of the table, with its schema where it needs one
-     * @param defaultName name of the fence that {@link #pass()} passes: the cluster's
+     * @param dataSource the data source of the fenced transactions
+     * @param table the name of the fence table, optionally with a schema
+     * @param defaultName the fence name that {@link #pass()} uses, which is the cluster name
      */
     public TableFence(DataSource dataSource, String table, String defaultName) {
         this(dataSource, table, defaultName, null);
     }
 
     /**
-     * @param dataSource of the transactions that pass
-     * @param table name of the table, with its schema where it needs one
-     * @param defaultName name of the fence that {@link #pass()} passes: the cluster's, since epochs of two clusters have
-     *     nothing to do with each other
-     * @param alone for a node that is a cluster of its own, whose tasks write for the epoch {@link #NO_CLUSTER}, as does what runs outside
-     *     of a task: gives the epoch that they see. Null for the nodes of other clusters
+     * Creates the fence for a node that may run standalone.
+     *
+     * @param dataSource the data source of the fenced transactions
+     * @param table the name of the fence table, optionally with a schema
+     * @param defaultName the fence name that {@link #pass()} uses. This is the cluster name, because the epochs of
+     *     two clusters are unrelated
+     * @param standaloneEpoch on a standalone node, supplies the epoch that its tasks see. These tasks, and code
+     *     outside a task, pass the fence with {@link #NO_CLUSTER}. Null on the nodes of a cluster
      */
-    public TableFence(DataSource dataSource, String table, String defaultName, @Nullable LongSupplier alone) {
-        this(dataSource, table, defaultName, alone, FenceWatch.TICK);
+    public TableFence(DataSource dataSource, String table, String defaultName, @Nullable LongSupplier standaloneEpoch) {
+        this(dataSource, table, defaultName, standaloneEpoch, FenceWatch.TICK);
     }
 
     /** Lets tests change the speed of the {@link FenceWatch}. */
-    TableFence(DataSource dataSource, String table, String defaultName, @Nullable LongSupplier alone, Duration tick) {
+    TableFence(DataSource dataSource, String table, String defaultName, @Nullable LongSupplier standaloneEpoch, Duration tick) {
         if (!TableName.isPlain(table)) {
             throw new IllegalArgumentException(
-                    "The fence's table is '" + table + "' but must be " + TableName.EXPECTED + ".");
+                    "The fence table name is '" + table + "' but must be " + TableName.EXPECTED + ".");
         }
         this.dataSource = dataSource;
         this.jdbc = new JdbcTemplate(dataSource);
         this.table = table;
         this.defaultName = requireName(defaultName);
-        this.alone = alone;
+        this.standaloneEpoch = standaloneEpoch;
         ConnectionSource source = new ConnectionSource(dataSource, "of the fence");
         this.watch = new FenceWatch(source, table, tick);
         this.formerFences = new FormerFences(source, table, watch);
@@ -102,7 +110,7 @@ public final class TableFence implements JdbcFence, InitializingBean {
     @Override
     public long pass(String name) {
         long epoch = currentEpoch();
-        // The epochs of two partitions say nothing of each other.
+        // The epochs of two partitions are unrelated, so each partition has its own row.
         String partition = TaskContext.find().map(TaskContext::partition).orElse("");
         pass(partition.isEmpty() ? name : requireName(name) + "/" + partition, epoch);
         return epoch;
@@ -135,7 +143,10 @@ public final class TableFence implements JdbcFence, InitializingBean {
         }
     }
 
-    /** Does nothing if the caller passes a fence that is not for the task's own partition and epoch. */
+    /**
+     * Raises the fences of earlier versions, unless the caller passes a fence with a partition or epoch other than the
+     * task's own.
+     */
     private void raiseFormerFences(TaskContext task, String name, long epoch) {
         if (!(task instanceof FenceFloors.FloorProvider source) || task.epoch().orElse(-1) != epoch) {
             return;
@@ -163,8 +174,9 @@ public final class TableFence implements JdbcFence, InitializingBean {
         boolean passed = row.raise(waiter, epoch);
         if (!passed && row.storedEpoch(waiter).isEmpty()) {
             log.warn(
-                    "The row of the fence '{}' has vanished from {} and is made anew with epoch {}: whoever deleted it must"
-                            + " have known that no older master can write any more",
+                    "The row of fence '{}' is missing from table {} and is recreated with epoch {}. While the"
+                            + " row was missing, a former master could write. Do not delete rows of this table while "
+                            + "nodes are running",
                     name,
                     table,
                     epoch);
@@ -184,14 +196,15 @@ public final class TableFence implements JdbcFence, InitializingBean {
     }
 
     /**
-     * Makes the table on H2, and makes sure of it on other databases, so that a missing one shows at the start and not at
-     * the first change of master.
+     * Creates the table in H2, and checks the table in all databases. A missing table is thus reported at startup and
+     * not at the first change of master.
      *
-     * @throws FenceTableException when the database is there and the table is not
+     * @throws FenceTableException if the database is reachable and the table is missing or has other columns
      */
     @Override
     public void afterPropertiesSet() {
-        // A connection of its own: creating a table would commit the transaction in which this bean may be asked for.
+        // Uses a separate connection, because creating a table would commit a transaction in which this bean is created
+        // lazily.
         try (Connection connection = dataSource.getConnection();
                 Statement statement = connection.createStatement()) {
             Database found = Database.of(connection);
@@ -208,7 +221,8 @@ public final class TableFence implements JdbcFence, InitializingBean {
                 throw tableProblem(e, e);
             }
             log.warn(
-                    "The fence cannot reach its database yet, so whether the table {} is there will show at the first use: {}",
+                    "The database of the fence is unreachable, so the fence table {} could not be checked. A "
+                            + "missing table will be reported at its first use: {}",
                     table,
                     e.getMessage());
         }
@@ -219,35 +233,38 @@ public final class TableFence implements JdbcFence, InitializingBean {
         try {
             statement.execute(FenceTable.ddl(found, table));
         } catch (SQLException e) {
-            // Two nodes at once, or no right to create it: what follows tells whether it is there.
-            log.debug("Creating {} failed", table, e);
+            // Another node may be creating the table, or the user may lack the privilege. The next query checks whether
+            // the table exists.
+            log.debug("Creating the fence table {} failed", table, e);
         }
     }
 
     private long currentEpoch() {
-        if (alone != null && TaskContext.find().isEmpty()) {
+        if (standaloneEpoch != null && TaskContext.find().isEmpty()) {
             return NO_CLUSTER;
         }
         TaskContext context = TaskContext.current();
         OptionalLong epoch = context.epoch();
         if (epoch.isEmpty()) {
             throw new IllegalStateException("Task " + context.taskName()
-                    + " is not for the master, so it has no epoch to pass the fence with: give it role = Role.MASTER, or pass"
-                    + " the epoch of whoever decided the write by pass(name, epoch)");
+                    + " is not a master task, so it has no epoch to pass the fence with. Set role = "
+                            + "Role.MASTER, or call pass(name, epoch) with the epoch of the master that requested the "
+                            + "write.");
         }
         context.checkMaster();
-        boolean isAlone = alone != null && (!context.partition().isEmpty() || alone.getAsLong() == epoch.getAsLong());
-        return isAlone ? NO_CLUSTER : epoch.getAsLong();
+        boolean isStandalone = standaloneEpoch != null && (!context.partition().isEmpty() || standaloneEpoch.getAsLong() == epoch.getAsLong());
+        return isStandalone ? NO_CLUSTER : epoch.getAsLong();
     }
 
     private void requireTransaction(String name) {
         boolean inside = TransactionSynchronizationManager.isActualTransactionActive()
                 && Boolean.FALSE.equals(jdbc.execute((ConnectionCallback<Boolean>) Connection::getAutoCommit));
         if (!inside) {
-            throw new IllegalStateException("The fence '" + name
-                    + "' was passed outside of a transaction over its data source, where its lock would be gone at once and"
-                    + " protect nothing: call it in the @Transactional method that writes, called from another bean, or in a"
-                    + " TransactionTemplate; with several data sources, with the transaction manager of this one");
+            throw new IllegalStateException("Fence '" + name
+                    + "' was passed outside of a transaction on its data source. The lock would be released "
+                            + "immediately and protect nothing. Call pass() in the @Transactional method that writes "
+                            + "(invoked from another bean), or in a TransactionTemplate. With several data sources, use"
+                            + " the transaction manager of the fence's data source.");
         }
     }
 
@@ -258,20 +275,20 @@ public final class TableFence implements JdbcFence, InitializingBean {
     }
 
     private static StaleEpochException refusal(String name, long epoch, OptionalLong newer) {
-        StaleEpochException refusal = new StaleEpochException("The fence '" + name + "' refuses epoch " + epoch
-                + (epoch == NO_CLUSTER ? " (no cluster)" : "") + ": a master of epoch "
+        StaleEpochException rejection = new StaleEpochException("Fence '" + name + "' rejected epoch " + epoch
+                + (epoch == NO_CLUSTER ? " (no cluster)" : "") + ", because a master with epoch "
                 + (newer.isPresent() ? newer.getAsLong() : "unknown")
-                + " has written. Nothing of this transaction will be written.");
-        log.info("{}", refusal.getMessage());
-        return refusal;
+                + " has already written. This transaction cannot commit.");
+        log.info("{}", rejection.getMessage());
+        return rejection;
     }
 
-    /** Whoever catches the refusal and goes on fails at the commit. */
-    private static void neverCommit(RuntimeException refusal) {
+    /** Makes the commit fail, even if the application catches the exception and continues. */
+    private static void neverCommit(RuntimeException rejection) {
         register(new TransactionSynchronization() {
             @Override
             public void beforeCommit(boolean readOnly) {
-                throw refusal;
+                throw rejection;
             }
         });
     }
@@ -292,27 +309,27 @@ public final class TableFence implements JdbcFence, InitializingBean {
     }
 
     private Database databaseOf(Connection connection) throws SQLException {
-        Database known = database;
-        if (known == null) {
-            known = Database.of(connection);
-            database = known;
+        Database detected = database;
+        if (detected == null) {
+            detected = Database.of(connection);
+            database = detected;
         }
-        return known;
+        return detected;
     }
 
-    private FenceTableException tableProblem(SQLException said, Exception cause) {
-        Database known = database == null ? Database.OTHER : database;
+    private FenceTableException tableProblem(SQLException sqlError, Exception cause) {
+        Database detected = database == null ? Database.OTHER : database;
         return new FenceTableException(
-                "The fence's table " + table + " is missing or not as it must be: " + said.getMessage(),
-                "Create it in the database of the data source, for example in a migration:\n\n"
-                        + FenceTable.ddl(known, table)
-                        + "\n\nIf it is there, look at its columns, and at the rights of the user.",
+                "The fence table " + table + " is missing or has an unexpected structure: " + sqlError.getMessage(),
+                "Create the table in the database of the data source, for example in a migration:\n\n"
+                        + FenceTable.ddl(detected, table)
+                        + "\n\nIf the table exists, check its columns and the privileges of the database user.",
                 cause);
     }
 
     private static String requireName(String name) {
         if (name.isBlank() || name.length() > MAX_NAME_LENGTH) {
-            throw new IllegalArgumentException("The name of the fence is '" + name + "' but must be 1 to "
+            throw new IllegalArgumentException("The fence name is '" + name + "' but must be 1 to "
                     + MAX_NAME_LENGTH + " characters that are not all blank.");
         }
         return name;

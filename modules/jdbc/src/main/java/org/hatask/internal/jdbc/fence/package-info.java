@@ -1,4 +1,7 @@
-/** Keeps masters of the past out of a database. */
+/**
+ * Implements the database fence, which rejects the writes of a former master. {@link
+ * org.hatask.internal.jdbc.fence.TableFence} is the entry point.
+ */
 @NullMarked
 package org.hatask.internal.jdbc.fence;
 

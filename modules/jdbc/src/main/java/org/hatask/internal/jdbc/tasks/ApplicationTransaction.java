@@ -22,8 +22,9 @@ import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * Runs statements in the application's transaction on the calling thread. Uses only the connection that a transaction manager has
- * bound to the thread: it never borrows a connection, and never commits, rolls back or configures one. Thread-safe.
+ * Runs statements in the application's transaction on the calling thread. Uses only the connection that a transaction
+ * manager has bound to the thread. This class never borrows a connection, and never commits, rolls back or configures
+ * one. Thread-safe.
  */
 final class ApplicationTransaction {
 
@@ -31,7 +32,7 @@ final class ApplicationTransaction {
     private final Connections connections;
     private final JdbcStoreSettings settings;
 
-    /** Where the nodes poll for tasks. Read when first needed, always with the same result. */
+    /** The location of the table that the nodes poll for tasks. Read on first use, always with the same result. */
     private volatile @Nullable Location polled;
 
     ApplicationTransaction(DataSource dataSource, Connections connections, JdbcStoreSettings settings) {
@@ -40,7 +41,10 @@ final class ApplicationTransaction {
         this.settings = settings;
     }
 
-    /** The transaction manager and the store may have been given different proxies of the same data source. */
+    /**
+     * Unwraps Spring's proxies, because the transaction manager and the store may have different proxies of the same
+     * data source.
+     */
     private static DataSource withoutProxies(DataSource given) {
         DataSource target =
                 given instanceof TransactionAwareDataSourceProxy || given instanceof LazyConnectionDataSourceProxy
@@ -71,8 +75,9 @@ final class ApplicationTransaction {
     }
 
     /**
-     * {@code JdbcTemplate} also binds a connection, for example during a transaction over another data source, and nothing commits
-     * that connection. Such a holder is synchronized but has no active transaction. A holder of JPA or Hibernate is neither.
+     * Returns whether the holder belongs to a transaction. {@code JdbcTemplate} also binds a connection, for example
+     * during a transaction on another data source, and that connection is never committed. Such a holder is
+     * synchronized but has no active transaction. A holder of JPA or Hibernate is not synchronized.
      */
     private static boolean isOfTransaction(DataSource key, ConnectionHolder holder) {
         return !holder.isSynchronizedWithTransaction() || new ActiveTransactionProbe(key).isActive();
@@ -91,7 +96,7 @@ final class ApplicationTransaction {
         }
     }
 
-    /** A transaction that a submission can join. For the thread of the transaction. */
+    /** A transaction that a submission can join. Used only by the thread of the transaction. */
     final class Joinable {
 
         private final DataSource key;
@@ -134,7 +139,10 @@ final class ApplicationTransaction {
         }
     }
 
-    /** Checks the connection and not the routing key, which may have changed since the transaction got its connection. */
+    /**
+     * Throws unless the connection leads to the table that the nodes poll. Checks the connection and not the routing
+     * key, because the key may have changed since the transaction got its connection.
+     */
     private void requirePolled(String task, SqlSession session) throws SQLException {
         Location expected = polled;
         if (expected == null) {
@@ -144,7 +152,7 @@ final class ApplicationTransaction {
         Location actual = locate(session);
         if (!actual.equals(expected)) {
             throw new TaskStoreException(
-                    "Refused the submission of task " + task + ": the routing data source " + settings.dataSourceName()
+                    "Rejected the submission of task " + task + ": the routing data source " + settings.dataSourceName()
                             + " sends this transaction to " + actual + ", but the nodes poll only " + expected
                             + ", so the task would never run. Submit it outside of this transaction, or set"
                             + " ha.task-store.data-source to a data source that does not route; the task is then stored"

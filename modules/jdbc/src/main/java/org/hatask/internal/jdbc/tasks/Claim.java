@@ -18,16 +18,20 @@ import org.hatask.spi.ClaimRequest;
 import org.hatask.spi.TaskRecord;
 
 /**
- * Claims tasks for one worker and starts their attempts. Concurrent claims skip the rows that this claim has locked. The locks last
- * only as long as the statements; no row is locked while a task runs.
+ * Claims tasks for one worker and starts their attempts. Concurrent claims skip the rows that this claim has locked.
+ * The locks last only as long as the statements; no row is locked while a task runs. An instance runs once, on one
+ * thread.
  *
- * <p>A queue is the waiting tasks of one name and signature: one range of the index {@code ready}. A claim reads a limited number of
- * index entries for each name that is wanted and not paused. Tasks of other names or signatures,
- * tasks that are not due and ended tasks are outside these index ranges and cost nothing.
+ * <p>A <em>queue</em> consists of the waiting tasks of one name and signature, and is one range of the index {@code
+ * ready}. A claim reads a limited number of index entries for each name that is requested and not paused. Tasks of
+ * other names or signatures, tasks that are not due and finished tasks are outside these index ranges and cost nothing.
  */
 final class Claim {
 
-    /** How many tasks of a name a claim skips because they are locked, expired or left to other nodes. */
+    /**
+     * The maximum number of tasks per name that a claim skips because they are locked, expired or reserved for other
+     * nodes.
+     */
     static final int SKIPPED_AT_MOST = 300;
 
     /** The parts of a queue that a claim reads. A later window is read only if the earlier ones had too few claimable tasks. */
@@ -36,7 +40,10 @@ final class Claim {
         OLDEST,
         /** The next tasks in the queue. Needed while other nodes claim the oldest ones. */
         FURTHER,
-        /** Keeps the queue moving while housekeeping removes a large number of expired tasks from its head. */
+        /**
+         * The newest due tasks. Keeps the queue moving while housekeeping removes many expired tasks from the head of
+         * the queue.
+         */
         NEWEST;
 
         int size(int atMost) {
@@ -53,9 +60,9 @@ final class Claim {
             """;
 
     /**
-     * Reads the three windows lazily, and locks only as many rows as it claims. Starts only first attempts, because SQL cannot extend
-     * the list of attempts; the worker starts the others. The subqueries around parameters and the outer limits steer the planner, like
-     * {@code {first}} in {@link SqlDialect}.
+     * Reads the three windows lazily, and locks only the rows that are claimed. Starts only first attempts, because SQL
+     * cannot extend the list of attempts; the worker starts the others. The subqueries around parameters and the outer
+     * limits steer the planner, like {@code {first}} in {@link SqlDialect}.
      */
     private static final String CLAIM_IN_POSTGRESQL = """
             WITH wanted AS (
@@ -105,7 +112,7 @@ final class Claim {
     private static final String OLDEST_FIRST =
             WINDOW.replace("{byDueTime}", "{index ready}").replace("{direction}", "");
 
-    /** H2 cannot read an index backwards, so it has a second one. */
+    /** Uses a second, descending index in H2, which cannot read an index backwards. */
     private static final String NEWEST_FIRST = WINDOW.replace("{byDueTime}", "{mysql {index ready}}{h2 {index newest}}")
             .replace("{direction}", "DESC");
 
@@ -125,7 +132,7 @@ final class Claim {
     private final Instant now;
     private final List<Queue> queues = new ArrayList<>();
 
-    /** @param now the time of the store */
+    /** Prepares a claim. {@code now} is the current time of the store. */
     Claim(Connections connections, ClaimRequest request, Instant now) {
         this.connections = connections;
         this.request = request;
@@ -138,7 +145,10 @@ final class Claim {
                         TaskJson.writeAttempts(List.of(request.firstAttempt(task, now))))));
     }
 
-    /** Returns the condition for a task that the node may claim. A retry is left to other nodes for some time. */
+    /**
+     * Returns the SQL condition for a task that this node may claim. If this node ran the last attempt, the retry is
+     * reserved for other nodes for some time.
+     */
     private static String claimable(String signature, String leftToOthersMillis) {
         return """
                 ready_at <= {now} AND {notOutdated} AND {decryptable} AND signature = %s

@@ -19,7 +19,7 @@ import org.hatask.spi.TaskRecord;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A column of the task table. Statements bind its value to a parameter with the name of the column.
+ * A column of the task table. Statements bind the value to a parameter that has the name of the column.
  *
  * @param value returns the unencrypted value that is written for a task, or null
  */
@@ -112,7 +112,10 @@ record Column(String name, Kind kind, Function<TaskRecord, @Nullable Object> val
         return columns.stream().map(expression).collect(Collectors.joining(", "));
     }
 
-    /** Selects the column without its payload. Failure and recurrence have their payloads at the end, so a prefix is enough. */
+    /**
+     * Returns the SQL that selects the column without its payload. Failure and recurrence have their payloads at the
+     * end, so a prefix is enough.
+     */
     String summary() {
         return switch (name) {
             case "arguments" -> "'' AS arguments";

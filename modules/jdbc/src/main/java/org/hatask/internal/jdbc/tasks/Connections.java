@@ -23,20 +23,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the task store's statements on one pool of HA Task's own connections, and translates their errors. The statements are never part
- * of an application's transaction, whose snapshot would be old and whose locks would stay. Thread-safe.
+ * Runs the task store's statements on one pool of HA Task's own connections, and translates their errors. The
+ * statements never join an application's transaction, whose snapshot could be outdated and which would hold the locks
+ * for too long. Thread-safe.
  */
 final class Connections implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(Connections.class);
 
-    /** How often a transaction is tried that the database rolls back after a deadlock or a serialization failure. */
-    private static final int TRIES = 5;
+    /**
+     * The maximum number of attempts for a transaction that the database rolls back after a deadlock or a serialization
+     * failure.
+     */
+    private static final int MAX_ATTEMPTS = 5;
 
     private final ConnectionPool pool;
     private final JdbcStoreSettings settings;
     private final SqlErrors errors;
-    private final Limit usualLimit;
+    private final Limit defaultTimeouts;
 
     private final SealedColumns sealed;
 
@@ -50,15 +54,15 @@ final class Connections implements AutoCloseable {
     private final AtomicReference<Duration> clockOffset;
 
     /**
-     * How long an answer may take.
+     * The timeouts of one statement.
      *
-     * @param network longer than the limit of a statement, so that the database cancels the statement first
+     * @param network longer than the statement timeout, so that the database cancels the statement first
      */
     private record Limit(int statementSeconds, Duration network) {
 
-        static Limit of(Duration statement, Duration more) {
+        static Limit of(Duration statement, Duration margin) {
             int seconds = (int) Math.max(1, (statement.toMillis() + 999) / 1000);
-            return new Limit(seconds, more.plusSeconds(seconds));
+            return new Limit(seconds, margin.plusSeconds(seconds));
         }
     }
 
@@ -85,10 +89,10 @@ final class Connections implements AutoCloseable {
         this.tablesChecked = tablesChecked;
         sealed = new SealedColumns(settings);
         errors = new SqlErrors(settings);
-        usualLimit = Limit.of(settings.statementTimeout(), Duration.ofSeconds(5));
+        defaultTimeouts = Limit.of(settings.statementTimeout(), Duration.ofSeconds(5));
     }
 
-    /** Returns connections to the same tables from another pool. */
+    /** Returns an instance that accesses the same tables through another pool. */
     Connections withPool(ConnectionPool other) {
         return new Connections(other, settings, tablesChecked, clockOffset);
     }
@@ -113,48 +117,48 @@ final class Connections implements AutoCloseable {
 
     /** Runs a statement that only reads, inserts, or changes one row by its key. */
     <T> T once(SqlCallback<SqlSession, T> work) {
-        return run(Kind.ONCE, usualLimit, work);
+        return run(Kind.ONCE, defaultTimeouts, work);
     }
 
     /** Runs a statement like {@link #once(SqlCallback)}, but with a shorter time limit. */
     <T> T once(Duration atMost, SqlCallback<SqlSession, T> work) {
-        Limit asked = Limit.of(atMost, Duration.ofSeconds(1));
-        return run(Kind.ONCE, asked.statementSeconds() < usualLimit.statementSeconds() ? asked : usualLimit, work);
+        Limit requested = Limit.of(atMost, Duration.ofSeconds(1));
+        return run(Kind.ONCE, requested.statementSeconds() < defaultTimeouts.statementSeconds() ? requested : defaultTimeouts, work);
     }
 
-    /** Runs one statement at READ COMMITTED. It may be repeated. */
+    /** Runs one statement at READ COMMITTED. The callback may run again after a rollback. */
     <T> T statement(SqlCallback<SqlSession, T> work) {
-        return run(Kind.STATEMENT, usualLimit, work);
+        return run(Kind.STATEMENT, defaultTimeouts, work);
     }
 
-    /** Runs several statements in one transaction at READ COMMITTED. It may be repeated from the start. */
+    /** Runs several statements in one transaction at READ COMMITTED. The callback may run again after a rollback. */
     <T> T transaction(SqlCallback<SqlSession, T> work) {
-        return run(Kind.TRANSACTION, usualLimit, work);
+        return run(Kind.TRANSACTION, defaultTimeouts, work);
     }
 
-    private <T> T run(Kind kind, Limit limit, SqlCallback<SqlSession, T> work) {
+    private <T> T run(Kind kind, Limit timeouts, SqlCallback<SqlSession, T> work) {
         for (int attempt = 1; ; attempt++) {
             try {
-                return pool.execute(limit.network(), connection -> runOn(connection, kind, limit, work));
+                return pool.execute(timeouts.network(), connection -> runOn(connection, kind, timeouts, work));
             } catch (SQLException e) {
                 // The pool has discarded the read-only connection, and a new one reaches the new primary.
                 boolean repeat =
-                        SqlStates.isRolledBack(e) && attempt < TRIES || SqlStates.isReadOnly(e) && attempt == 1;
+                        SqlStates.isRolledBack(e) && attempt < MAX_ATTEMPTS || SqlStates.isReadOnly(e) && attempt == 1;
                 if (!repeat) {
                     throw translate(e);
                 }
                 log.info(
-                        "The database rolled back a transaction of the task store, which is repeated: {}",
+                        "The database rolled back a transaction of the task store; retrying the transaction: {}",
                         e.getMessage());
             }
         }
     }
 
-    private <T> T runOn(OwnConnection connection, Kind kind, Limit limit, SqlCallback<SqlSession, T> work)
+    private <T> T runOn(OwnConnection connection, Kind kind, Limit timeouts, SqlCallback<SqlSession, T> work)
             throws SQLException {
-        SqlDialect known = dialectFor(connection.jdbc());
+        SqlDialect cached = dialectFor(connection.jdbc());
         if (!tablesChecked.get()) {
-            List<String> probes = TaskTables.PROBES.stream().map(known::sql).toList();
+            List<String> probes = TaskTables.PROBES.stream().map(cached::sql).toList();
             settings.schema().ensure(connection, settings.createTables(), probes);
             tablesChecked.set(true);
         }
@@ -162,22 +166,22 @@ final class Connections implements AutoCloseable {
         if (cachePlans) {
             connection.discardOldPlans();
         }
-        SqlSession session = new SqlSession(connection.jdbc(), known, limit.statementSeconds(), cachePlans);
+        SqlSession session = new SqlSession(connection.jdbc(), cached, timeouts.statementSeconds(), cachePlans);
         boolean autoCommit = kind == Kind.ONCE || kind == Kind.STATEMENT && connection.isReadCommitted();
         return autoCommit ? work.run(session) : connection.inTransaction(same -> work.run(session));
     }
 
     private SqlDialect dialectFor(Connection connection) throws SQLException {
-        DialectAt known = dialect;
+        DialectAt cached = dialect;
         Duration offset = clockOffset();
-        if (known == null || !known.clockOffset().equals(offset)) {
-            known = new DialectAt(offset, TaskTables.dialect(connection, settings, offset));
-            dialect = known;
+        if (cached == null || !cached.clockOffset().equals(offset)) {
+            cached = new DialectAt(offset, TaskTables.dialect(connection, settings, offset));
+            dialect = cached;
         }
-        return known.dialect();
+        return cached.dialect();
     }
 
-    /** Creates missing tables if the settings allow it, and checks them, unless that was done before. */
+    /** Checks the tables unless they are already checked, and creates missing tables if the settings allow. */
     void checkTables() {
         if (!tablesChecked.get()) {
             once(session -> true);
@@ -189,8 +193,8 @@ final class Connections implements AutoCloseable {
     }
 
     Database database() {
-        DialectAt known = dialect;
-        return known != null ? known.dialect().database() : once(SqlSession::database);
+        DialectAt cached = dialect;
+        return cached != null ? cached.dialect().database() : once(SqlSession::database);
     }
 
     SealedColumns sealed() {
@@ -200,15 +204,15 @@ final class Connections implements AutoCloseable {
     /** Returns a session on a connection of the application. */
     SqlSession session(Connection connection) throws SQLException {
         checkTables();
-        return new SqlSession(connection, dialectFor(connection), usualLimit.statementSeconds(), false);
+        return new SqlSession(connection, dialectFor(connection), defaultTimeouts.statementSeconds(), false);
     }
 
     TaskStoreException translate(SQLException e) {
         if (SqlStates.isAboutTables(e)) {
             tablesChecked.set(false);
         }
-        DialectAt known = dialect;
-        return errors.of(e, known == null ? null : known.dialect().database());
+        DialectAt cached = dialect;
+        return errors.of(e, cached == null ? null : cached.dialect().database());
     }
 
     @Override

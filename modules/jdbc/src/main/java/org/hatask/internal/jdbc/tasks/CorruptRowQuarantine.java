@@ -19,8 +19,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Quarantines corrupt rows by prefixing their state, so that no statement reads them again until an operator has fixed them. Only the
- * node whose update succeeds logs a row, so each row is logged once in the cluster. Thread-safe.
+ * Quarantines corrupt rows by prefixing their state, so that the store ignores them until an operator has fixed them.
+ * Only the node whose update succeeds logs a row, so each row is logged once in the cluster. Thread-safe.
  */
 final class CorruptRowQuarantine {
 
@@ -57,21 +57,21 @@ final class CorruptRowQuarantine {
     }
 
     /**
-     * Quarantines those of the tasks that cannot move to the history, because the history already has their id.
+     * Quarantines the tasks that cannot move to the history, because the history already has a row with their id.
      *
-     * @param failure the error of the statement that tried to move them
-     * @return the ids of these tasks; never empty
-     * @throws TaskStoreException the given failure, if it has another cause
+     * @param failure the error of the statement that tried to move the tasks
+     * @return the ids of the duplicate tasks; never empty
+     * @throws TaskStoreException the given failure, if no duplicate id caused the failure
      */
     Set<String> quarantineDuplicates(Supplier<List<String>> ids, TaskStoreException failure) {
         if (failure instanceof StoreUnavailableException) {
             throw failure;
         }
         List<CorruptRow> rows = new ArrayList<>();
-        for (List<String> some : SqlSession.partition(ids.get())) {
+        for (List<String> batch : SqlSession.partition(ids.get())) {
             rows.addAll(connections.query(
                     ALSO_IN_HISTORY,
-                    Map.of("ids", some),
+                    Map.of("ids", batch),
                     row -> CorruptRow.of(row, "the history has another row with its id")));
         }
         if (rows.isEmpty()) {
@@ -88,7 +88,7 @@ final class CorruptRowQuarantine {
         Map<String, ?> parameters =
                 Map.of("quarantined", quarantined, "id", row.id(), "version", row.version(), "state", row.state());
         try {
-            // The history may have an intact row with the same id, which must stay as it is.
+            // The history may have an intact row with the same id, which must stay unchanged.
             if (connections.transaction(session -> update(session, QUARANTINE_ROW, "{tasks}", parameters) > 0
                     || update(session, QUARANTINE_ROW, "{history}", parameters) > 0)) {
                 log.error(

@@ -7,15 +7,16 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The clock of the database, which is asked once in a while and counted on in between. Never ahead of it, so that what is due now
- * is due for the database too; behind it by no more than the database needs to answer.
+ * Provides the database's time. The clock is read about once per second and extrapolated in between. The result is
+ * never ahead of the database, so a task that is due by this clock is also due in the database. The result lags by at
+ * most one round trip.
  *
- * <p>Thread-safe: a reading is a value, and the newest wins.
+ * <p>Thread-safe: a reading is immutable, and the last one written is used.
  */
 final class DatabaseClock {
 
-    /** In this time two clocks drift apart by some microseconds. */
-    private static final Duration GOOD_FOR = Duration.ofSeconds(1);
+    /** The maximum age of a reading. In this time, two clocks drift apart by only a few microseconds. */
+    private static final Duration MAX_AGE = Duration.ofSeconds(1);
 
     private final LongSupplier databaseMillis;
     private final LongSupplier nanoTime;
@@ -25,23 +26,28 @@ final class DatabaseClock {
     private record Reading(long millis, long nanoTime) {}
 
     /**
-     * @param databaseMillis asks the database
-     * @param nanoTime as of {@link System#nanoTime}
+     * Creates a clock.
+     *
+     * @param databaseMillis queries the database's time
+     * @param nanoTime a monotonic clock such as {@link System#nanoTime}
      */
     DatabaseClock(LongSupplier databaseMillis, LongSupplier nanoTime) {
         this.databaseMillis = databaseMillis;
         this.nanoTime = nanoTime;
     }
 
-    /** Only one thread refreshes an old reading. The others use the old reading meanwhile, and need no connection. */
+    /**
+     * Returns the current time. Only one thread refreshes an old reading. The other threads use the old reading
+     * meanwhile, and need no connection.
+     */
     Instant now() {
-        Reading known = last;
-        if (known == null) {
+        Reading reading = last;
+        if (reading == null) {
             return read();
         }
-        long passed = nanoTime.getAsLong() - known.nanoTime();
-        if (passed < GOOD_FOR.toNanos() || !refreshing.compareAndSet(false, true)) {
-            return Instant.ofEpochMilli(known.millis() + passed / 1_000_000);
+        long elapsed = nanoTime.getAsLong() - reading.nanoTime();
+        if (elapsed < MAX_AGE.toNanos() || !refreshing.compareAndSet(false, true)) {
+            return Instant.ofEpochMilli(reading.millis() + elapsed / 1_000_000);
         }
         try {
             return read();
@@ -52,7 +58,7 @@ final class DatabaseClock {
 
     private Instant read() {
         long millis = databaseMillis.getAsLong();
-        // Counts from the arrival of the answer, so that this clock is never ahead of the database.
+        // Counts from the arrival of the response, so that this clock is never ahead of the database.
         last = new Reading(millis, nanoTime.getAsLong());
         return Instant.ofEpochMilli(millis);
     }

@@ -12,7 +12,10 @@ public record Encryption(Mode mode, List<byte[]> keys) {
     /** Writes and reads only unencrypted rows. */
     public static final Encryption NONE = new Encryption(Mode.OFF, List.of());
 
-    /** Nodes in neighbouring modes can share the tables, so a rolling deployment changes the mode by one step. */
+    /**
+     * The encryption mode. Nodes in adjacent modes can share the tables, so a rolling deployment changes the mode by
+     * one step.
+     */
     public enum Mode {
         /** Writes unencrypted values. */
         OFF,
@@ -26,7 +29,7 @@ public record Encryption(Mode mode, List<byte[]> keys) {
     public Encryption {
         keys = List.copyOf(keys);
         if (mode != Mode.OFF && keys.isEmpty()) {
-            throw new IllegalArgumentException("Encryption needs a key");
+            throw new IllegalArgumentException("Encrypting the task store requires at least one key");
         }
     }
 }

@@ -16,11 +16,12 @@ import org.hatask.spi.StoreUnavailableException;
 import org.hatask.spi.TaskRecord;
 
 /**
- * Writes the tasks that many threads submit at the same time with one statement and one commit. Nobody waits for company, and nobody
- * returns before the commit: what dies with the node in here was promised to no one.
+ * Inserts the tasks that several threads submit concurrently with one statement and one commit. A submission never
+ * waits for a group to fill, and never returns before its commit. If the node crashes, only unconfirmed submissions are
+ * lost.
  *
- * <p>Thread-safe. A submission belongs to the thread that takes it from the queue. That is one of this class as long as one can be
- * had, so that the interrupt of one submitter does not fail the others.
+ * <p>Thread-safe. The thread that removes a submission from the queue owns the submission. This is a writer thread of
+ * this class whenever one can be started, so that interrupting one submitter does not fail the other submissions.
  */
 final class GroupCommit {
 
@@ -30,17 +31,24 @@ final class GroupCommit {
      */
     static final int WRITERS = 2;
 
-    /** Characters of arguments above which a commit is not what a task costs. */
-    private static final int SMALL = 8192;
+    /**
+     * The maximum length of the arguments of a grouped task, in characters. For a larger task, the commit is not the
+     * main cost.
+     */
+    private static final int MAX_GROUPED_LENGTH = 8192;
 
     private final UnaryOperator<List<TaskRecord>> insert;
     private final AtomicInteger submitters = new AtomicInteger();
     private final BlockingQueue<Submission> waiting = new LinkedBlockingQueue<>();
     private final Executor writers;
 
-    private record Submission(TaskRecord task, CompletableFuture<TaskRecord> kept) {}
+    private record Submission(TaskRecord task, CompletableFuture<TaskRecord> stored) {}
 
-    /** @param insert writes all or none, in bounded time, and returns them as they are kept */
+    /**
+     * Creates a group commit.
+     *
+     * @param insert inserts all tasks or none, in bounded time, and returns the stored tasks
+     */
     GroupCommit(UnaryOperator<List<TaskRecord>> insert) {
         this(insert, DaemonThreads.newElasticPool(WRITERS, "ha-durable-submit-"));
     }
@@ -50,19 +58,22 @@ final class GroupCommit {
         this.writers = writers;
     }
 
-    /** Returns the task as it is kept, or throws what it would have met alone. An interrupt does not end the wait, as in JDBC. */
+    /**
+     * Inserts the task and returns the stored task. Throws the same exception as a direct insert would. As in JDBC, an
+     * interrupt does not end the wait.
+     */
     TaskRecord submit(TaskRecord task) {
         try {
-            if (submitters.incrementAndGet() <= WRITERS || task.arguments().length() > SMALL) {
+            if (submitters.incrementAndGet() <= WRITERS || task.arguments().length() > MAX_GROUPED_LENGTH) {
                 return insert.apply(List.of(task)).get(0);
             }
             Submission submission = new Submission(task, new CompletableFuture<>());
             waiting.add(submission);
             startWriting();
-            return submission.kept().join();
+            return submission.stored().join();
         } catch (CompletionException e) {
-            if (e.getCause() instanceof TaskStoreException refusal && !(refusal instanceof StoreUnavailableException)) {
-                // Nothing was written, perhaps for the fault of another.
+            if (e.getCause() instanceof TaskStoreException failure && !(failure instanceof StoreUnavailableException)) {
+                // Nothing was written, possibly because of another task in the group. Insert this task alone.
                 return insert.apply(List.of(task)).get(0);
             }
             throw e.getCause() instanceof RuntimeException cause ? cause : e;
@@ -75,7 +86,7 @@ final class GroupCommit {
         try {
             writers.execute(this::writeWaiting);
         } catch (RuntimeException | Error noThread) {
-            // To throw would tell the submitter of a failure, and the next writer would write its task all the same.
+            // Throwing would report a failure to the submitter, although the next writer would still insert the task.
             writeWaiting();
         }
     }
@@ -86,13 +97,13 @@ final class GroupCommit {
             return;
         }
         try {
-            List<TaskRecord> kept =
+            List<TaskRecord> stored =
                     insert.apply(group.stream().map(Submission::task).toList());
             for (int i = 0; i < group.size(); i++) {
-                group.get(i).kept().complete(kept.get(i));
+                group.get(i).stored().complete(stored.get(i));
             }
         } catch (RuntimeException | Error e) {
-            group.forEach(submission -> submission.kept().completeExceptionally(e));
+            group.forEach(submission -> submission.stored().completeExceptionally(e));
         }
     }
 }

@@ -14,22 +14,25 @@ import org.hatask.internal.jdbc.SqlSession;
 import org.hatask.spi.TaskRecord;
 
 /**
- * Inserts new tasks, except those whose idempotency key exists. The keys have a table of their own, where they stay while their task
- * moves to the history, so the primary key of that table enforces their uniqueness.
+ * Inserts new tasks, except those whose idempotency key exists. The keys have their own table, whose primary key
+ * enforces their uniqueness. A key stays in that table when its task moves to the history.
  */
 final class Insertion {
 
-    /** Housekeeping may delete a task after its key was found. The key is then inserted again. */
-    private static final int TRIES = 3;
+    /**
+     * The maximum number of attempts to insert the keys. Housekeeping may delete a task after its key was found, and
+     * the key is then inserted again.
+     */
+    private static final int MAX_ATTEMPTS = 3;
 
     private static final String INSERT_INTO =
             "INSERT INTO {tasks} (cluster, " + Column.join(Column.ALL, Column::name) + ")";
 
-    /** Takes {@link Column#values}. */
+    /** Expects the parameters from {@link Column#values}. */
     static final String INSERT =
             INSERT_INTO + " VALUES ({cluster}, " + Column.join(Column.ALL, column -> ":" + column.name()) + ")";
 
-    /** Takes {@link Column#arrays}. */
+    /** Expects the parameters from {@link Column#arrays}. */
     private static final String INSERT_ALL_IN_POSTGRESQL =
             INSERT_INTO + " SELECT {cluster}, * FROM unnest(" + Column.join(Column.ALL, Column::arrayParameter) + ")";
 
@@ -50,14 +53,18 @@ final class Insertion {
 
     private final List<TaskRecord> tasks;
     private final SealedColumns sealed;
-    private final Function<Collection<String>, List<TaskRecord>> elsewhere;
+    private final Function<Collection<String>, List<TaskRecord>> findCommitted;
     private final Map<IdempotencyKey, TaskRecord> firstByKey = new TreeMap<>();
 
-    /** @param elsewhere finds tasks that were committed after this transaction took its snapshot */
-    Insertion(List<TaskRecord> tasks, SealedColumns sealed, Function<Collection<String>, List<TaskRecord>> elsewhere) {
+    /**
+     * Prepares the insertion.
+     *
+     * @param findCommitted finds tasks that were committed after this transaction took its snapshot
+     */
+    Insertion(List<TaskRecord> tasks, SealedColumns sealed, Function<Collection<String>, List<TaskRecord>> findCommitted) {
         this.tasks = tasks;
         this.sealed = sealed;
-        this.elsewhere = elsewhere;
+        this.findCommitted = findCommitted;
         for (TaskRecord task : tasks) {
             IdempotencyKey.of(task).ifPresent(key -> firstByKey.putIfAbsent(key, task));
         }
@@ -70,11 +77,11 @@ final class Insertion {
     /** Returns the stored task for each submitted task: the task itself, or the earlier task with its key. */
     List<TaskRecord> write(SqlSession session) throws SQLException {
         Map<IdempotencyKey, TaskRecord> owners = firstByKey.isEmpty() ? Map.of() : acquireKeys(session);
-        List<TaskRecord> kept = new ArrayList<>();
+        List<TaskRecord> stored = new ArrayList<>();
         List<TaskRecord> fresh = new ArrayList<>();
         for (TaskRecord task : tasks) {
             TaskRecord owner = IdempotencyKey.of(task).map(owners::get).orElse(task);
-            kept.add(owner.version() == 0 ? owner.withVersion(1) : owner);
+            stored.add(owner.version() == 0 ? owner.withVersion(1) : owner);
             if (owner == task) {
                 fresh.add(task);
             }
@@ -82,13 +89,13 @@ final class Insertion {
         if (fresh.size() == 1) {
             session.update(INSERT, Column.values(Column.ALL, fresh.get(0), sealed));
         } else if (session.database() == Database.POSTGRESQL) {
-            for (List<TaskRecord> some : SqlSession.partition(fresh)) {
-                session.update(INSERT_ALL_IN_POSTGRESQL, Column.arrays(Column.ALL, some, sealed));
+            for (List<TaskRecord> batch : SqlSession.partition(fresh)) {
+                session.update(INSERT_ALL_IN_POSTGRESQL, Column.arrays(Column.ALL, batch, sealed));
             }
         } else {
             session.batch(INSERT, fresh, task -> Column.values(Column.ALL, task, sealed));
         }
-        return kept;
+        return stored;
     }
 
     /** Inserts the missing keys, and returns the task that owns each key. */
@@ -106,15 +113,16 @@ final class Insertion {
                     others.add(id);
                 }
             });
-            for (TaskRecord known : find(session, others)) {
-                IdempotencyKey.of(known).ifPresent(key -> owners.put(key, known));
+            for (TaskRecord existing : find(session, others)) {
+                IdempotencyKey.of(existing).ifPresent(key -> owners.put(key, existing));
             }
             if (owners.keySet().containsAll(firstByKey.keySet())) {
                 return owners;
             }
-            if (attempt == TRIES) {
+            if (attempt == MAX_ATTEMPTS) {
                 throw new TaskStoreException(
-                        "There is a task with the idempotency key of one that was submitted, but it cannot be read: one of "
+                        "The submission failed, because an existing task with the same idempotency key cannot be "
+                                + "read. Its id is one of "
                                 + others
                                 + ". Check the log for a missing encryption key. Otherwise fix the task, or delete it and its row in "
                                 + session.dialect().sql("{keys}") + ".",
@@ -127,7 +135,7 @@ final class Insertion {
         List<TaskRecord> found = new TaskRows(session, sealed).find(ids, true).tasks();
         List<String> missing = new ArrayList<>(ids);
         found.forEach(task -> missing.remove(task.id()));
-        found.addAll(elsewhere.apply(missing));
+        found.addAll(findCommitted.apply(missing));
         return found;
     }
 
@@ -148,8 +156,8 @@ final class Insertion {
     /** Returns the id of the task that owns each existing key. */
     private Map<IdempotencyKey, String> readKeys(SqlSession session) throws SQLException {
         Map<IdempotencyKey, String> ids = new HashMap<>();
-        for (List<IdempotencyKey> some : SqlSession.partition(List.copyOf(firstByKey.keySet()))) {
-            List<IdempotencyKey> keys = SqlSession.pad(some);
+        for (List<IdempotencyKey> batch : SqlSession.partition(List.copyOf(firstByKey.keySet()))) {
+            List<IdempotencyKey> keys = SqlSession.pad(batch);
             Map<String, Object> parameters = new HashMap<>();
             for (int i = 0; i < keys.size(); i++) {
                 parameters.put("task" + i, keys.get(i).task());

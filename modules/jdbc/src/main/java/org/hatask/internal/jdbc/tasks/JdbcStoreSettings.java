@@ -4,15 +4,14 @@ import java.time.Duration;
 import org.hatask.internal.jdbc.Schema;
 
 /**
- * How a {@link JdbcTaskStore} works.
+ * The settings of a {@link JdbcTaskStore}.
  *
- * @param dataSourceName what messages call the data source
- * @param table name of the table of tasks, with its schema before a dot where it needs one; the names of the other tables
- *     begin with it
- * @param cluster name of the cluster; the store reads and changes only the rows of this cluster
- * @param maxPayload most characters of arguments, of a result and of a checkpoint
- * @param statementTimeout how long one statement may take
- * @param createTables whether to create missing tables; H2 always gets them
+ * @param dataSourceName the name of the data source in messages
+ * @param table the name of the task table, optionally with a schema; also the prefix of the other table names
+ * @param cluster the cluster name; the store reads and changes only the rows of this cluster
+ * @param maxPayload the maximum length, in characters, of the arguments, of a result and of a checkpoint
+ * @param statementTimeout the timeout of one statement
+ * @param createTables whether to create missing tables; in H2 they are always created
  * @param encryption whether values are encrypted, and with which keys
  */
 public record JdbcStoreSettings(
@@ -24,7 +23,7 @@ public record JdbcStoreSettings(
         boolean createTables,
         Encryption encryption) {
 
-    /** Name of the table, unless configured. */
+    /** The default name of the task table. */
     public static final String DEFAULT_TABLE = "ha_task";
 
     /** Rejects a cluster name that cannot be written into a statement. */

@@ -1,5 +1,6 @@
 package org.hatask.internal.jdbc.tasks;
 
+import org.hatask.internal.text.Durations;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -55,7 +56,7 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Init
 
     /** Connections for claims, results and takeovers. */
     private static final int WORKER_CONNECTIONS = 2;
-    /** Payload bytes after which a batch of abandoned or outdated tasks takes no further task. */
+    /** A batch of abandoned or outdated tasks is full when its payloads reach this many bytes. */
     private static final long BATCH_BYTES = 4 << 20;
 
     private static final String FIND_BY_KEY =
@@ -110,7 +111,7 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Init
     private final KeyScan keyScan;
     private final GroupCommit groupCommit = new GroupCommit(this::insert);
 
-    /** @param dataSource of the transactions in which tasks are submitted */
+    /** Creates a store in the database of the data source. Submissions join the transactions on this data source. */
     public JdbcTaskStore(DataSource dataSource, JdbcStoreSettings settings) {
         this(dataSource, settings, Pools.open(dataSource, settings), false);
     }
@@ -152,7 +153,8 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Init
     }
 
     /**
-     * Checks the tables, and creates them if the settings allow it. If the database is unreachable, the first statement does that later.
+     * Checks the tables, and creates them if the settings allow. If the database is unreachable, the first statement
+     * repeats the check.
      *
      * @throws TaskTablesException if the database is reachable and the tables are missing or have another version
      */
@@ -166,7 +168,8 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Init
             throw e;
         } catch (TaskStoreException e) {
             log.warn(
-                    "The tables of durable tasks could not be checked; trying again at their first use: {}",
+                    "The tables of durable tasks could not be checked at startup; the check is repeated at "
+                            + "their first use: {}",
                     e.getMessage());
         }
     }
@@ -204,25 +207,29 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Init
             if (task.key() != null && task.key().indexOf('\0') >= 0) {
                 throw new TaskStoreException(
                         "The idempotency key of task " + task.task()
-                                + " has the character NUL in it, which databases cannot keep. Take another key.",
+                                + " contains the character NUL, which databases cannot store. Use another key.",
                         null);
             }
         }
         ApplicationTransaction.Joinable joinable = transaction.current();
         if (joinable != null) {
-            // Only the application's transaction can be too old to see what its locks show.
+            // The snapshot of the application's transaction may be too old to contain the task that owns a key, so the
+            // insertion can also search on another connection.
             return joinable.write(tasks.get(0).task(), new Insertion(tasks, connections.sealed(), this::find)::write);
         }
-        // A task with a key may wait for another's transaction, and would hold up all of its group.
-        boolean mayShare =
+        // A task with a key may wait for another transaction, and would block its whole commit group.
+        boolean mayGroup =
                 tasks.size() == 1 && tasks.get(0).key() == null && connections.database() == Database.POSTGRESQL;
-        if (mayShare) {
+        if (mayGroup) {
             return List.of(groupCommit.submit(tasks.get(0)));
         }
         return tasks.stream().anyMatch(task -> task.key() != null) ? insertWithKeys(tasks) : insert(tasks);
     }
 
-    /** An insert waits for any open transaction that has submitted the same key, so such inserts must leave one connection free. */
+    /**
+     * Inserts tasks that have idempotency keys. Such an insert waits for any open transaction that has submitted the
+     * same key, so these inserts must leave one connection free.
+     */
     private List<TaskRecord> insertWithKeys(List<TaskRecord> tasks) {
         try {
             if (!keyedInserts.tryAcquire()
@@ -230,8 +237,8 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Init
                 throw new StoreUnavailableException(
                         "Task " + tasks.get(0).task()
                                 + " was not submitted: earlier submissions with idempotency keys did not finish within "
-                                + statementTimeout.toSeconds()
-                                + "s. Check for a long transaction that has submitted the same keys.",
+                                + Durations.format(statementTimeout)
+                                + ". Check for a long transaction that has submitted the same keys.",
                         null);
             }
         } catch (InterruptedException e) {
@@ -304,7 +311,7 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Init
     }
 
     private int writeLease(String sql, String worker, Duration lease) {
-        // A connection that hangs must leave time for another try before the lease is over.
+        // A connection that hangs must leave time for another attempt before the lease expires.
         return leases.once(
                 lease.dividedBy(5),
                 session -> session.update(sql, Map.of("worker", worker, "lease", lease.toMillis())));
@@ -344,7 +351,7 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Init
 
     @Override
     public List<TaskRecord> outdated(int atMost) {
-        // A task may have been ended or retried between the statements. Nothing else changes its time to live.
+        // A task may have finished or been retried between the statements. Nothing else changes its time to live.
         return batch(OUTDATED, atMost).stream()
                 .filter(task -> task.isOutdated(Instant.MAX))
                 .toList();

@@ -17,11 +17,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Walks through the tables in the order of their ids, one limited batch at a time. Counts the open tasks for which this node has no key,
- * and encrypts rows with the current key if they have an older key or none.
+ * Scans the task tables in id order, one limited batch at a time. Counts the open tasks for which this node has no
+ * encryption key, and re-encrypts rows that have an older key or none.
  *
- * <p>During a transition, when the node accepts more than it writes, a pass covers both tables without a pause between batches. Otherwise
- * no row needs rewriting, and the scan reads one batch of open tasks after each pause. The monitor guards the state of the pass.
+ * <p>A node is <em>in transition</em> if it has several keys or accepts unencrypted rows. A pass then covers both
+ * tables without a pause between batches. Otherwise no row needs rewriting, and the scan reads one batch of open tasks
+ * after each pause. The monitor of this object guards the state of the pass.
  */
 final class KeyScan {
 
@@ -34,7 +35,7 @@ final class KeyScan {
     /** The pause after a pass is at least this multiple of the time spent reading, which limits the load from large tables. */
     private static final int PAUSE_FACTOR = 100;
 
-    /** Includes the rows of other clusters, so that it reads no more rows than the limit. */
+    /** Includes the rows of other clusters, so that the query reads no more rows than the limit. */
     private static final String NEXT_ROWS =
             "{first :atMost SELECT cluster, id, arguments_key, update_key FROM {table} {primaryKey} WHERE id > :after ORDER BY id}";
 
@@ -79,7 +80,7 @@ final class KeyScan {
         return withoutKey;
     }
 
-    /** Handles the next batch if it is due. Returns whether another batch is due at once. */
+    /** Processes the next batch if one is due. Returns whether another batch is due immediately. */
     synchronized boolean runBatch() {
         long start = nanoTime.getAsLong();
         if (start - dueNanos < 0) {
@@ -107,7 +108,7 @@ final class KeyScan {
         return inTransition;
     }
 
-    /** Returns whether all rows were handled. */
+    /** Counts or re-encrypts the rows. Returns false if the limit of rewrites was reached before the last row. */
     private boolean handle(List<Keys> rows) {
         SealedColumns columns = connections.sealed();
         int rewritten = 0;
@@ -134,9 +135,10 @@ final class KeyScan {
     }
 
     /**
-     * Keeps the version of the row, because the task does not change. A row that changed meanwhile waits for the next pass.
+     * Re-encrypts one row. Keeps the version of the row, because the task does not change. A row that changed meanwhile
+     * waits for the next pass.
      *
-     * @return false if the row is not authentic, so that no pass can rewrite it
+     * @return false if the row fails authentication, so that no pass can rewrite the row
      */
     private boolean rewrite(SqlSession session, String id) throws SQLException {
         List<Map<String, Object>> found;

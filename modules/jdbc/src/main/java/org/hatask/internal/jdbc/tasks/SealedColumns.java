@@ -30,19 +30,25 @@ final class SealedColumns {
     static final List<String> NAMES =
             List.of("arguments", "attempts", "progress", "checkpoint", "result", "failure", "recurrence");
 
-    /** Follows the separately sealed summary of a failure or recurrence, so that a prefix of the column is enough for lists. */
+    /**
+     * Ends the separately encrypted summary of a failure or recurrence. The summary comes first, so that lists need
+     * only a prefix of the column.
+     */
     private static final char SUMMARY_END = ':';
 
     private static final String SUMMARY = " summary";
 
-    /** The columns of a row that never change and that say which task a value belongs to. */
+    /** The immutable columns of a row that identify the task to which a value belongs. */
     record Owner(String id, String task, @Nullable String idempotencyKey) {
 
         static Owner of(ResultSet row) throws SQLException {
             return new Owner(row.getString("id"), row.getString("task"), row.getString("idempotency_key"));
         }
 
-        /** The lengths keep the parts apart, whatever characters they contain. */
+        /**
+         * Returns the associated data that binds a value to this task and column. The lengths make the concatenation
+         * unambiguous.
+         */
         String place(String column) {
             return column + "/" + id.length() + "/" + task.length() + "/" + id + task
                     + (idempotencyKey == null ? "" : "/" + idempotencyKey);
@@ -80,7 +86,7 @@ final class SealedColumns {
                 + ids;
     }
 
-    /** Returns whether accepted values with this key id must be encrypted with the current key. */
+    /** Returns whether accepted values with this key id must be re-encrypted with the current key. */
     boolean isOutdated(@Nullable String keyId) {
         return keyId == null ? mode != Mode.OFF : !keyId.equals(currentKey());
     }
@@ -111,15 +117,15 @@ final class SealedColumns {
                 : whole;
     }
 
-    private String seal(String place, String value) {
-        return Base64.getEncoder().encodeToString(sealer.seal(place, value.getBytes(StandardCharsets.UTF_8)));
+    private String seal(String associatedData, String value) {
+        return Base64.getEncoder().encodeToString(sealer.seal(associatedData, value.getBytes(StandardCharsets.UTF_8)));
     }
 
     /**
      * Returns the decrypted value of one of the columns in {@link #NAMES}, from a row that this node accepts.
      *
      * @param whole false if the statement selected the columns of a summary
-     * @throws IllegalArgumentException if the value is not authentic
+     * @throws IllegalArgumentException if the value fails authentication
      */
     @Nullable
     String read(ResultSet row, String column, boolean whole) throws SQLException {
@@ -134,9 +140,9 @@ final class SealedColumns {
         }
         int split = hasSummary(column) ? stored.indexOf(SUMMARY_END) : -1;
         boolean summary = !whole && split >= 0;
-        String place = Owner.of(row).place(summary ? column + SUMMARY : column);
+        String associatedData = Owner.of(row).place(summary ? column + SUMMARY : column);
         byte[] sealed = decode(summary ? stored.substring(0, split) : stored.substring(split + 1));
-        return sealer.open(keyId, place, sealed)
+        return sealer.open(keyId, associatedData, sealed)
                 .map(value -> new String(value, StandardCharsets.UTF_8))
                 .orElseThrow(() -> new IllegalArgumentException(
                         "its column " + column + " was changed or copied without the encryption key"));

@@ -1,5 +1,6 @@
 package org.hatask.internal.jdbc.tasks;
 
+import org.hatask.internal.text.Durations;
 import java.sql.SQLException;
 import org.hatask.TaskStoreException;
 import org.hatask.internal.jdbc.Database;
@@ -12,7 +13,7 @@ import org.springframework.jdbc.BadSqlGrammarException;
 import org.springframework.jdbc.support.SQLExceptionSubclassTranslator;
 import org.springframework.jdbc.support.SQLExceptionTranslator;
 
-/** What the errors of databases mean here, and what people can do about them. */
+/** Translates SQL exceptions into task store exceptions, whose messages include a remedy. */
 final class SqlErrors {
 
     private final SQLExceptionTranslator translator = new SQLExceptionSubclassTranslator();
@@ -23,55 +24,61 @@ final class SqlErrors {
     }
 
     /**
-     * An error of a statement of a transaction that is rolled back. Only where the database says that the values are to blame, they
-     * are: all else may be otherwise in a moment, such as a primary that is a replica for now, which MariaDB tells with the state of
-     * any error.
+     * Translates the error of a failed statement. The error is permanent only if the database rejects the values. Every
+     * other error may be temporary. For example, MariaDB reports a temporarily read-only server with a general SQL
+     * state.
      */
     TaskStoreException of(SQLException e, @Nullable Database database) {
-        DataAccessException known = translator.translate("durable tasks", null, e);
-        if (SqlStates.isAboutTables(e) || known instanceof BadSqlGrammarException) {
+        DataAccessException translated = translator.translate("durable tasks", null, e);
+        if (SqlStates.isAboutTables(e) || translated instanceof BadSqlGrammarException) {
             return tables(e, database);
         }
-        return known instanceof DataIntegrityViolationException || isTooLarge(e)
+        return translated instanceof DataIntegrityViolationException || isTooLarge(e)
                 ? new TaskStoreException(
                         "The database of durable tasks (data source " + settings.dataSourceName()
-                                + ") cannot keep what it was given: " + e.getMessage(),
+                                + ") rejected the data: " + e.getMessage(),
                         e)
                 : unavailable(e);
     }
 
-    /** After it nothing is known, unless it says so. */
+    /**
+     * Returns the exception for a temporary error. The statement's outcome is unknown, unless the database reports a
+     * rollback.
+     */
     StoreUnavailableException unavailable(SQLException e) {
         if (SqlStates.isRolledBack(e) || isOfAbortedTransaction(e)) {
             return new StoreUnavailableException(
                     "The database of durable tasks (data source " + settings.dataSourceName()
                             + ") rolled the transaction back: " + e.getMessage()
-                            + ". Nothing was done; it may be done again.",
+                            + ". Nothing was changed, and the operation can be retried.",
                     e);
         }
         return new StoreUnavailableException(
                 "The database of durable tasks (data source " + settings.dataSourceName()
-                        + ") does not answer as it should: " + e.getMessage()
-                        + ". Whether it did what it was asked for is not known. Check that the database runs, that it"
-                        + " accepts writes and new connections, and that ha.task-store.statement-timeout ("
-                        + settings.statementTimeout().toMillis() + " ms) is enough.",
+                        + ") is unavailable: " + e.getMessage()
+                        + ". The operation may or may not have taken effect. Check that the database is running, "
+                                + "that it accepts writes and new connections, and that ha.task-store.statement-timeout ("
+                        + Durations.format(settings.statementTimeout()) + ") is long enough.",
                 e);
     }
 
     private TaskTablesException tables(SQLException e, @Nullable Database database) {
         return new TaskTablesException(
-                "The tables of durable tasks (" + settings.table() + " and others whose names begin so, data source "
-                        + settings.dataSourceName() + ") are missing or not as they must be: " + e.getMessage(),
+                "The tables of durable tasks (" + settings.table() + " and the tables with that prefix, data source "
+                        + settings.dataSourceName() + ") are missing or have an unexpected structure: " + e.getMessage(),
                 settings.schema().remedy(database == null ? Database.OTHER : database),
                 e);
     }
 
-    /** What the drivers of MySQL and MariaDB do not even send. */
+    /** Returns whether the MySQL or MariaDB driver rejected a statement as too large to send. */
     private static boolean isTooLarge(SQLException e) {
         return String.valueOf(e.getMessage()).contains("max_allowed_packet");
     }
 
-    /** An earlier statement of it, perhaps the application's, had failed. */
+    /**
+     * Returns whether PostgreSQL had already aborted the transaction after an earlier statement, possibly one of the
+     * application.
+     */
     private static boolean isOfAbortedTransaction(SQLException e) {
         return "25P02".equals(e.getSQLState());
     }

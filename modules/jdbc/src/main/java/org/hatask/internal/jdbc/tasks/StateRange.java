@@ -10,14 +10,15 @@ import org.hatask.TaskState;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rows of one task name that have the same value in the generated column {@code state_group}: one range of the index for lists
- * and counts. Schedules have groups of their own, so that they are found without reading other tasks. LEASED and RUNNING share a
- * group, so that starting a claimed task changes no index.
+ * The rows of one task name that have the same value in the generated column {@code state_group}. These rows are one
+ * range of the index for lists and counts. Schedules have their own groups, so that they are found without reading
+ * other tasks. LEASED and RUNNING share the group HELD, so that starting a claimed task changes no index.
  *
  * @param inHistory whether the range is in the history table
  * @param group the value of {@code state_group}
- * @param state the state of all rows in the range; null if they differ
- * @param filter a further SQL condition, or null. Only for the group HELD, whose size is limited by the slots of the nodes
+ * @param state the state of all rows in the range; null if the states differ
+ * @param filter a further SQL condition, or null. Only for the group HELD, whose size is limited by the slots of
+ *     the nodes
  */
 record StateRange(
         boolean inHistory,
@@ -31,11 +32,11 @@ record StateRange(
     private static final StateRange SCHEDULE_RETRY_WAIT =
             new StateRange(false, "SCHEDULE_RETRY_WAIT", TaskState.RETRY_WAIT, null);
 
-    /** All schedules. */
+    /** The ranges that contain all schedules. */
     static final List<StateRange> SCHEDULES =
             List.of(SCHEDULE_PENDING, SCHEDULE_RETRY_WAIT, new StateRange(false, HELD, null, "recurrence IS NOT NULL"));
 
-    /** All rows, corrupt ones included, except schedules between two runs. */
+    /** The ranges that are counted: all rows, including corrupt ones, except schedules between two runs. */
     static final List<StateRange> COUNTED = Stream.concat(
                     of(Set.of()).stream().filter(range -> !range.equals(SCHEDULE_PENDING)),
                     Stream.of(false, true).map(inHistory -> new StateRange(inHistory, "UNKNOWN", null, null)))

@@ -10,7 +10,10 @@ import org.hatask.internal.jdbc.Database;
 import org.hatask.internal.jdbc.SqlSession;
 import org.hatask.spi.TaskRecord;
 
-/** Moves finished tasks to the history table, moves them back for a retry, and deletes them after the retention. Thread-safe. */
+/**
+ * Moves finished tasks to the history table, moves them back for a retry, and deletes them after the retention period.
+ * Thread-safe.
+ */
 final class TaskHistory {
 
     /** Rows per transaction: enough to be cheap, and few enough to keep the transaction short. */
@@ -20,7 +23,9 @@ final class TaskHistory {
 
     private static final String ENDED = "state IN ('SUCCEEDED', 'FAILED', 'CANCELLED')";
 
-    /** Completes a query that locks the oldest finished tasks of a table, in the order of the column {@code {since}}. */
+    /**
+     * The end of a query that locks the oldest finished tasks of a table, in the order of the column {@code {since}}.
+     */
     private static final String LOCK_OLDEST = """
             FROM {table}
             -- In H2, a query that locks reads and sorts all matching rows despite its limit. A subquery stops at the limit.
@@ -108,7 +113,9 @@ final class TaskHistory {
         return ids.size();
     }
 
-    /** Writes a changed task to the task table, if the history has the version from which it was made. */
+    /**
+     * Moves a changed task from the history back to the task table, if the history row still has the task's version.
+     */
     boolean moveBack(TaskRecord changed) {
         return connections.transaction(session ->
                 session.update(DELETE_FOR_RETRY, Map.of("id", changed.id(), "version", changed.version())) > 0

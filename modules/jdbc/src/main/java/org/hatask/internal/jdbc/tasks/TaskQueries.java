@@ -25,14 +25,15 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Runs the queries and commands of operators. A query finds the task names by skipping through an index and then reads a limited
- * number of index entries for each name, so its cost follows the number of names and not the number of tasks.
+ * Runs the queries and commands of operators. A query finds the task names by skipping through an index, and then reads
+ * a limited number of index entries for each name. The cost therefore depends on the number of names and not on the
+ * number of tasks.
  */
 final class TaskQueries {
 
     private static final Logger log = LoggerFactory.getLogger(TaskQueries.class);
 
-    /** Limits the work for a list in a table whose rows this node has no key for. */
+    /** The maximum number of rows that a list skips, for example because this node has no encryption key for them. */
     private static final int MAX_SKIPPED = 1000;
 
     private static final int MAX_CLUSTERS_LOGGED = 20;
@@ -50,7 +51,7 @@ final class TaskQueries {
 
     private static final String RESUME = "DELETE FROM {paused} WHERE cluster = {cluster} AND task = :task";
 
-    /** Takes {@link #after}. */
+    /** Expects the parameters from {@link #after}. */
     private static final String NEXT_NAME = """
             SELECT task FROM (
                 ({first 1 SELECT task FROM {tasks} {index state}
@@ -63,7 +64,10 @@ final class TaskQueries {
             ) n ORDER BY task LIMIT 1
             """;
 
-    /** Takes {@link #after}. Only PostgreSQL's index is limited to waiting tasks. Elsewhere a queue may turn out to be empty. */
+    /**
+     * Expects the parameters from {@link #after}. Only PostgreSQL's index is limited to waiting tasks. In other
+     * databases, the queue that is found may be empty.
+     */
     private static final String FIRST_QUEUE_OF_NEXT_NAME = """
             {first 1 SELECT task, signature, signature_hash FROM {tasks} {index ready}
              WHERE cluster = {cluster} AND task >= :from AND task > :previous {postgresql AND ready_at IS NOT NULL}
@@ -92,7 +96,7 @@ final class TaskQueries {
             WHERE {notOutdated} HAVING COUNT(*) > 0
             """.formatted(TaskTables.hash(":signature"));
 
-    /** Takes {@link #after}. */
+    /** Expects the parameters from {@link #after}. */
     private static final String FAILED_RUNS = """
             SELECT failed_task, id, failed_at FROM (
                 ({first :atMost SELECT failed_task, id, failed_at FROM {tasks} {index failed}
@@ -105,7 +109,10 @@ final class TaskQueries {
             ) r ORDER BY failed_task, failed_at LIMIT :atMost
             """;
 
-    /** Selects the states and their counts. One statement reads all ranges of a name, so it misses no task that changes its state. */
+    /**
+     * Selects the states and their counts. One statement reads all ranges of a name, so a task that changes its state
+     * is not missed.
+     */
     private static final String COUNTS = StateRange.unionAll(StateRange.COUNTED, range -> {
         // A constant lets the database count in the index alone.
         String state = range.state() == null ? "state" : "'" + range.state() + "' AS state";
@@ -131,7 +138,10 @@ final class TaskQueries {
         this.quarantine = quarantine;
     }
 
-    /** Returns the bounds of the names after this one. With the strict bound alone, H2 would read every entry of the previous name. */
+    /**
+     * Returns the parameters that select the names after this name. With only the strict bound, H2 would read every
+     * index entry of the previous name.
+     */
     private static Map<String, Object> after(String previous) {
         return new HashMap<>(Map.of("previous", previous, "from", previous + '\u0001'));
     }
@@ -229,7 +239,10 @@ final class TaskQueries {
         return connections.queryOne(NEXT_NAME, after(previous), row -> row.getString("task"));
     }
 
-    /** Reads all names in one statement, unless the limit is reached. Then only the first name of a result is complete. */
+    /**
+     * Returns the failed runs of all names. One statement reads all names, unless the limit is reached. In that case
+     * only the first name of the result is complete, and the next statement continues after that name.
+     */
     List<FailedRun> failedRuns(int atMostPerName) {
         List<FailedRun> all = new ArrayList<>();
         List<FailedRun> next = failedRunsAfter("", atMostPerName);
@@ -262,7 +275,9 @@ final class TaskQueries {
         return list(names(), StateRange.SCHEDULES, task -> task.recurrence() != null, null, atMost);
     }
 
-    /** The position of a row in a list. Unlike a {@link Position}, it may have the impossible time of a corrupt row. */
+    /**
+     * The position of a row in a list. Unlike a {@link Position}, an entry may have the invalid time of a corrupt row.
+     */
     private record IndexEntry(Instant submittedAt, String id) {
 
         static IndexEntry of(TaskRecord task) {

@@ -22,7 +22,10 @@ import org.hatask.spi.TaskAttempt;
 import org.hatask.spi.TaskRecord;
 import org.jspecify.annotations.Nullable;
 
-/** Collects the task rows that queries return: the tasks, and the corrupt rows. For one thread. */
+/**
+ * Collects the results of task queries, separated into readable tasks and corrupt rows. An instance is used by one
+ * thread.
+ */
 final class TaskRows {
 
     /** The prefix of the state of a quarantined row. */
@@ -70,10 +73,10 @@ final class TaskRows {
 
     /** Adds the rows of a query that selects {@code {summaryColumns}, worker, node_id}. */
     TaskRows selectSummaries(String sql, Map<String, ?> parameters) throws SQLException {
-        int known = corrupt.size();
+        int corruptBefore = corrupt.size();
         session.query(sql, parameters, row -> add(row, false));
-        // The prefix of a column may have been too short. Only the whole row shows that it is corrupt.
-        List<CorruptRow> doubtful = corrupt.subList(known, corrupt.size());
+        // The selected prefix of a column may have been too short. Only the whole row can prove corruption.
+        List<CorruptRow> doubtful = corrupt.subList(corruptBefore, corrupt.size());
         List<String> ids = doubtful.stream().map(CorruptRow::id).toList();
         doubtful.clear();
         for (String id : ids) {
@@ -84,14 +87,14 @@ final class TaskRows {
 
     /** Adds the tasks with these ids, from either table. */
     TaskRows find(Collection<String> ids, boolean payloads) throws SQLException {
-        for (List<String> some : SqlSession.partition(ids.stream().distinct().toList())) {
+        for (List<String> batch : SqlSession.partition(ids.stream().distinct().toList())) {
             if (payloads) {
-                select(FIND, Map.of("ids", some));
+                select(FIND, Map.of("ids", batch));
             } else {
-                selectSummaries(FIND_SUMMARIES, Map.of("ids", some));
+                selectSummaries(FIND_SUMMARIES, Map.of("ids", batch));
             }
         }
-        // A restored or planted row may have the id of a row in the other table.
+        // A restored or forged row may have the id of a row in the other table.
         Set<String> seen = new HashSet<>();
         tasks.removeIf(task -> !seen.add(task.id()));
         return this;
@@ -119,7 +122,7 @@ final class TaskRows {
     }
 
     private boolean add(ResultSet row, boolean payloads) throws SQLException {
-        // A row without an accepted key is not corrupt, so it is not quarantined. KeyScan reports it.
+        // A row without an accepted key is not corrupt and is not quarantined. KeyScan reports such rows.
         if (row.getString("state").startsWith(QUARANTINED) || !sealed.accepts(row)) {
             return false;
         }
@@ -168,15 +171,15 @@ final class TaskRows {
                 recurrence == null
                         ? null
                         : require(
-                                TaskJson.readRecurrence(recurrence).map(Recurrence::toStored), "when it is due again"));
+                                TaskJson.readRecurrence(recurrence).map(Recurrence::toStored), "its recurrence"));
     }
 
     private static List<TaskAttempt> attempts(String json) {
         return json.equals(NO_ATTEMPTS) ? List.of() : require(TaskJson.readAttempts(json), "its attempts");
     }
 
-    private static <T> T require(Optional<T> value, String what) {
-        return value.orElseThrow(() -> new IllegalArgumentException(what + " cannot be read"));
+    private static <T> T require(Optional<T> value, String description) {
+        return value.orElseThrow(() -> new IllegalArgumentException(description + " cannot be read"));
     }
 
     private static @Nullable Lease lease(ResultSet row) throws SQLException {

@@ -12,14 +12,16 @@ import org.hatask.internal.jdbc.Database;
 import org.hatask.internal.jdbc.SqlDialect;
 
 /**
- * Defines the {@linkplain SqlDialect placeholders} that the statements of the task store share, and checks the database's version.
+ * Defines the {@linkplain SqlDialect placeholders} that the statements of the task store share, and checks the
+ * database's version.
  *
- * <p>Every statement that finds rows is restricted to the cluster. Statements that change a row by its id are not: ids are unique
- * across clusters, and the id comes from a restricted statement.
+ * <p>Every statement that finds rows is restricted to the cluster. Statements that change a row by its id are not
+ * restricted, because ids are unique across clusters and the id comes from a restricted statement.
  *
- * <p>Every query is bounded: it scans one index in the order of that index, and stops at a limit. H2 follows an index only if the order
- * names the leading columns, and MySQL may sort if it does; hence {@code ORDER BY {h2 cluster,} ...}. A lower bound such as
- * {@code >= {earliest}} keeps a scan from reading the index entries that are null.
+ * <p>Every query is bounded: the query scans one index in index order, and stops at a limit. H2 follows an index only
+ * if {@code ORDER BY} names the leading columns, but MySQL may then sort. The statements therefore use {@code ORDER BY
+ * {h2 cluster,} ...}. A lower bound such as {@code >= {earliest}} keeps a scan from reading the index entries that are
+ * null.
  */
 final class TaskTables {
 
@@ -77,7 +79,7 @@ final class TaskTables {
     private static Database requireSupported(Connection connection, JdbcStoreSettings settings) throws SQLException {
         DatabaseMetaData data = connection.getMetaData();
         String product = data.getDatabaseProductName();
-        // MariaDB announces itself as "5.5.5-10.11.6-MariaDB", and MySQL's driver reports that as version 5.5.
+        // MariaDB reports its version as "5.5.5-10.11.6-MariaDB", which MySQL's driver parses as version 5.5.
         Matcher mariaVersion = MARIADB_VERSION.matcher(data.getDatabaseProductVersion());
         boolean namesMaria = mariaVersion.find();
         boolean maria = namesMaria || product.equalsIgnoreCase("mariadb");
@@ -94,9 +96,10 @@ final class TaskTables {
                 };
         if (version < oldest) {
             throw new TaskTablesException(
-                    "Durable tasks cannot be kept in the database of the data source " + settings.dataSourceName()
+                    "Durable tasks cannot be stored in the database of the data source " + settings.dataSourceName()
                             + ", which is " + product + " " + data.getDatabaseProductVersion() + ".",
-                    "Use PostgreSQL from 12, MariaDB from 10.6, MySQL from 8.0 or H2 from 2.2 on, or another ha.task-store.type.",
+                    "Use PostgreSQL 12, MariaDB 10.6, MySQL 8.0, H2 2.2 or a later version, or set another "
+                            + "ha.task-store.type.",
                     null);
         }
         return found;

@@ -3,14 +3,19 @@ package org.hatask.internal.jdbc.tasks;
 import org.hatask.spi.StoreUnavailableException;
 import org.jspecify.annotations.Nullable;
 
-/** The tables of durable tasks are missing, or not what they must be, or the database cannot hold them. Nothing was done, and it may be tried again when they are mended. */
+/**
+ * Thrown if the tables of durable tasks are missing or have an unexpected structure, or if the database is not
+ * supported. The operation had no effect, and can be retried when the tables are fixed.
+ */
 public class TaskTablesException extends StoreUnavailableException {
 
     /**
-     * @param problem which tables of which data source, and what the database says of them
-     * @param cure what to do
+     * Creates the exception.
+     *
+     * @param problem names the tables and the data source, and includes the database's error message
+     * @param remedy how to fix the problem
      */
-    public TaskTablesException(String problem, String cure, @Nullable Throwable cause) {
-        super(problem, cure, cause);
+    public TaskTablesException(String problem, String remedy, @Nullable Throwable cause) {
+        super(problem, remedy, cause);
     }
 }

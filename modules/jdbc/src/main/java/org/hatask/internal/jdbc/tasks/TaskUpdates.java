@@ -15,10 +15,13 @@ import org.hatask.internal.jdbc.SqlCallback;
 import org.hatask.internal.jdbc.SqlSession;
 import org.hatask.spi.TaskRecord;
 
-/** Writes changed tasks in batches. A task is written only if its row still has the version from which it was made. Thread-safe. */
+/**
+ * Writes changed tasks in batches, with optimistic locking. A task is written only if its row still has the version
+ * that was read. Thread-safe.
+ */
 final class TaskUpdates {
 
-    /** Takes {@link Column#values}. */
+    /** Expects the parameters from {@link Column#values}. */
     static final String UPDATE = "UPDATE {tasks} SET "
             + Column.join(Column.CHANGING, column -> column.name() + " = :" + column.name())
             + " WHERE id = :id AND version = :oldVersion";
@@ -68,7 +71,7 @@ final class TaskUpdates {
         return (Column.CHANGING.contains(column) ? "c." : "ended.") + column.name();
     }
 
-    /** Returns for each task whether it was written. */
+    /** Writes the tasks, and returns for each task whether the version check passed. */
     List<Boolean> replace(List<TaskRecord> changed) {
         if (changed.isEmpty()) {
             return List.of();
@@ -111,10 +114,10 @@ final class TaskUpdates {
     /** Compares the versions under a lock, because the drivers of MySQL and MariaDB may not report the counts of a batch. */
     private List<Boolean> lockAndUpdate(SqlSession session, List<TaskRecord> sorted) throws SQLException {
         Map<String, Long> versions = new HashMap<>();
-        for (List<String> some : SqlSession.partition(ids(sorted))) {
+        for (List<String> batch : SqlSession.partition(ids(sorted))) {
             session.query(
                             LOCK_VERSIONS,
-                            Map.of("ids", some),
+                            Map.of("ids", batch),
                             row -> Map.entry(row.getString("id"), row.getLong("version")))
                     .forEach(row -> versions.put(row.getKey(), row.getValue()));
         }
@@ -132,33 +135,33 @@ final class TaskUpdates {
     }
 
     /**
-     * Updates all open tasks in one statement, and moves all finished tasks to the history in another. That is much cheaper than one
-     * statement per task. Returns the ids of the written tasks.
+     * Updates all open tasks in one statement, and moves all finished tasks to the history in another. Two statements
+     * are much cheaper than one statement per task. Returns the ids of the written tasks.
      */
     private Set<String> updateInPostgreSql(List<TaskRecord> sorted) {
-        List<TaskRecord> ended =
+        List<TaskRecord> finished =
                 sorted.stream().filter(task -> task.state().isFinal()).toList();
         List<TaskRecord> open =
                 sorted.stream().filter(task -> !task.state().isFinal()).toList();
         try {
-            return updateAndEnd(open, ended);
+            return updateAndEnd(open, finished);
         } catch (TaskStoreException e) {
-            Set<String> duplicates = quarantine.quarantineDuplicates(() -> ids(ended), e);
+            Set<String> duplicates = quarantine.quarantineDuplicates(() -> ids(finished), e);
             return updateAndEnd(
                     open,
-                    ended.stream()
+                    finished.stream()
                             .filter(task -> !duplicates.contains(task.id()))
                             .toList());
         }
     }
 
-    private Set<String> updateAndEnd(List<TaskRecord> open, List<TaskRecord> ended) {
+    private Set<String> updateAndEnd(List<TaskRecord> open, List<TaskRecord> finished) {
         SqlCallback<SqlSession, Set<String>> both = session -> {
             Set<String> written = new HashSet<>(writeAll(session, UPDATE_ALL_IN_POSTGRESQL, open));
-            written.addAll(writeAll(session, END_ALL_IN_POSTGRESQL, ended));
+            written.addAll(writeAll(session, END_ALL_IN_POSTGRESQL, finished));
             return written;
         };
-        return ended.isEmpty() || open.isEmpty() ? connections.statement(both) : connections.transaction(both);
+        return finished.isEmpty() || open.isEmpty() ? connections.statement(both) : connections.transaction(both);
     }
 
     private List<String> writeAll(SqlSession session, String sql, List<TaskRecord> tasks) throws SQLException {
