@@ -25,7 +25,7 @@ import org.hatask.internal.coordination.memory.MemoryStore;
 import org.hatask.internal.execute.Drains;
 import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.jdbc.coordination.JdbcCoordinationSettings;
-import org.hatask.internal.jdbc.coordination.JdbcStore;
+import org.hatask.internal.jdbc.coordination.JdbcCoordinationStore;
 import org.hatask.internal.lifecycle.ClusterEvents;
 import org.hatask.internal.lifecycle.GroupRole;
 import org.hatask.internal.lifecycle.MasterRole;
@@ -104,11 +104,11 @@ public class HaCoordinationAutoConfiguration {
 
         @Bean
         @DependsOnDatabaseInitialization
-        JdbcStore haCoordinationStore(
+        JdbcCoordinationStore haCoordinationStore(
                 HaProperties properties, ClusterName cluster, NodeIdentity identity, MeetingPlace place) {
             source.isUsedBy("haCoordinationStore");
             HaProperties.Coordination settings = properties.coordination();
-            return JdbcStore.over(
+            return JdbcCoordinationStore.create(
                     source.dataSource(),
                     new JdbcCoordinationSettings(
                             cluster.value(),

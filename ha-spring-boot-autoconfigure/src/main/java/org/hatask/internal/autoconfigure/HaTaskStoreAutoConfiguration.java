@@ -3,7 +3,7 @@ package org.hatask.internal.autoconfigure;
 import java.time.Clock;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.durable.MemoryTaskStore;
-import org.hatask.internal.jdbc.coordination.JdbcStore;
+import org.hatask.internal.jdbc.coordination.JdbcCoordinationStore;
 import org.hatask.internal.jdbc.tasks.JdbcStoreSettings;
 import org.hatask.internal.jdbc.tasks.JdbcTaskStore;
 import org.hatask.spi.TaskStore;
@@ -98,7 +98,7 @@ public class HaTaskStoreAutoConfiguration {
     /** Where nothing is said of it, in the database that the nodes coordinate by. */
     @Configuration(proxyBeanMethods = false)
     @Conditional(NotChosen.class)
-    @ConditionalOnBean(JdbcStore.class)
+    @ConditionalOnBean(JdbcCoordinationStore.class)
     static class BesideCoordination {
 
         /** Made when it is first needed: never, where there is no durable task. */

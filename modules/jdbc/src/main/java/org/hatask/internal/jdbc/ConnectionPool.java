@@ -1,6 +1,5 @@
 package org.hatask.internal.jdbc;
 
-import org.hatask.internal.text.Durations;
 import java.sql.SQLException;
 import java.sql.SQLTransientConnectionException;
 import java.time.Duration;
@@ -9,6 +8,7 @@ import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import org.hatask.internal.text.Durations;
 
 /**
  * A small pool of HA Task's own connections for one purpose. Each purpose has its own pool, so that its statements
@@ -22,19 +22,19 @@ public final class ConnectionPool implements AutoCloseable {
 
     private final ConnectionSource source;
     private final int size;
-    private final Kind kind;
+    private final BorrowPolicy kind;
     private final LongSupplier nanoTime;
     private final Semaphore permits;
 
     /** The most recently used connection is first. */
-    private final Deque<Idle> idle = new ConcurrentLinkedDeque<>();
+    private final Deque<IdleConnection> idle = new ConcurrentLinkedDeque<>();
 
     private volatile boolean closed;
 
-    private record Idle(OwnConnection connection, long sinceNanos) {}
+    private record IdleConnection(DedicatedConnection connection, long sinceNanos) {}
 
     /** How the pool behaves if its connections are borrowed from the application's pool. */
-    public enum Kind {
+    public enum BorrowPolicy {
         /** Uses one connection and keeps the connection open, because the application's pool may be exhausted later. */
         RESERVED,
         /** Returns each connection after use. */
@@ -42,11 +42,11 @@ public final class ConnectionPool implements AutoCloseable {
     }
 
     /** Creates a pool of at most {@code size} connections. */
-    public ConnectionPool(ConnectionSource source, int size, Kind kind) {
+    public ConnectionPool(ConnectionSource source, int size, BorrowPolicy kind) {
         this(source, size, kind, System::nanoTime);
     }
 
-    ConnectionPool(ConnectionSource source, int size, Kind kind, LongSupplier nanoTime) {
+    ConnectionPool(ConnectionSource source, int size, BorrowPolicy kind, LongSupplier nanoTime) {
         this.source = source;
         this.size = size;
         this.kind = kind;
@@ -60,9 +60,9 @@ public final class ConnectionPool implements AutoCloseable {
      *
      * @param timeout limits the wait for a free connection, and each wait for a response from the database
      */
-    public <T> T execute(Duration timeout, SqlCallback<OwnConnection, T> callback) throws SQLException {
-        int needed = kind == Kind.RESERVED && source.borrows() ? size : 1;
-        OwnConnection connection = acquire(needed, timeout);
+    public <T> T execute(Duration timeout, SqlCallback<DedicatedConnection, T> callback) throws SQLException {
+        int needed = kind == BorrowPolicy.RESERVED && source.borrows() ? size : 1;
+        DedicatedConnection connection = acquire(needed, timeout);
         boolean reusable = false;
         try {
             connection.setNetworkTimeout(timeout);
@@ -70,7 +70,7 @@ public final class ConnectionPool implements AutoCloseable {
             reusable = true;
             return result;
         } catch (SQLException e) {
-            reusable = SqlStates.isRolledBack(e) || SqlStates.isCausedByValues(e) || SqlStates.isStatementTimeout(e);
+            reusable = SqlStates.isRolledBack(e) || SqlStates.isDataError(e) || SqlStates.isStatementTimeout(e);
             throw e;
         } finally {
             try {
@@ -86,13 +86,14 @@ public final class ConnectionPool implements AutoCloseable {
         return source.borrows();
     }
 
-    private OwnConnection acquire(int needed, Duration timeout) throws SQLException {
+    private DedicatedConnection acquire(int needed, Duration timeout) throws SQLException {
         // A task that was interrupted earlier must still be able to clean up.
         boolean interrupted = Thread.interrupted();
         try {
             if (!permits.tryAcquire(needed, timeout.toNanos(), TimeUnit.NANOSECONDS)) {
                 throw new SQLTransientConnectionException(
-                        "All " + size + " connections that HA Task reserves for this kind of statement were busy for " + Durations.format(timeout),
+                        "All " + size + " connections that HA Task reserves for this kind of statement were busy for "
+                                + Durations.format(timeout),
                         "08001");
             }
             try {
@@ -112,8 +113,8 @@ public final class ConnectionPool implements AutoCloseable {
         }
     }
 
-    private OwnConnection idleOrNew() throws SQLException, InterruptedException {
-        Idle newest = idle.pollFirst();
+    private DedicatedConnection idleOrNew() throws SQLException, InterruptedException {
+        IdleConnection newest = idle.pollFirst();
         if (newest == null) {
             return source.open();
         }
@@ -124,29 +125,29 @@ public final class ConnectionPool implements AutoCloseable {
         return newest.connection();
     }
 
-    private void release(OwnConnection connection, boolean reusable) {
+    private void release(DedicatedConnection connection, boolean reusable) {
         if (!reusable) {
             connection.discard();
-            for (Idle other = idle.poll(); other != null; other = idle.poll()) {
+            for (IdleConnection other = idle.poll(); other != null; other = idle.poll()) {
                 other.connection().discard();
             }
-        } else if (source.borrows() && (kind == Kind.ON_DEMAND || !idle.isEmpty())) {
+        } else if (source.borrows() && (kind == BorrowPolicy.ON_DEMAND || !idle.isEmpty())) {
             connection.close();
         } else {
-            idle.addFirst(new Idle(connection, nanoTime.getAsLong()));
+            idle.addFirst(new IdleConnection(connection, nanoTime.getAsLong()));
             closeSpare();
         }
     }
 
     private void closeSpare() {
-        for (Idle spare : idle) {
+        for (IdleConnection spare : idle) {
             if ((closed || isIdleFor(spare, CLOSE_SPARE_AFTER)) && idle.remove(spare)) {
                 spare.connection().close();
             }
         }
     }
 
-    private boolean isIdleFor(Idle connection, Duration duration) {
+    private boolean isIdleFor(IdleConnection connection, Duration duration) {
         return nanoTime.getAsLong() - connection.sinceNanos() >= duration.toNanos();
     }
 

@@ -1,6 +1,5 @@
 package org.hatask.internal.jdbc;
 
-import org.hatask.internal.text.Durations;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.SQLTimeoutException;
@@ -13,6 +12,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import javax.sql.DataSource;
 import org.hatask.internal.supervision.EngineThreads;
+import org.hatask.internal.text.Durations;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -36,14 +36,14 @@ public final class ConnectionSource {
     private final String name;
 
     /** Chosen when the first connection is opened. Threads that choose concurrently get the same result. */
-    private volatile @Nullable Route route;
+    private volatile @Nullable ConnectionRoute route;
 
     /**
      * How connections are obtained.
      *
      * @param hikari opens direct connections; null if connections are borrowed from the data source
      */
-    private record Route(@Nullable HikariConnector hikari) {}
+    private record ConnectionRoute(@Nullable HikariConnector hikari) {}
 
     /** Creates a source. The name identifies the data source in messages. */
     public ConnectionSource(DataSource dataSource, String name) {
@@ -55,8 +55,8 @@ public final class ConnectionSource {
      * Opens a connection on a new thread. The extra thread bounds the wait for an unresponsive server, and hides the
      * caller's transaction and routing key from the data source.
      */
-    OwnConnection open() throws SQLException, InterruptedException {
-        CompletableFuture<OwnConnection> opened = new CompletableFuture<>();
+    DedicatedConnection open() throws SQLException, InterruptedException {
+        CompletableFuture<DedicatedConnection> opened = new CompletableFuture<>();
         EngineThreads.create("ha-jdbc-connect", () -> openInto(opened)).start();
         try {
             return opened.get(OPEN_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS);
@@ -65,26 +65,27 @@ public final class ConnectionSource {
                     ? cause
                     : new SQLException("Opening a database connection failed: " + e.getCause(), "08001", e.getCause());
         } catch (TimeoutException e) {
-            opened.thenAccept(OwnConnection::close);
+            opened.thenAccept(DedicatedConnection::close);
             throw new SQLTimeoutException(
-                    "Data source " + name + " did not provide a connection within " + Durations.format(OPEN_TIMEOUT), "08001");
+                    "Data source " + name + " did not provide a connection within " + Durations.format(OPEN_TIMEOUT),
+                    "08001");
         } catch (InterruptedException e) {
-            opened.thenAccept(OwnConnection::close);
+            opened.thenAccept(DedicatedConnection::close);
             throw e;
         }
     }
 
-    private void openInto(CompletableFuture<OwnConnection> opened) {
+    private void openInto(CompletableFuture<DedicatedConnection> opened) {
         try {
             HikariConnector hikari = route().hikari();
-            opened.complete(OwnConnection.of(hikari == null ? dataSource.getConnection() : hikari.open()));
+            opened.complete(DedicatedConnection.of(hikari == null ? dataSource.getConnection() : hikari.open()));
         } catch (SQLException | RuntimeException | Error e) {
             opened.completeExceptionally(e);
         }
     }
 
-    private Route route() throws SQLException {
-        Route cached = route;
+    private ConnectionRoute route() throws SQLException {
+        ConnectionRoute cached = route;
         if (cached != null && (cached.hikari() == null || cached.hikari().isBehind(dataSource))) {
             return cached;
         }
@@ -98,7 +99,7 @@ public final class ConnectionSource {
                     dataSource.getClass().getName());
             hikari = null;
         }
-        cached = new Route(hikari);
+        cached = new ConnectionRoute(hikari);
         route = cached;
         return cached;
     }
@@ -120,7 +121,7 @@ public final class ConnectionSource {
      * opened.
      */
     public boolean borrows() {
-        Route cached = route;
+        ConnectionRoute cached = route;
         return cached != null && cached.hikari() == null;
     }
 }

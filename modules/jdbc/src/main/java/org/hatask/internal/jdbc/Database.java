@@ -19,19 +19,19 @@ public enum Database {
             "schema-mysql.sql",
             "(TIMESTAMPDIFF(MICROSECOND, TIMESTAMP '1970-01-01 00:00:00', UTC_TIMESTAMP(3)) DIV 1000)"),
     /** Any other product. Uses H2's script and clock expression, which are closest to standard SQL. */
-    OTHER(H2.script, H2.now);
+    OTHER(H2.script, H2.nowExpression);
 
     private final String script;
-    private final String now;
+    private final String nowExpression;
 
     Database(String script, String now) {
         this.script = script;
-        this.now = now;
+        this.nowExpression = now;
     }
 
     /** Returns the SQL expression for the database's current time, in milliseconds since the Unix epoch. */
-    public String now() {
-        return now;
+    public String nowExpression() {
+        return nowExpression;
     }
 
     public static Database of(Connection connection) throws SQLException {
@@ -58,7 +58,7 @@ public enum Database {
     }
 
     /** Inserts one row unless the row exists. The connection's current transaction stays usable in both cases. */
-    public void insertUnlessThere(Connection connection, Insert insert) throws SQLException {
+    public void insertIfAbsent(Connection connection, Insert insert) throws SQLException {
         if (ignoresDuplicates()) {
             insert.run();
             return;

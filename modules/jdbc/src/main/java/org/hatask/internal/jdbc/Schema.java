@@ -68,7 +68,7 @@ public record Schema(String folder, String defaultTable, String table) {
         return "Run the script " + scriptLocation(database) + " from the jar, for example as a migration"
                 + (table.equals(defaultTable) ? "" : ", with " + defaultTable + " replaced by " + table)
                 + ", or set ha.jdbc.initialize-schema=always. If the tables exist, check their columns and "
-                        + "the privileges of the database user.";
+                + "the privileges of the database user.";
     }
 
     /**
@@ -79,7 +79,7 @@ public record Schema(String folder, String defaultTable, String table) {
      * @param probes queries that fail unless the tables have the expected columns
      * @throws SQLException with a state of class 42 if the tables are missing or have another version
      */
-    public void ensure(OwnConnection connection, boolean create, List<String> probes) throws SQLException {
+    public void ensure(DedicatedConnection connection, boolean create, List<String> probes) throws SQLException {
         List<String> statements = Pattern.compile(";")
                 .splitAsStream(script(connection.database()).replaceAll("(?m)--.*$", ""))
                 .map(String::strip)
@@ -125,7 +125,8 @@ public record Schema(String folder, String defaultTable, String table) {
     }
 
     /** Creates missing indexes or logs a warning. Startup continues, because the node works without an index. */
-    private void addIndexes(OwnConnection connection, boolean mayCreate, List<String> indexes) throws SQLException {
+    private void addIndexes(DedicatedConnection connection, boolean mayCreate, List<String> indexes)
+            throws SQLException {
         String reason = "ha.jdbc.initialize-schema is not set to always";
         if (mayCreate) {
             try {
@@ -145,7 +146,7 @@ public record Schema(String folder, String defaultTable, String table) {
         }
     }
 
-    private static List<String> missing(OwnConnection connection, List<String> statements) throws SQLException {
+    private static List<String> missing(DedicatedConnection connection, List<String> statements) throws SQLException {
         List<String> missing = new ArrayList<>();
         for (String statement : statements) {
             if (!isApplied(connection, statement)) {
@@ -155,7 +156,7 @@ public record Schema(String folder, String defaultTable, String table) {
         return missing;
     }
 
-    private static boolean isApplied(OwnConnection connection, String statement) throws SQLException {
+    private static boolean isApplied(DedicatedConnection connection, String statement) throws SQLException {
         Matcher table = TABLE.matcher(statement);
         Matcher index = INDEX.matcher(statement);
         Matcher version = VERSION.matcher(statement);
@@ -209,7 +210,7 @@ public record Schema(String folder, String defaultTable, String table) {
         return !versions.isEmpty();
     }
 
-    private static void run(OwnConnection connection, List<String> statements) throws SQLException {
+    private static void run(DedicatedConnection connection, List<String> statements) throws SQLException {
         connection.inTransaction(same -> {
             if (connection.database() == Database.POSTGRESQL) {
                 execute(connection.jdbc(), "SET LOCAL lock_timeout = '" + LOCK_TIMEOUT + "'");

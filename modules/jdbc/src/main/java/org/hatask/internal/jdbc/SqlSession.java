@@ -41,7 +41,7 @@ import org.springframework.util.ReflectionUtils;
  * #nullable} for a value that may be null.
  *
  * @param timeoutSeconds the timeout of each statement; 0 keeps the connection's default
- * @param cachePlans false to make PostgreSQL plan every execution, where {@link OwnConnection#discardOldPlans} is
+ * @param cachePlans false to make PostgreSQL plan every execution, where {@link DedicatedConnection#discardOldPlans} is
  *     not allowed
  */
 public record SqlSession(Connection connection, SqlDialect dialect, int timeoutSeconds, boolean cachePlans) {
@@ -135,7 +135,7 @@ public record SqlSession(Connection connection, SqlDialect dialect, int timeoutS
 
     private static SqlParameterSource source(Map<String, ?> parameters) {
         MapSqlParameterSource source = new MapSqlParameterSource();
-        parameters.forEach((name, value) -> source.addValue(name, storable(value)));
+        parameters.forEach((name, value) -> source.addValue(name, toJdbcValue(value)));
         return source;
     }
 
@@ -143,11 +143,11 @@ public record SqlSession(Connection connection, SqlDialect dialect, int timeoutS
      * Pads lists, and replaces the character NUL, which PostgreSQL rejects. A NUL in a progress text must not prevent a
      * task from finishing.
      */
-    private static @Nullable Object storable(@Nullable Object value) {
+    private static @Nullable Object toJdbcValue(@Nullable Object value) {
         if (value instanceof List<?> list) {
-            return pad(list.stream().map(SqlSession::storable).toList());
+            return pad(list.stream().map(SqlSession::toJdbcValue).toList());
         } else if (value instanceof String[] texts) {
-            return Stream.of(texts).map(SqlSession::storable).toArray(String[]::new);
+            return Stream.of(texts).map(SqlSession::toJdbcValue).toArray(String[]::new);
         }
         return value instanceof String text ? text.replace('\0', '\uFFFD') : value;
     }

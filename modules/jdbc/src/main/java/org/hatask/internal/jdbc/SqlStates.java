@@ -24,7 +24,7 @@ public final class SqlStates {
     }
 
     /** Returns whether a table or column is missing, or the user lacks the privilege for the access. */
-    public static boolean isAboutTables(SQLException e) {
+    public static boolean isSchemaError(SQLException e) {
         return hasClass(e, "42");
     }
 
@@ -45,7 +45,7 @@ public final class SqlStates {
         return e instanceof SQLTimeoutException || "57014".equals(e.getSQLState()) || "55P03".equals(e.getSQLState());
     }
 
-    static boolean isCausedByValues(SQLException e) {
+    static boolean isDataError(SQLException e) {
         return hasClass(e, "22") || hasClass(e, "23");
     }
 

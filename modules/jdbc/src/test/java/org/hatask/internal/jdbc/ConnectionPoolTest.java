@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
 import javax.sql.DataSource;
-import org.hatask.internal.jdbc.ConnectionPool.Kind;
+import org.hatask.internal.jdbc.ConnectionPool.BorrowPolicy;
 import org.hatask.support.jdbc.InterceptedDataSource;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -44,7 +44,7 @@ class ConnectionPoolTest {
         application.close();
     }
 
-    private ConnectionPool pool(DataSource dataSource, Kind kind) {
+    private ConnectionPool pool(DataSource dataSource, BorrowPolicy kind) {
         return new ConnectionPool(new ConnectionSource(dataSource, "app"), 2, kind, nanoTime::get);
     }
 
@@ -68,7 +68,7 @@ class ConnectionPoolTest {
         application.addDataSourceProperty("TIME ZONE", "Asia/Tokyo");
         DataSource wrapped = new TransactionAwareDataSourceProxy(new LazyConnectionDataSourceProxy(application));
 
-        try (ConnectionPool pool = pool(wrapped, Kind.RESERVED)) {
+        try (ConnectionPool pool = pool(wrapped, BorrowPolicy.RESERVED)) {
             assertThat(query(pool, "SELECT CURRENT_SCHEMA || @origin || EXTRACT(TIMEZONE_HOUR FROM CURRENT_TIMESTAMP)"))
                     .isEqualTo("INFORMATION_SCHEMAinit9");
             assertThat(borrowed()).isZero();
@@ -77,7 +77,7 @@ class ConnectionPoolTest {
 
     @Test
     void aBrokenConnectionIsReplacedWithTheCurrentPassword() throws SQLException {
-        try (ConnectionPool pool = pool(application, Kind.RESERVED)) {
+        try (ConnectionPool pool = pool(application, BorrowPolicy.RESERVED)) {
             String session = query(pool, "SELECT SESSION_ID()");
             jdbc.execute("ALTER USER sa SET PASSWORD 'second'");
             application.getHikariConfigMXBean().setPassword("second");
@@ -103,7 +103,7 @@ class ConnectionPoolTest {
             router.afterPropertiesSet();
             tenant.set("other");
 
-            try (ConnectionPool pool = pool(router, Kind.RESERVED)) {
+            try (ConnectionPool pool = pool(router, BorrowPolicy.RESERVED)) {
                 assertThat(query(pool, "SELECT DATABASE()"))
                         .isEqualTo(jdbc.queryForObject("SELECT DATABASE()", String.class));
             }
@@ -123,7 +123,7 @@ class ConnectionPoolTest {
             }
         };
 
-        try (ConnectionPool pool = pool(switching, Kind.RESERVED)) {
+        try (ConnectionPool pool = pool(switching, BorrowPolicy.RESERVED)) {
             assertThat(query(pool, "SELECT CURRENT_SCHEMA")).isEqualTo("INFORMATION_SCHEMA");
         }
     }
@@ -131,8 +131,8 @@ class ConnectionPoolTest {
     @Test
     void ofAnUnknownPoolOnlyAReservedConnectionIsKept() throws SQLException {
         DataSource unknown = new InterceptedDataSource(application, () -> {});
-        try (ConnectionPool reserved = pool(unknown, Kind.RESERVED);
-                ConnectionPool onDemand = pool(unknown, Kind.ON_DEMAND)) {
+        try (ConnectionPool reserved = pool(unknown, BorrowPolicy.RESERVED);
+                ConnectionPool onDemand = pool(unknown, BorrowPolicy.ON_DEMAND)) {
             query(reserved, "SELECT 1");
             query(onDemand, "SELECT 1");
             assertThat(borrowed()).isEqualTo(1);
@@ -147,12 +147,12 @@ class ConnectionPoolTest {
     @Test
     void aSpareConnectionIsClosedAndCallersBeyondTheSizeTimeOut() throws SQLException {
         String sessions = "SELECT COUNT(*) FROM INFORMATION_SCHEMA.SESSIONS";
-        try (ConnectionPool pool = pool(application, Kind.ON_DEMAND)) {
+        try (ConnectionPool pool = pool(application, BorrowPolicy.ON_DEMAND)) {
             pool.execute(
                     TIMEOUT,
                     first -> pool.execute(TIMEOUT, second -> assertThatExceptionOfType(SQLException.class)
                             .isThrownBy(() -> pool.execute(Duration.ofMillis(10), third -> true))
-                            .withMessageContaining("all busy")));
+                            .withMessageContaining("were busy for")));
             assertThat(query(pool, sessions)).isEqualTo("2");
 
             nanoTime.addAndGet(Duration.ofMinutes(1).toNanos());
@@ -164,7 +164,7 @@ class ConnectionPoolTest {
 
     @Test
     void anInterruptedThreadGetsAConnectionAndStaysInterrupted() throws SQLException {
-        try (ConnectionPool pool = pool(application, Kind.ON_DEMAND)) {
+        try (ConnectionPool pool = pool(application, BorrowPolicy.ON_DEMAND)) {
             Thread.currentThread().interrupt();
             boolean ran = pool.execute(TIMEOUT, connection -> true);
             assertThat(Thread.interrupted()).isTrue();

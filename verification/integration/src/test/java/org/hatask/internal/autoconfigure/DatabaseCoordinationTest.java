@@ -8,7 +8,7 @@ import org.hatask.Boot;
 import org.hatask.HaException;
 import org.hatask.TestNodes;
 import org.hatask.internal.cluster.Coordination;
-import org.hatask.internal.jdbc.coordination.JdbcStore;
+import org.hatask.internal.jdbc.coordination.JdbcCoordinationStore;
 import org.hatask.spi.TaskStore;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -57,7 +57,7 @@ class DatabaseCoordinationTest {
                 .withPropertyValues(TestNodes.KEY)
                 .withClassLoader(new FilteredClassLoader("org.apache.zookeeper", "org.apache.curator"))
                 .run(context -> {
-                    assertThat(context).hasNotFailed().hasSingleBean(JdbcStore.class);
+                    assertThat(context).hasNotFailed().hasSingleBean(JdbcCoordinationStore.class);
                     assertThat(context).doesNotHaveBean(CoordinationServer.class);
                     assertThat(context.getBean(Coordination.class).status().connectString())
                             .startsWith("jdbc:h2:mem:");

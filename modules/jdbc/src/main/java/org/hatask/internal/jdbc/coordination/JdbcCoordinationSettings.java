@@ -4,7 +4,7 @@ import java.time.Duration;
 import org.hatask.internal.jdbc.Schema;
 
 /**
- * The settings of a {@link JdbcStore}.
+ * The settings of a {@link JdbcCoordinationStore}.
  *
  * @param cluster the cluster name; nodes with the same cluster name and the same database form a cluster
  * @param nodeId the id of this node, which is written to the session table for diagnostics

@@ -9,26 +9,26 @@ import org.hatask.internal.coordination.StoreWrite;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A session of the {@link JdbcStore}, which is one row of the session table. The database restarts the timeout no
+ * A session of the {@link JdbcCoordinationStore}, which is one row of the session table. The database restarts the timeout no
  * earlier than this node sent the renewal. The session is therefore valid for the timeout after that moment, minus a
  * tenth for clock drift. The store's loop writes the state, and any thread may read the state.
  */
 final class JdbcSession implements StoreSession {
 
-    private final JdbcStore store;
+    private final JdbcCoordinationStore store;
     private final long id;
 
     /** When the last successful renewal was sent, on this node's monotonic clock. */
     private volatile long renewedNanos;
 
-    JdbcSession(JdbcStore store, long id, long openedNanos) {
+    JdbcSession(JdbcCoordinationStore store, long id, long openedNanos) {
         this.store = store;
         this.id = id;
         this.renewedNanos = openedNanos;
     }
 
     /** Records a successful renewal that was sent at the given time. */
-    void renewed(long sentNanos) {
+    void recordRenewal(long sentNanos) {
         renewedNanos = sentNanos;
     }
 
@@ -74,12 +74,12 @@ final class JdbcSession implements StoreSession {
 
     @Override
     public CompletableFuture<@Nullable List<String>> listChildren(String path, @Nullable Runnable changed) {
-        return store.names(this, path, changed);
+        return store.listChildren(this, path, changed);
     }
 
     @Override
     public void watchDeletion(String path, Runnable onDeleted) {
-        store.watchEnd(this, path, onDeleted);
+        store.watchDeletion(this, path, onDeleted);
     }
 
     @Override

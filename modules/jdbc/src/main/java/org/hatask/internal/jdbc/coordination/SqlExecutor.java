@@ -9,5 +9,5 @@ interface SqlExecutor {
     /**
      * Queues a callback that runs one statement. If the future fails, the statement may or may not have taken effect.
      */
-    <T> CompletableFuture<T> execute(SqlCallback<Tables, T> callback);
+    <T> CompletableFuture<T> execute(SqlCallback<CoordinationTables, T> callback);
 }

@@ -14,9 +14,9 @@ import java.util.UUID;
 import org.hatask.internal.jdbc.Database;
 import org.hatask.internal.jdbc.SqlDialect;
 import org.hatask.internal.jdbc.SqlSession;
-import org.hatask.internal.jdbc.fence.FenceWatch.Waiter;
+import org.hatask.internal.jdbc.fence.FenceMonitor.Waiter;
+import org.hatask.internal.jdbc.fence.LockState.FenceWriter;
 import org.hatask.internal.jdbc.fence.LockState.Held;
-import org.hatask.internal.jdbc.fence.LockState.Writer;
 
 /**
  * Runs the SQL that takes the row lock of one fence, and the SQL that inspects this lock from another connection. An
@@ -90,7 +90,7 @@ final class FenceLock {
     /** Inserts the row unless the row exists. Waits if another transaction is inserting the same row. */
     void create(Waiter waiter, long epoch) throws SQLException {
         String sql = database == Database.POSTGRESQL ? CREATE_IN_POSTGRESQL : CREATE;
-        database.insertUnlessThere(connection, () -> update(waiter, sql, epoch));
+        database.insertIfAbsent(connection, () -> update(waiter, sql, epoch));
     }
 
     /**
@@ -119,15 +119,16 @@ final class FenceLock {
      */
     LockState inspect(long epoch) throws SQLException {
         if (database == Database.OTHER) {
-            return new Held(Held.UNKNOWN, "HA Task cannot identify lock holders in this database", Held.END_IT);
+            return new Held(
+                    Held.UNKNOWN, "HA Task cannot identify lock holders in this database", Held.TERMINATE_REMEDY);
         }
         List<long[]> committed = read(Connection.TRANSACTION_READ_COMMITTED, select("passes"));
         long passes = committed.isEmpty() ? Held.UNKNOWN : committed.get(0)[0];
-        List<Writer> writers = database == Database.POSTGRESQL ? advisoryLockOwners() : uncommittedWriter();
-        List<Writer> stale =
+        List<FenceWriter> writers = database == Database.POSTGRESQL ? advisoryLockOwners() : uncommittedWriter();
+        List<FenceWriter> stale =
                 writers.stream().filter(writer -> writer.epoch() < epoch).toList();
         if (!stale.isEmpty()) {
-            return end(stale, passes);
+            return terminate(stale, passes);
         }
         // Other transactions cannot see a row that is being inserted.
         boolean locked = committed.isEmpty()
@@ -135,28 +136,28 @@ final class FenceLock {
                 : read(Connection.TRANSACTION_READ_COMMITTED, select("passes") + " FOR UPDATE SKIP LOCKED")
                         .isEmpty();
         return locked
-                ? new Held(passes, "that transaction did not pass the fence with an older epoch", Held.END_IT)
+                ? new Held(passes, "that transaction did not pass the fence with an older epoch", Held.TERMINATE_REMEDY)
                 : new LockState.Free();
     }
 
-    private LockState end(List<Writer> stale, long passes) {
-        for (Writer writer : stale) {
+    private LockState terminate(List<FenceWriter> stale, long passes) {
+        for (FenceWriter writer : stale) {
             try {
-                endSession(writer.session());
+                terminateSession(writer.session());
             } catch (SQLException e) {
                 return new Held(
                         passes,
-                        "the database refused to terminate session " + writer.session() + " of the former master with epoch "
-                                + writer.epoch() + " (" + e.getMessage() + ")",
+                        "the database refused to terminate session " + writer.session()
+                                + " of the former master with epoch " + writer.epoch() + " (" + e.getMessage() + ")",
                         "Terminate that session. To let HA Task do so, connect all nodes as the same database "
                                 + "user, or grant "
                                 + privilege() + " to this node's user.");
             }
         }
-        return new LockState.Ended(stale);
+        return new LockState.Terminated(stale);
     }
 
-    private void endSession(long session) throws SQLException {
+    private void terminateSession(long session) throws SQLException {
         if (database == Database.POSTGRESQL) {
             // The statement checks the locks again. Otherwise, after a pause of this node, it could terminate a later
             // transaction of the session.
@@ -189,7 +190,7 @@ final class FenceLock {
     }
 
     /** Returns the writer that has an uncommitted version of the row, or an empty list. */
-    private List<Writer> uncommittedWriter() throws SQLException {
+    private List<FenceWriter> uncommittedWriter() throws SQLException {
         String select = select("holder, epoch, passes");
         List<long[]> before = read(Connection.TRANSACTION_READ_UNCOMMITTED, select);
         List<long[]> committed = read(Connection.TRANSACTION_READ_COMMITTED, select("passes"));
@@ -199,14 +200,14 @@ final class FenceLock {
         // The writer may have rolled back during the second read.
         return read(Connection.TRANSACTION_READ_UNCOMMITTED, select).stream()
                 .filter(row -> Arrays.equals(row, before.get(0)))
-                .map(row -> new Writer(row[0], row[1]))
+                .map(row -> new FenceWriter(row[0], row[1]))
                 .toList();
     }
 
     /** Returns the transactions that hold the row lock or wait for the lock. */
-    private List<Writer> advisoryLockOwners() throws SQLException {
+    private List<FenceWriter> advisoryLockOwners() throws SQLException {
         return query("SELECT pid, high, low " + FROM_LOCK_OWNERS, parameters()).stream()
-                .map(row -> new Writer(row[0], row[1] << 32 | row[2]))
+                .map(row -> new FenceWriter(row[0], row[1] << 32 | row[2]))
                 .toList();
     }
 

@@ -14,8 +14,8 @@ import org.hatask.internal.cluster.FenceFloors;
 import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.jdbc.ConnectionPool;
 import org.hatask.internal.jdbc.ConnectionSource;
-import org.hatask.internal.jdbc.OwnConnection;
-import org.hatask.internal.jdbc.fence.FenceWatch.Waiter;
+import org.hatask.internal.jdbc.DedicatedConnection;
+import org.hatask.internal.jdbc.fence.FenceMonitor.Waiter;
 import org.hatask.spi.FenceBlockedException;
 import org.jspecify.annotations.Nullable;
 
@@ -34,11 +34,11 @@ final class FormerFences {
 
     private final ConnectionSource source;
     private final String table;
-    private final FenceWatch watch;
+    private final FenceMonitor watch;
     private final Map<String, FenceFloors> raised = new ConcurrentHashMap<>();
     private final ReentrantLock raising = new ReentrantLock();
 
-    FormerFences(ConnectionSource source, String table, FenceWatch watch) {
+    FormerFences(ConnectionSource source, String table, FenceMonitor watch) {
         this.source = source;
         this.table = table;
         this.watch = watch;
@@ -55,7 +55,7 @@ final class FormerFences {
             return;
         }
         lock(name, durable);
-        try (ConnectionPool pool = new ConnectionPool(source, 1, ConnectionPool.Kind.ON_DEMAND)) {
+        try (ConnectionPool pool = new ConnectionPool(source, 1, ConnectionPool.BorrowPolicy.ON_DEMAND)) {
             if (!floors.equals(raised.get(name))) {
                 pool.execute(NETWORK_TIMEOUT, own -> raiseRows(own, name, floors, durable));
             }
@@ -84,7 +84,8 @@ final class FormerFences {
                 cause);
     }
 
-    private boolean raiseRows(OwnConnection own, String name, FenceFloors floors, boolean durable) throws SQLException {
+    private boolean raiseRows(DedicatedConnection own, String name, FenceFloors floors, boolean durable)
+            throws SQLException {
         Map<String, Long> committed = committedEpochs(own, name);
         Map<String, Long> rows = new TreeMap<>();
         floors.groups().forEach((group, epochs) -> {
@@ -103,7 +104,7 @@ final class FormerFences {
     }
 
     /** Raises one row. Also creates a missing row, which a frozen node could otherwise create with its old epoch. */
-    private void raiseRow(OwnConnection own, String name, long floor, boolean durable) throws SQLException {
+    private void raiseRow(DedicatedConnection own, String name, long floor, boolean durable) throws SQLException {
         FenceLock lock = new FenceLock(own.jdbc(), own.database(), table, name);
         Waiter waiter = watch.enter(name, floor, durable);
         try {
@@ -120,7 +121,7 @@ final class FormerFences {
      * Returns the committed epochs of the rows whose names start with the name. LIKE wildcards in the name are
      * harmless, because a row that this query misses is only raised again.
      */
-    private Map<String, Long> committedEpochs(OwnConnection own, String name) throws SQLException {
+    private Map<String, Long> committedEpochs(DedicatedConnection own, String name) throws SQLException {
         return own.inTransaction(same -> {
             Map<String, Long> epochs = new HashMap<>();
             try (PreparedStatement select =

@@ -13,7 +13,7 @@ sealed interface LockState {
      *
      * @param writers the terminated transactions; not empty
      */
-    record Ended(List<Writer> writers) implements LockState {}
+    record Terminated(List<FenceWriter> writers) implements LockState {}
 
     /**
      * A transaction holds the lock and was not terminated.
@@ -27,7 +27,7 @@ sealed interface LockState {
 
         static final long UNKNOWN = -1;
 
-        static final String END_IT = "Terminate the transaction that locks the row, or stop its process.";
+        static final String TERMINATE_REMEDY = "Terminate the transaction that locks the row, or stop its process.";
     }
 
     /**
@@ -35,5 +35,5 @@ sealed interface LockState {
      *
      * @param session the database's id of the session
      */
-    record Writer(long session, long epoch) {}
+    record FenceWriter(long session, long epoch) {}
 }

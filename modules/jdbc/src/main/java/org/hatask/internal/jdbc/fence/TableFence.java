@@ -16,7 +16,7 @@ import org.hatask.internal.jdbc.ConnectionSource;
 import org.hatask.internal.jdbc.Database;
 import org.hatask.internal.jdbc.SqlStates;
 import org.hatask.internal.jdbc.TableName;
-import org.hatask.internal.jdbc.fence.FenceWatch.Waiter;
+import org.hatask.internal.jdbc.fence.FenceMonitor.Waiter;
 import org.hatask.spi.FenceBlockedException;
 import org.hatask.spi.FenceTableException;
 import org.hatask.spi.JdbcFence;
@@ -49,7 +49,7 @@ public final class TableFence implements JdbcFence, InitializingBean {
     private final String table;
     private final String defaultName;
     private final @Nullable LongSupplier standaloneEpoch;
-    private final FenceWatch watch;
+    private final FenceMonitor watch;
     private final FormerFences formerFences;
 
     /**
@@ -83,11 +83,16 @@ public final class TableFence implements JdbcFence, InitializingBean {
      *     outside a task, pass the fence with {@link #NO_CLUSTER}. Null on the nodes of a cluster
      */
     public TableFence(DataSource dataSource, String table, String defaultName, @Nullable LongSupplier standaloneEpoch) {
-        this(dataSource, table, defaultName, standaloneEpoch, FenceWatch.TICK);
+        this(dataSource, table, defaultName, standaloneEpoch, FenceMonitor.TICK);
     }
 
-    /** Lets tests change the speed of the {@link FenceWatch}. */
-    TableFence(DataSource dataSource, String table, String defaultName, @Nullable LongSupplier standaloneEpoch, Duration tick) {
+    /** Lets tests change the speed of the {@link FenceMonitor}. */
+    TableFence(
+            DataSource dataSource,
+            String table,
+            String defaultName,
+            @Nullable LongSupplier standaloneEpoch,
+            Duration tick) {
         if (!TableName.isPlain(table)) {
             throw new IllegalArgumentException(
                     "The fence table name is '" + table + "' but must be " + TableName.EXPECTED + ".");
@@ -98,7 +103,7 @@ public final class TableFence implements JdbcFence, InitializingBean {
         this.defaultName = requireName(defaultName);
         this.standaloneEpoch = standaloneEpoch;
         ConnectionSource source = new ConnectionSource(dataSource, "of the fence");
-        this.watch = new FenceWatch(source, table, tick);
+        this.watch = new FenceMonitor(source, table, tick);
         this.formerFences = new FormerFences(source, table, watch);
     }
 
@@ -136,7 +141,7 @@ public final class TableFence implements JdbcFence, InitializingBean {
                 waiter.leave();
             }
         } catch (StaleEpochException | FenceBlockedException e) {
-            neverCommit(e);
+            preventCommit(e);
             throw e;
         } catch (BadSqlGrammarException e) {
             throw tableProblem(e.getSQLException(), e);
@@ -184,7 +189,7 @@ public final class TableFence implements JdbcFence, InitializingBean {
             passed = row.raise(waiter, epoch);
         }
         if (!passed) {
-            throw refusal(name, epoch, row.storedEpoch(waiter));
+            throw staleEpoch(name, epoch, row.storedEpoch(waiter));
         }
         register(new TransactionSynchronization() {
             @Override
@@ -192,7 +197,7 @@ public final class TableFence implements JdbcFence, InitializingBean {
                 waiter.release();
             }
         });
-        waiter.acquired();
+        waiter.markAcquired();
     }
 
     /**
@@ -217,7 +222,7 @@ public final class TableFence implements JdbcFence, InitializingBean {
                     .executeQuery("SELECT name, epoch, passes" + holder + " FROM " + table + " WHERE 1 = 0")
                     .close();
         } catch (SQLException e) {
-            if (SqlStates.isAboutTables(e)) {
+            if (SqlStates.isSchemaError(e)) {
                 throw tableProblem(e, e);
             }
             log.warn(
@@ -248,11 +253,12 @@ public final class TableFence implements JdbcFence, InitializingBean {
         if (epoch.isEmpty()) {
             throw new IllegalStateException("Task " + context.taskName()
                     + " is not a master task, so it has no epoch to pass the fence with. Set role = "
-                            + "Role.MASTER, or call pass(name, epoch) with the epoch of the master that requested the "
-                            + "write.");
+                    + "Role.MASTER, or call pass(name, epoch) with the epoch of the master that requested the "
+                    + "write.");
         }
         context.checkMaster();
-        boolean isStandalone = standaloneEpoch != null && (!context.partition().isEmpty() || standaloneEpoch.getAsLong() == epoch.getAsLong());
+        boolean isStandalone = standaloneEpoch != null
+                && (!context.partition().isEmpty() || standaloneEpoch.getAsLong() == epoch.getAsLong());
         return isStandalone ? NO_CLUSTER : epoch.getAsLong();
     }
 
@@ -262,19 +268,19 @@ public final class TableFence implements JdbcFence, InitializingBean {
         if (!inside) {
             throw new IllegalStateException("Fence '" + name
                     + "' was passed outside of a transaction on its data source. The lock would be released "
-                            + "immediately and protect nothing. Call pass() in the @Transactional method that writes "
-                            + "(invoked from another bean), or in a TransactionTemplate. With several data sources, use"
-                            + " the transaction manager of the fence's data source.");
+                    + "immediately and protect nothing. Call pass() in the @Transactional method that writes "
+                    + "(invoked from another bean), or in a TransactionTemplate. With several data sources, use"
+                    + " the transaction manager of the fence's data source.");
         }
     }
 
     private void createRow(FenceLock row, Waiter waiter, String name, long epoch) throws SQLException {
         waiter.awaitTurnToCreate();
         row.create(waiter, epoch);
-        whenCommitted(() -> committed.add(name));
+        runAfterCommit(() -> committed.add(name));
     }
 
-    private static StaleEpochException refusal(String name, long epoch, OptionalLong newer) {
+    private static StaleEpochException staleEpoch(String name, long epoch, OptionalLong newer) {
         StaleEpochException rejection = new StaleEpochException("Fence '" + name + "' rejected epoch " + epoch
                 + (epoch == NO_CLUSTER ? " (no cluster)" : "") + ", because a master with epoch "
                 + (newer.isPresent() ? newer.getAsLong() : "unknown")
@@ -284,7 +290,7 @@ public final class TableFence implements JdbcFence, InitializingBean {
     }
 
     /** Makes the commit fail, even if the application catches the exception and continues. */
-    private static void neverCommit(RuntimeException rejection) {
+    private static void preventCommit(RuntimeException rejection) {
         register(new TransactionSynchronization() {
             @Override
             public void beforeCommit(boolean readOnly) {
@@ -293,7 +299,7 @@ public final class TableFence implements JdbcFence, InitializingBean {
         });
     }
 
-    private static void whenCommitted(Runnable action) {
+    private static void runAfterCommit(Runnable action) {
         register(new TransactionSynchronization() {
             @Override
             public void afterCommit() {
@@ -329,8 +335,8 @@ public final class TableFence implements JdbcFence, InitializingBean {
 
     private static String requireName(String name) {
         if (name.isBlank() || name.length() > MAX_NAME_LENGTH) {
-            throw new IllegalArgumentException("The fence name is '" + name + "' but must be 1 to "
-                    + MAX_NAME_LENGTH + " characters that are not all blank.");
+            throw new IllegalArgumentException("The fence name is '" + name + "' but must be 1 to " + MAX_NAME_LENGTH
+                    + " characters that are not all blank.");
         }
         return name;
     }

@@ -29,13 +29,13 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 final class ApplicationTransaction {
 
     private final DataSource dataSource;
-    private final Connections connections;
+    private final TaskStoreConnections connections;
     private final JdbcStoreSettings settings;
 
     /** The location of the table that the nodes poll for tasks. Read on first use, always with the same result. */
     private volatile @Nullable Location polled;
 
-    ApplicationTransaction(DataSource dataSource, Connections connections, JdbcStoreSettings settings) {
+    ApplicationTransaction(DataSource dataSource, TaskStoreConnections connections, JdbcStoreSettings settings) {
         this.dataSource = withoutProxies(dataSource);
         this.connections = connections;
         this.settings = settings;
@@ -60,8 +60,8 @@ final class ApplicationTransaction {
                 TransactionSynchronizationManager.getResourceMap().entrySet()) {
             if (bound.getKey() instanceof DataSource key
                     && bound.getValue() instanceof ConnectionHolder holder
-                    && isOfStore(key, holder)
-                    && isOfTransaction(key, holder)
+                    && usesStoreDataSource(key, holder)
+                    && belongsToTransaction(key, holder)
                     && TransactionScope.isWritable(key)) {
                 return new Joinable(key, holder);
             }
@@ -69,7 +69,7 @@ final class ApplicationTransaction {
         return null;
     }
 
-    private boolean isOfStore(DataSource key, ConnectionHolder holder) {
+    private boolean usesStoreDataSource(DataSource key, ConnectionHolder holder) {
         // The second lookup resolves scoped and infrastructure proxies in the way that transaction managers do.
         return withoutProxies(key) == dataSource || TransactionSynchronizationManager.getResource(dataSource) == holder;
     }
@@ -79,7 +79,7 @@ final class ApplicationTransaction {
      * during a transaction on another data source, and that connection is never committed. Such a holder is
      * synchronized but has no active transaction. A holder of JPA or Hibernate is not synchronized.
      */
-    private static boolean isOfTransaction(DataSource key, ConnectionHolder holder) {
+    private static boolean belongsToTransaction(DataSource key, ConnectionHolder holder) {
         return !holder.isSynchronizedWithTransaction() || new ActiveTransactionProbe(key).isActive();
     }
 
@@ -146,7 +146,7 @@ final class ApplicationTransaction {
     private void requirePolled(String task, SqlSession session) throws SQLException {
         Location expected = polled;
         if (expected == null) {
-            expected = connections.once(this::locate);
+            expected = connections.runAutoCommit(this::locate);
             polled = expected.schema() == null && connections.database() == Database.POSTGRESQL ? null : expected;
         }
         Location actual = locate(session);

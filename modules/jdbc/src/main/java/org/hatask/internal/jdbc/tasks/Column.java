@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param value returns the unencrypted value that is written for a task, or null
  */
-record Column(String name, Kind kind, Function<TaskRecord, @Nullable Object> value) {
+record Column(String name, ColumnType kind, Function<TaskRecord, @Nullable Object> value) {
 
     /** The columns that only an insert writes. */
     private static final List<Column> FIXED = List.of(
@@ -33,7 +33,7 @@ record Column(String name, Kind kind, Function<TaskRecord, @Nullable Object> val
             text("submitted_by", TaskRecord::submittedBy),
             text("idempotency_key", TaskRecord::key),
             text("arguments", TaskRecord::arguments),
-            text(SealedColumns.ARGUMENTS_KEY, task -> null));
+            text(EncryptedColumns.ARGUMENTS_KEY, task -> null));
 
     /** The columns that every update writes. Writing a task increments its version. */
     static final List<Column> CHANGING = List.of(
@@ -46,7 +46,7 @@ record Column(String name, Kind kind, Function<TaskRecord, @Nullable Object> val
             number("attempts_before", task -> (long) task.attemptsBefore()),
             number("failures", task -> (long) task.failures()),
             number("node_deaths", task -> (long) task.nodeDeaths()),
-            new Column("cancel_requested", Kind.FLAG, TaskRecord::cancelRequested),
+            new Column("cancel_requested", ColumnType.FLAG, TaskRecord::cancelRequested),
             text("last_node_id", TaskRecord::lastNode),
             number("ended_at", task -> millis(task.endedAt())),
             number("failed_at", task -> millis(task.failedAt())),
@@ -58,7 +58,7 @@ record Column(String name, Kind kind, Function<TaskRecord, @Nullable Object> val
             text("result", TaskRecord::result),
             text("failure", task -> TaskJson.writeFailure(task.failure())),
             text("recurrence", task -> TaskJson.writeRecurrence(Recurrence.ofNullable(task))),
-            text(SealedColumns.UPDATE_KEY, task -> null),
+            text(EncryptedColumns.UPDATE_KEY, task -> null),
             text("worker", task -> worker(task.lease())),
             text("node_id", task -> nodeId(task.lease())));
 
@@ -71,7 +71,7 @@ record Column(String name, Kind kind, Function<TaskRecord, @Nullable Object> val
             .toList();
 
     /** The type of a column's parameter. */
-    enum Kind {
+    enum ColumnType {
         TEXT(Types.VARCHAR, "text", String[]::new),
         NUMBER(Types.BIGINT, "int8", Long[]::new),
         FLAG(Types.BOOLEAN, "bool", Boolean[]::new);
@@ -80,7 +80,7 @@ record Column(String name, Kind kind, Function<TaskRecord, @Nullable Object> val
         private final String postgreSqlType;
         private final IntFunction<Object[]> newArray;
 
-        Kind(int sqlType, String postgreSqlType, IntFunction<Object[]> newArray) {
+        ColumnType(int sqlType, String postgreSqlType, IntFunction<Object[]> newArray) {
             this.sqlType = sqlType;
             this.postgreSqlType = postgreSqlType;
             this.newArray = newArray;
@@ -88,11 +88,11 @@ record Column(String name, Kind kind, Function<TaskRecord, @Nullable Object> val
     }
 
     private static Column text(String name, Function<TaskRecord, @Nullable Object> value) {
-        return new Column(name, Kind.TEXT, value);
+        return new Column(name, ColumnType.TEXT, value);
     }
 
     private static Column number(String name, Function<TaskRecord, @Nullable Object> value) {
-        return new Column(name, Kind.NUMBER, value);
+        return new Column(name, ColumnType.NUMBER, value);
     }
 
     private static @Nullable Long millis(@Nullable Instant time) {
@@ -132,7 +132,7 @@ record Column(String name, Kind kind, Function<TaskRecord, @Nullable Object> val
     }
 
     /** Returns the parameters that write these columns of one task, and its {@code id} and {@code oldVersion}. */
-    static Map<String, Object> values(List<Column> columns, TaskRecord task, SealedColumns sealed) {
+    static Map<String, Object> values(List<Column> columns, TaskRecord task, EncryptedColumns sealed) {
         Map<String, Object> values = new HashMap<>(Map.of("id", task.id(), "oldVersion", task.version()));
         for (Column column : columns) {
             values.put(column.name, SqlSession.nullable(sealed.write(column, task), column.kind.sqlType));
@@ -141,7 +141,7 @@ record Column(String name, Kind kind, Function<TaskRecord, @Nullable Object> val
     }
 
     /** Returns the parameters of {@link #values} for many tasks, as one PostgreSQL array each. */
-    static Map<String, Object> arrays(List<Column> columns, List<TaskRecord> tasks, SealedColumns sealed) {
+    static Map<String, Object> arrays(List<Column> columns, List<TaskRecord> tasks, EncryptedColumns sealed) {
         Map<String, Object> arrays = new HashMap<>();
         arrays.put("id", tasks.stream().map(TaskRecord::id).toArray(String[]::new));
         arrays.put("oldVersion", tasks.stream().map(TaskRecord::version).toArray(Long[]::new));

@@ -37,9 +37,9 @@ final class CorruptRowQuarantine {
     private static final String ALSO_IN_HISTORY =
             "SELECT t.id, t.version, t.task, t.state FROM {tasks} t JOIN {history} h ON h.id = t.id WHERE t.id IN (:ids)";
 
-    private final Connections connections;
+    private final TaskStoreConnections connections;
 
-    CorruptRowQuarantine(Connections connections) {
+    CorruptRowQuarantine(TaskStoreConnections connections) {
         this.connections = connections;
     }
 
@@ -53,7 +53,8 @@ final class CorruptRowQuarantine {
     List<TaskRecord> find(Collection<String> ids, boolean payloads) {
         return ids.isEmpty()
                 ? List.of()
-                : filter(connections.once(session -> new TaskRows(session, connections.sealed()).find(ids, payloads)));
+                : filter(connections.runAutoCommit(
+                        session -> new TaskRows(session, connections.encryptedColumns()).find(ids, payloads)));
     }
 
     /**
@@ -89,7 +90,7 @@ final class CorruptRowQuarantine {
                 Map.of("quarantined", quarantined, "id", row.id(), "version", row.version(), "state", row.state());
         try {
             // The history may have an intact row with the same id, which must stay unchanged.
-            if (connections.transaction(session -> update(session, QUARANTINE_ROW, "{tasks}", parameters) > 0
+            if (connections.runInTransaction(session -> update(session, QUARANTINE_ROW, "{tasks}", parameters) > 0
                     || update(session, QUARANTINE_ROW, "{history}", parameters) > 0)) {
                 log.error(
                         "The record of task {} {} in the table {} cannot be read: {}. The row was quarantined with the state '{}'."
@@ -116,7 +117,7 @@ final class CorruptRowQuarantine {
         }
         Map<String, ?> parameters = Map.of("quarantined", TaskRows.QUARANTINED + state, "task", task, "state", state);
         try {
-            int rows = connections.transaction(session -> update(session, QUARANTINE_STATE, "{tasks}", parameters)
+            int rows = connections.runInTransaction(session -> update(session, QUARANTINE_STATE, "{tasks}", parameters)
                     + update(session, QUARANTINE_STATE, "{history}", parameters));
             if (rows > 0) {
                 log.error(

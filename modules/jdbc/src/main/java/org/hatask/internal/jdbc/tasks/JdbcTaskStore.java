@@ -1,6 +1,5 @@
 package org.hatask.internal.jdbc.tasks;
 
-import org.hatask.internal.text.Durations;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -20,9 +19,10 @@ import org.hatask.TaskStoreException;
 import org.hatask.internal.durable.PayloadLimit;
 import org.hatask.internal.durable.ReservedConnections;
 import org.hatask.internal.jdbc.ConnectionPool;
-import org.hatask.internal.jdbc.ConnectionPool.Kind;
+import org.hatask.internal.jdbc.ConnectionPool.BorrowPolicy;
 import org.hatask.internal.jdbc.ConnectionSource;
 import org.hatask.internal.jdbc.Database;
+import org.hatask.internal.text.Durations;
 import org.hatask.internal.text.OneLine;
 import org.hatask.spi.ClaimRequest;
 import org.hatask.spi.FailedRun;
@@ -99,16 +99,16 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Init
     private final PayloadLimit limit;
     private final Duration statementTimeout;
     private final Semaphore keyedInserts = new Semaphore(REQUEST_CONNECTIONS - 1);
-    private final Connections leases;
+    private final TaskStoreConnections leases;
     private final JdbcTaskStore reserved;
-    private final Connections connections;
+    private final TaskStoreConnections connections;
     private final ApplicationTransaction transaction;
     private final DatabaseClock clock;
     private final TaskUpdates updates;
     private final TaskHistory history;
     private final TaskQueries queries;
     private final CorruptRowQuarantine quarantine;
-    private final KeyScan keyScan;
+    private final EncryptionKeyScan keyScan;
     private final GroupCommit groupCommit = new GroupCommit(this::insert);
 
     /** Creates a store in the database of the data source. Submissions join the transactions on this data source. */
@@ -117,16 +117,16 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Init
     }
 
     /** The three pools of a store. */
-    private record Pools(Connections requests, Connections worker, Connections leases) {
+    private record Pools(TaskStoreConnections requests, TaskStoreConnections worker, TaskStoreConnections leases) {
 
         static Pools open(DataSource dataSource, JdbcStoreSettings settings) {
             ConnectionSource source = new ConnectionSource(dataSource, settings.dataSourceName());
-            Connections requests =
-                    new Connections(new ConnectionPool(source, REQUEST_CONNECTIONS, Kind.ON_DEMAND), settings);
+            TaskStoreConnections requests = new TaskStoreConnections(
+                    new ConnectionPool(source, REQUEST_CONNECTIONS, BorrowPolicy.ON_DEMAND), settings);
             return new Pools(
                     requests,
-                    requests.withPool(new ConnectionPool(source, WORKER_CONNECTIONS, Kind.RESERVED)),
-                    requests.withPool(new ConnectionPool(source, 1, Kind.RESERVED)));
+                    requests.withPool(new ConnectionPool(source, WORKER_CONNECTIONS, BorrowPolicy.RESERVED)),
+                    requests.withPool(new ConnectionPool(source, 1, BorrowPolicy.RESERVED)));
         }
     }
 
@@ -143,7 +143,7 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Init
         quarantine = new CorruptRowQuarantine(connections);
         history = new TaskHistory(connections, quarantine);
         updates = new TaskUpdates(connections, history, quarantine);
-        keyScan = forWorker ? new KeyScan(pools.requests(), System::nanoTime) : reserved.keyScan;
+        keyScan = forWorker ? new EncryptionKeyScan(pools.requests(), System::nanoTime) : reserved.keyScan;
         queries = new TaskQueries(connections, quarantine);
     }
 
@@ -215,7 +215,8 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Init
         if (joinable != null) {
             // The snapshot of the application's transaction may be too old to contain the task that owns a key, so the
             // insertion can also search on another connection.
-            return joinable.write(tasks.get(0).task(), new Insertion(tasks, connections.sealed(), this::find)::write);
+            return joinable.write(
+                    tasks.get(0).task(), new TaskInsertion(tasks, connections.encryptedColumns(), this::find)::write);
         }
         // A task with a key may wait for another transaction, and would block its whole commit group.
         boolean mayGroup =
@@ -256,10 +257,10 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Init
     }
 
     private List<TaskRecord> insert(List<TaskRecord> tasks) {
-        Insertion insertion = new Insertion(tasks, connections.sealed(), ids -> List.of());
+        TaskInsertion insertion = new TaskInsertion(tasks, connections.encryptedColumns(), ids -> List.of());
         return insertion.isOneStatement(connections.database())
-                ? connections.once(insertion::write)
-                : connections.transaction(insertion::write);
+                ? connections.runAutoCommit(insertion::write)
+                : connections.runInTransaction(insertion::write);
     }
 
     @Override
@@ -312,19 +313,19 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Init
 
     private int writeLease(String sql, String worker, Duration lease) {
         // A connection that hangs must leave time for another attempt before the lease expires.
-        return leases.once(
+        return leases.runAutoCommit(
                 lease.dividedBy(5),
                 session -> session.update(sql, Map.of("worker", worker, "lease", lease.toMillis())));
     }
 
     @Override
     public void release(String worker) {
-        connections.once(session -> session.update(RELEASE, Map.of("worker", worker)));
+        connections.runAutoCommit(session -> session.update(RELEASE, Map.of("worker", worker)));
     }
 
     @Override
     public void expire(Instant latest) {
-        connections.statement(session -> session.update(EXPIRE, Map.of("latest", latest.toEpochMilli())));
+        connections.runReadCommitted(session -> session.update(EXPIRE, Map.of("latest", latest.toEpochMilli())));
     }
 
     @Override
@@ -334,8 +335,9 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Init
 
     @Override
     public List<TaskRecord> heldBy(String worker) {
-        return quarantine.filter(connections.once(session ->
-                new TaskRows(session, connections.sealed()).selectSummaries(HELD_BY, Map.of("worker", worker))));
+        return quarantine.filter(
+                connections.runAutoCommit(session -> new TaskRows(session, connections.encryptedColumns())
+                        .selectSummaries(HELD_BY, Map.of("worker", worker))));
     }
 
     @Override
@@ -362,14 +364,14 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Init
         if (request.tasks().isEmpty()) {
             return List.of();
         }
-        return quarantine.filter(new Claim(connections, request, now()).run()).stream()
+        return quarantine.filter(new JdbcClaim(connections, request, now()).run()).stream()
                 .sorted(LONGEST_DUE)
                 .toList();
     }
 
     @Override
     public boolean tidy() {
-        return history.moveEnded();
+        return history.moveFinished();
     }
 
     @Override

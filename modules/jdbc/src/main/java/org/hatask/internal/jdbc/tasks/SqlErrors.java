@@ -1,10 +1,10 @@
 package org.hatask.internal.jdbc.tasks;
 
-import org.hatask.internal.text.Durations;
 import java.sql.SQLException;
 import org.hatask.TaskStoreException;
 import org.hatask.internal.jdbc.Database;
 import org.hatask.internal.jdbc.SqlStates;
+import org.hatask.internal.text.Durations;
 import org.hatask.spi.StoreUnavailableException;
 import org.jspecify.annotations.Nullable;
 import org.springframework.dao.DataAccessException;
@@ -28,10 +28,10 @@ final class SqlErrors {
      * other error may be temporary. For example, MariaDB reports a temporarily read-only server with a general SQL
      * state.
      */
-    TaskStoreException of(SQLException e, @Nullable Database database) {
+    TaskStoreException translate(SQLException e, @Nullable Database database) {
         DataAccessException translated = translator.translate("durable tasks", null, e);
-        if (SqlStates.isAboutTables(e) || translated instanceof BadSqlGrammarException) {
-            return tables(e, database);
+        if (SqlStates.isSchemaError(e) || translated instanceof BadSqlGrammarException) {
+            return tablesException(e, database);
         }
         return translated instanceof DataIntegrityViolationException || isTooLarge(e)
                 ? new TaskStoreException(
@@ -46,7 +46,7 @@ final class SqlErrors {
      * rollback.
      */
     StoreUnavailableException unavailable(SQLException e) {
-        if (SqlStates.isRolledBack(e) || isOfAbortedTransaction(e)) {
+        if (SqlStates.isRolledBack(e) || isTransactionAborted(e)) {
             return new StoreUnavailableException(
                     "The database of durable tasks (data source " + settings.dataSourceName()
                             + ") rolled the transaction back: " + e.getMessage()
@@ -57,15 +57,16 @@ final class SqlErrors {
                 "The database of durable tasks (data source " + settings.dataSourceName()
                         + ") is unavailable: " + e.getMessage()
                         + ". The operation may or may not have taken effect. Check that the database is running, "
-                                + "that it accepts writes and new connections, and that ha.task-store.statement-timeout ("
+                        + "that it accepts writes and new connections, and that ha.task-store.statement-timeout ("
                         + Durations.format(settings.statementTimeout()) + ") is long enough.",
                 e);
     }
 
-    private TaskTablesException tables(SQLException e, @Nullable Database database) {
+    private TaskTablesException tablesException(SQLException e, @Nullable Database database) {
         return new TaskTablesException(
                 "The tables of durable tasks (" + settings.table() + " and the tables with that prefix, data source "
-                        + settings.dataSourceName() + ") are missing or have an unexpected structure: " + e.getMessage(),
+                        + settings.dataSourceName() + ") are missing or have an unexpected structure: "
+                        + e.getMessage(),
                 settings.schema().remedy(database == null ? Database.OTHER : database),
                 e);
     }
@@ -79,7 +80,7 @@ final class SqlErrors {
      * Returns whether PostgreSQL had already aborted the transaction after an earlier statement, possibly one of the
      * application.
      */
-    private static boolean isOfAbortedTransaction(SQLException e) {
+    private static boolean isTransactionAborted(SQLException e) {
         return "25P02".equals(e.getSQLState());
     }
 }

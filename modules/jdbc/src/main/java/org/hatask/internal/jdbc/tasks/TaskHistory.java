@@ -75,29 +75,29 @@ final class TaskHistory {
             WHERE id = :id AND version = :version AND NOT EXISTS (SELECT 1 FROM {tasks} t WHERE t.id = {history}.id)
             """;
 
-    private final Connections connections;
+    private final TaskStoreConnections connections;
     private final CorruptRowQuarantine quarantine;
 
-    TaskHistory(Connections connections, CorruptRowQuarantine quarantine) {
+    TaskHistory(TaskStoreConnections connections, CorruptRowQuarantine quarantine) {
         this.connections = connections;
         this.quarantine = quarantine;
     }
 
     /** Moves finished tasks to the history and skips locked rows. Returns whether more may be left. */
-    boolean moveEnded() {
+    boolean moveFinished() {
         for (int batch = 0; batch < MAX_BATCHES; batch++) {
             try {
-                if (connections.transaction(TaskHistory::moveBatch) < BATCH) {
+                if (connections.runInTransaction(TaskHistory::moveBatch) < BATCH) {
                     return false;
                 }
             } catch (TaskStoreException e) {
-                quarantine.quarantineDuplicates(() -> connections.transaction(TaskHistory::lockEnded), e);
+                quarantine.quarantineDuplicates(() -> connections.runInTransaction(TaskHistory::lockFinished), e);
             }
         }
         return true;
     }
 
-    private static List<String> lockEnded(SqlSession session) throws SQLException {
+    private static List<String> lockFinished(SqlSession session) throws SQLException {
         return session.query(LOCK_ENDED, Map.of("atMost", BATCH), row -> row.getString("id"));
     }
 
@@ -105,7 +105,7 @@ final class TaskHistory {
         if (session.database() == Database.POSTGRESQL) {
             return session.update(MOVE_IN_POSTGRESQL, Map.of("atMost", BATCH));
         }
-        List<String> ids = lockEnded(session);
+        List<String> ids = lockFinished(session);
         if (!ids.isEmpty()) {
             session.update(COPY, Map.of("ids", ids));
             session.batch(DELETE, ids, id -> Map.of("id", id));
@@ -117,9 +117,11 @@ final class TaskHistory {
      * Moves a changed task from the history back to the task table, if the history row still has the task's version.
      */
     boolean moveBack(TaskRecord changed) {
-        return connections.transaction(session ->
+        return connections.runInTransaction(session ->
                 session.update(DELETE_FOR_RETRY, Map.of("id", changed.id(), "version", changed.version())) > 0
-                        && session.update(Insertion.INSERT, Column.values(Column.ALL, changed, connections.sealed()))
+                        && session.update(
+                                        TaskInsertion.INSERT,
+                                        Column.values(Column.ALL, changed, connections.encryptedColumns()))
                                 > 0);
     }
 
@@ -134,7 +136,7 @@ final class TaskHistory {
         for (int last = BATCH; last == BATCH && pruned < atMost; pruned += last) {
             Map<String, ?> parameters =
                     Map.of("before", before.toEpochMilli(), "atMost", Math.min(BATCH, atMost - pruned));
-            last = connections.transaction(session -> pruneBatch(session, lock, delete, parameters));
+            last = connections.runInTransaction(session -> pruneBatch(session, lock, delete, parameters));
         }
         return pruned;
     }

@@ -130,10 +130,10 @@ final class TaskQueries {
 
     private static final String RUNNING_CLUSTERS = "SELECT DISTINCT cluster FROM {workers} WHERE lease_end > {now}";
 
-    private final Connections connections;
+    private final TaskStoreConnections connections;
     private final CorruptRowQuarantine quarantine;
 
-    TaskQueries(Connections connections, CorruptRowQuarantine quarantine) {
+    TaskQueries(TaskStoreConnections connections, CorruptRowQuarantine quarantine) {
         this.connections = connections;
         this.quarantine = quarantine;
     }
@@ -147,15 +147,14 @@ final class TaskQueries {
     }
 
     void pause(String task) {
-        connections.transaction(session -> {
-            session.database()
-                    .insertUnlessThere(session.connection(), () -> session.update(PAUSE, Map.of("task", task)));
+        connections.runInTransaction(session -> {
+            session.database().insertIfAbsent(session.connection(), () -> session.update(PAUSE, Map.of("task", task)));
             return task;
         });
     }
 
     void resume(String task) {
-        connections.once(session -> session.update(RESUME, Map.of("task", task)));
+        connections.runAutoCommit(session -> session.update(RESUME, Map.of("task", task)));
     }
 
     TaskCounts counts(long withoutKey) {
@@ -183,7 +182,7 @@ final class TaskQueries {
 
     private @Nullable Duration oldestDue() {
         return queues().stream()
-                .flatMap(queue -> number(OLDEST_DUE, queue, Claim.SKIPPED_AT_MOST).stream())
+                .flatMap(queue -> number(OLDEST_DUE, queue, JdbcClaim.MAX_SKIPPED).stream())
                 .max(Comparator.naturalOrder())
                 .map(Duration::ofMillis)
                 .orElse(null);
@@ -199,7 +198,7 @@ final class TaskQueries {
                 .toList();
     }
 
-    private Optional<Long> number(String sql, Queue queue, int rowsAtMost) {
+    private Optional<Long> number(String sql, TaskQueue queue, int rowsAtMost) {
         return connections.queryOne(
                 sql,
                 Map.of("task", queue.task(), "signature", queue.signature(), "atMost", rowsAtMost),
@@ -207,13 +206,13 @@ final class TaskQueries {
     }
 
     /** The waiting tasks of one name and signature. */
-    private record Queue(String task, String signature, long hash) {}
+    private record TaskQueue(String task, String signature, long hash) {}
 
-    private List<Queue> queues() {
-        List<Queue> queues = new ArrayList<>();
-        Optional<Queue> next = queue(FIRST_QUEUE_OF_NEXT_NAME, after(""));
+    private List<TaskQueue> queues() {
+        List<TaskQueue> queues = new ArrayList<>();
+        Optional<TaskQueue> next = queue(FIRST_QUEUE_OF_NEXT_NAME, after(""));
         while (next.isPresent()) {
-            Queue queue = next.get();
+            TaskQueue queue = next.get();
             queues.add(queue);
             next = queue(NEXT_QUEUE_OF_NAME, Map.of("task", queue.task(), "hash", queue.hash() + 1))
                     .or(() -> queue(FIRST_QUEUE_OF_NEXT_NAME, after(queue.task())));
@@ -221,9 +220,9 @@ final class TaskQueries {
         return queues;
     }
 
-    private Optional<Queue> queue(String sql, Map<String, ?> parameters) {
+    private Optional<TaskQueue> queue(String sql, Map<String, ?> parameters) {
         return connections.queryOne(
-                sql, parameters, row -> new Queue(row.getString(1), row.getString(2), row.getLong(3)));
+                sql, parameters, row -> new TaskQueue(row.getString(1), row.getString(2), row.getLong(3)));
     }
 
     /** Returns the names of all stored tasks. */

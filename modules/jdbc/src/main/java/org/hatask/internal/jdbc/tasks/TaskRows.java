@@ -47,7 +47,7 @@ final class TaskRows {
     private static final String FIND_SUMMARIES = FIND.replace("{columns}", "{summaryColumns}");
 
     private final SqlSession session;
-    private final SealedColumns sealed;
+    private final EncryptedColumns sealed;
     private final List<TaskRecord> tasks = new ArrayList<>();
     private final List<CorruptRow> corrupt = new ArrayList<>();
 
@@ -60,7 +60,7 @@ final class TaskRows {
         }
     }
 
-    TaskRows(SqlSession session, SealedColumns sealed) {
+    TaskRows(SqlSession session, EncryptedColumns sealed) {
         this.session = session;
         this.sealed = sealed;
     }
@@ -122,7 +122,7 @@ final class TaskRows {
     }
 
     private boolean add(ResultSet row, boolean payloads) throws SQLException {
-        // A row without an accepted key is not corrupt and is not quarantined. KeyScan reports such rows.
+        // A row without an accepted key is not corrupt and is not quarantined. The key scan counts such rows.
         if (row.getString("state").startsWith(QUARANTINED) || !sealed.accepts(row)) {
             return false;
         }
@@ -170,8 +170,7 @@ final class TaskRows {
                 time(row, "failed_at"),
                 recurrence == null
                         ? null
-                        : require(
-                                TaskJson.readRecurrence(recurrence).map(Recurrence::toStored), "its recurrence"));
+                        : require(TaskJson.readRecurrence(recurrence).map(Recurrence::toStored), "its recurrence"));
     }
 
     private static List<TaskAttempt> attempts(String json) {

@@ -47,8 +47,9 @@ final class TaskTables {
             throws SQLException {
         Database database = requireSupported(connection, settings);
         String table = settings.table();
-        String now =
-                clockOffset.isZero() ? database.now() : "(" + database.now() + " + " + clockOffset.toMillis() + ")";
+        String now = clockOffset.isZero()
+                ? database.nowExpression()
+                : "(" + database.nowExpression() + " + " + clockOffset.toMillis() + ")";
         return new SqlDialect(
                 database,
                 table,
@@ -62,11 +63,11 @@ final class TaskTables {
                         // JdbcStoreSettings allows only characters that need no escaping.
                         Map.entry("cluster", "'" + settings.cluster() + "'"),
                         Map.entry("now", now),
-                        Map.entry("databaseTime", database.now()),
+                        Map.entry("databaseTime", database.nowExpression()),
                         Map.entry("earliest", "-" + Long.MAX_VALUE),
                         Map.entry("columns", "cluster, " + Column.join(Column.IN_HISTORY, Column::name)),
                         Map.entry("summaryColumns", "cluster, " + Column.join(Column.IN_HISTORY, Column::summary)),
-                        Map.entry("decryptable", new SealedColumns(settings).condition()),
+                        Map.entry("decryptable", new EncryptedColumns(settings).condition()),
                         Map.entry("notOutdated", "(outdated_at IS NULL OR outdated_at > {now})")));
     }
 

@@ -57,11 +57,11 @@ final class TaskUpdates {
             RETURNING id
             """.formatted(CHANGES, UNCHANGED_ROW, Column.join(Column.IN_HISTORY, TaskUpdates::newestValue));
 
-    private final Connections connections;
+    private final TaskStoreConnections connections;
     private final TaskHistory history;
     private final CorruptRowQuarantine quarantine;
 
-    TaskUpdates(Connections connections, TaskHistory history, CorruptRowQuarantine quarantine) {
+    TaskUpdates(TaskStoreConnections connections, TaskHistory history, CorruptRowQuarantine quarantine) {
         this.connections = connections;
         this.history = history;
         this.quarantine = quarantine;
@@ -96,9 +96,9 @@ final class TaskUpdates {
             Set<String> written = updateInPostgreSql(sorted);
             return sorted.stream().map(task -> written.contains(task.id())).toList();
         } else if (sorted.size() == 1) {
-            return connections.statement(session -> List.of(session.update(UPDATE, values(sorted.get(0))) > 0));
+            return connections.runReadCommitted(session -> List.of(session.update(UPDATE, values(sorted.get(0))) > 0));
         }
-        return connections.transaction(session ->
+        return connections.runInTransaction(session ->
                 session.database() == Database.MYSQL ? lockAndUpdate(session, sorted) : updateBatch(session, sorted));
     }
 
@@ -144,10 +144,10 @@ final class TaskUpdates {
         List<TaskRecord> open =
                 sorted.stream().filter(task -> !task.state().isFinal()).toList();
         try {
-            return updateAndEnd(open, finished);
+            return updateAndFinish(open, finished);
         } catch (TaskStoreException e) {
             Set<String> duplicates = quarantine.quarantineDuplicates(() -> ids(finished), e);
-            return updateAndEnd(
+            return updateAndFinish(
                     open,
                     finished.stream()
                             .filter(task -> !duplicates.contains(task.id()))
@@ -155,24 +155,28 @@ final class TaskUpdates {
         }
     }
 
-    private Set<String> updateAndEnd(List<TaskRecord> open, List<TaskRecord> finished) {
+    private Set<String> updateAndFinish(List<TaskRecord> open, List<TaskRecord> finished) {
         SqlCallback<SqlSession, Set<String>> both = session -> {
             Set<String> written = new HashSet<>(writeAll(session, UPDATE_ALL_IN_POSTGRESQL, open));
             written.addAll(writeAll(session, END_ALL_IN_POSTGRESQL, finished));
             return written;
         };
-        return finished.isEmpty() || open.isEmpty() ? connections.statement(both) : connections.transaction(both);
+        return finished.isEmpty() || open.isEmpty()
+                ? connections.runReadCommitted(both)
+                : connections.runInTransaction(both);
     }
 
     private List<String> writeAll(SqlSession session, String sql, List<TaskRecord> tasks) throws SQLException {
         return tasks.isEmpty()
                 ? List.of()
                 : session.query(
-                        sql, Column.arrays(Column.CHANGING, tasks, connections.sealed()), row -> row.getString("id"));
+                        sql,
+                        Column.arrays(Column.CHANGING, tasks, connections.encryptedColumns()),
+                        row -> row.getString("id"));
     }
 
     private Map<String, ?> values(TaskRecord task) {
-        return Column.values(Column.CHANGING, task, connections.sealed());
+        return Column.values(Column.CHANGING, task, connections.encryptedColumns());
     }
 
     private static List<String> ids(List<TaskRecord> tasks) {

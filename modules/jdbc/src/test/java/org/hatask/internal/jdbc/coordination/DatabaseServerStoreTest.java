@@ -31,7 +31,7 @@ abstract class DatabaseServerStoreTest extends JdbcStoreConformanceTest {
     @Test
     void aServerThatHangsEndsWhatIsHeldAndIsFoundAgain() throws Exception {
         sessionTimeout = SHORT_SESSION;
-        JdbcStore a = (JdbcStore) connect("a");
+        JdbcCoordinationStore a = (JdbcCoordinationStore) connect("a");
         StoreSession session = await().until(a::session, current -> current != null && current.hasValidLease());
         AutoCloseable frozen = server.freeze();
         try {
@@ -48,7 +48,7 @@ abstract class DatabaseServerStoreTest extends JdbcStoreConformanceTest {
     @Test
     void aWriteWhoseAnswerIsLostIsUnknownAndDoneOnce() throws Exception {
         try (DatabaseProxy relay = new DatabaseProxy(server)) {
-            JdbcStore a = newStore("a", newPool(relay.dataSource()));
+            JdbcCoordinationStore a = newStore("a", newPool(relay.dataSource()));
             await().until(() -> a.session() != null);
             session(a).createMissing(a.paths().persistent()).get(60, TimeUnit.SECONDS);
             StoreSession session = session(a);

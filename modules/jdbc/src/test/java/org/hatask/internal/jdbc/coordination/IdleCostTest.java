@@ -49,7 +49,8 @@ class IdleCostTest {
     }
 
     /** One process. */
-    private record Member(JdbcStore store, ClusterState state, StoreMembership membership, StoreElection election) {
+    private record Member(
+            JdbcCoordinationStore store, ClusterState state, StoreMembership membership, StoreElection election) {
 
         boolean sees(int members) {
             return state.view().members().size() == members && state.view().master() != null;
@@ -97,7 +98,7 @@ class IdleCostTest {
     private Member start(String id, DataSource dataSource, String table) {
         Node node = aNode(id, "start-" + id).startedAt(Instant.now()).build();
         ClusterState state = new ClusterState(node, notifier);
-        JdbcStore store = JdbcStore.over(
+        JdbcCoordinationStore store = JdbcCoordinationStore.create(
                 dataSource, new JdbcCoordinationSettings("idle", id, "test", "test", table, SESSION, true));
         StoreMembership membership = new StoreMembership(store, state);
         StoreElection election =

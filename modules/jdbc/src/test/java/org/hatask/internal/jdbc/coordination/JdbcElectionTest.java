@@ -57,7 +57,7 @@ class JdbcElectionTest extends MasterElectionConformanceTest<ElectionNode> {
 
     @Override
     protected ElectionNode newNode(Node node, Duration session, ElectionNode.Strategy strategy) {
-        JdbcStore store = JdbcStore.over(
+        JdbcCoordinationStore store = JdbcCoordinationStore.create(
                 reachedBy(node.id()),
                 new JdbcCoordinationSettings("test", node.id(), "test", "test", table, session, true));
         return new ElectionNode(node, store, strategy, false);

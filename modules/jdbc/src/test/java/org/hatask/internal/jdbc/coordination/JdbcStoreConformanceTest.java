@@ -62,8 +62,8 @@ abstract class JdbcStoreConformanceTest extends StoreConformanceTest {
     }
 
     private void createTables(String table) throws SQLException {
-        try (JdbcTables tables = new JdbcTables(dataSource(), settings("a", table))) {
-            tables.require();
+        try (JdbcCoordinationTables tables = new JdbcCoordinationTables(dataSource(), settings("a", table))) {
+            tables.checkTables();
         }
     }
 
@@ -77,8 +77,8 @@ abstract class JdbcStoreConformanceTest extends StoreConformanceTest {
         return newStore(nodeId, newPool(dataSource()));
     }
 
-    JdbcStore newStore(String nodeId, DataSource pool) {
-        JdbcStore store = JdbcStore.over(pool, settings(nodeId, "ha_coordination"));
+    JdbcCoordinationStore newStore(String nodeId, DataSource pool) {
+        JdbcCoordinationStore store = JdbcCoordinationStore.create(pool, settings(nodeId, "ha_coordination"));
         store.start();
         return store;
     }
@@ -89,7 +89,7 @@ abstract class JdbcStoreConformanceTest extends StoreConformanceTest {
 
     @Override
     protected void close(Store store) {
-        ((JdbcStore) store).close();
+        ((JdbcCoordinationStore) store).close();
     }
 
     @Override
@@ -104,7 +104,7 @@ abstract class JdbcStoreConformanceTest extends StoreConformanceTest {
         HikariDataSource pool = newPool(dataSource());
         sessionTimeout = SHORT_SESSION;
         try (Connection taken = pool.getConnection()) {
-            JdbcStore a = newStore("a", pool);
+            JdbcCoordinationStore a = newStore("a", pool);
             long id = await().until(a::session, Objects::nonNull).id();
             String expiry = "SELECT expires_at FROM ha_coordination_session WHERE id = " + id;
             long first = jdbc.queryForObject(expiry, Long.class);
@@ -121,7 +121,7 @@ abstract class JdbcStoreConformanceTest extends StoreConformanceTest {
         Store b = connect("b");
         sessionTimeout = SHORT_SESSION;
         AtomicReference<CompletableFuture<Void>> gate = new AtomicReference<>(CompletableFuture.completedFuture(null));
-        JdbcStore a = newStore("a", newPool(new InterceptedDataSource(dataSource(), () -> gate.get()
+        JdbcCoordinationStore a = newStore("a", newPool(new InterceptedDataSource(dataSource(), () -> gate.get()
                 .join())));
         String own = a.paths().members() + "/a";
         // In so short a session a statement has one second, which a busy machine may miss.
@@ -152,7 +152,7 @@ abstract class JdbcStoreConformanceTest extends StoreConformanceTest {
         HikariDataSource pool = newPool(dataSource());
         pool.setAutoCommit(false);
         pool.setTransactionIsolation("TRANSACTION_SERIALIZABLE");
-        JdbcStore a = newStore("a", pool);
+        JdbcCoordinationStore a = newStore("a", pool);
         await().until(() -> a.session() != null);
         Store b = connect("b");
         assertThat(write(a, StoreWrite.create(a.paths().members() + "/x", text("")))
@@ -191,7 +191,7 @@ abstract class JdbcStoreConformanceTest extends StoreConformanceTest {
         jdbc.execute("CREATE TABLE other (name INTEGER)");
         try {
             assertThatExceptionOfType(CoordinationTablesException.class)
-                    .isThrownBy(() -> JdbcStore.over(dataSource(), settings("a", "other")))
+                    .isThrownBy(() -> JdbcCoordinationStore.create(dataSource(), settings("a", "other")))
                     .withMessageContaining("other_session")
                     .withMessageContaining("org/hatask/coordination/jdbc/schema-");
         } finally {

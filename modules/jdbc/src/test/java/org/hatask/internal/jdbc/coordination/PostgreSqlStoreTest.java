@@ -25,7 +25,7 @@ class PostgreSqlStoreTest extends DatabaseServerStoreTest {
     @Test
     void aConnectionThatTurnedReadOnlyIsReplaced() {
         ReadOnlySessions sessions = new ReadOnlySessions(dataSource());
-        JdbcStore a = newStore("a", newPool(sessions));
+        JdbcCoordinationStore a = newStore("a", newPool(sessions));
         await().until(() -> a.session() != null);
 
         sessions.demoteOpenSessions();

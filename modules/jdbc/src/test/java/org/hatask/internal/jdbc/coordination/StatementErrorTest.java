@@ -26,8 +26,8 @@ class StatementErrorTest {
                 }
             });
 
-    private JdbcStore newStore() {
-        return JdbcStore.over(
+    private JdbcCoordinationStore newStore() {
+        return JdbcCoordinationStore.create(
                 database,
                 new JdbcCoordinationSettings(
                         "test", "n1", "ledger", "db:1", "ha_coordination", Duration.ofSeconds(6), true));
@@ -35,7 +35,7 @@ class StatementErrorTest {
 
     @Test
     void storeRecoversFromAnErrorInTheDriver() throws Exception {
-        try (JdbcStore store = newStore()) {
+        try (JdbcCoordinationStore store = newStore()) {
             store.start();
             await().until(() -> store.session() != null);
 
@@ -53,7 +53,7 @@ class StatementErrorTest {
 
     @Test
     void errorInAStepOnTheLoopFailsTheCheck() throws Exception {
-        try (JdbcStore store = newStore()) {
+        try (JdbcCoordinationStore store = newStore()) {
             store.addListener(new Store.SessionListener() {
                 @Override
                 public void onConnected(StoreSession session) {

@@ -302,7 +302,7 @@ abstract class FenceConformanceTest {
         TableFence elsewhere = new TableFence(dataSource(), "ha_fence", "desk");
         assertThatIllegalStateException()
                 .isThrownBy(() -> transaction.executeWithoutResult(status -> elsewhere.pass("desk", 1)))
-                .withMessageContaining("over its data source");
+                .withMessageContaining("on its data source");
     }
 
     @Test

@@ -196,7 +196,7 @@ abstract class FrozenWriterConformanceTest {
                         assertThatExceptionOfType(FenceBlockedException.class)
                                 .isThrownBy(() -> survivor.fence.pass("a", 2));
                     }))
-                    .withMessageContainingAll("'a'", "epoch 2", "writes nothing", "End the transaction");
+                    .withMessageContainingAll("'a'", "epoch 2", "writes nothing", "Terminate the transaction");
             statement.execute("INSERT INTO entry VALUES (0)");
             operator.commit();
         }

@@ -94,7 +94,7 @@ class JdbcFenceTest {
     void aTaskThatIsNotForTheMasterHasNoEpoch() {
         assertThatIllegalStateException()
                 .isThrownBy(() -> callWith(new Context(OptionalLong.empty(), true), fence))
-                .withMessageContaining("not for the master")
+                .withMessageContaining("not a master task")
                 .withMessageContaining("Role.MASTER");
     }
 

@@ -63,7 +63,7 @@ abstract class DatabaseServerTaskStoreTest extends JdbcTaskStoreConformanceTest 
     void aNodeThatFreezesInATransactionOfTheStoreLosesItsLocks() {
         TaskRecord task = submit(task("mail").build(newest));
         try (ConnectionPool frozen =
-                new ConnectionPool(new ConnectionSource(pool, "ledger"), 1, ConnectionPool.Kind.RESERVED)) {
+                new ConnectionPool(new ConnectionSource(pool, "ledger"), 1, ConnectionPool.BorrowPolicy.RESERVED)) {
             assertThatExceptionOfType(SQLException.class)
                     .isThrownBy(() -> frozen.execute(
                             Duration.ofMinutes(1),
@@ -117,7 +117,7 @@ abstract class DatabaseServerTaskStoreTest extends JdbcTaskStoreConformanceTest 
                 CompletableFuture<Void> lost = relay.loseAnswerTo(task == plain ? plain.id() : commit());
                 assertThatExceptionOfType(StoreUnavailableException.class)
                         .isThrownBy(() -> store.submit(List.of(task)))
-                        .withMessageContaining("Whether it did what it was asked for is not known");
+                        .withMessageContaining("The operation may or may not have taken effect");
                 lost.get(30, TimeUnit.SECONDS);
                 eventually(() -> assertThat(store.find(List.of(task.id()))).hasSize(1));
             }

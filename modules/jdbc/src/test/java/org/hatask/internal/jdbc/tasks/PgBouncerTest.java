@@ -15,7 +15,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.hatask.internal.durable.Transitions;
 import org.hatask.internal.jdbc.coordination.JdbcCoordinationSettings;
-import org.hatask.internal.jdbc.coordination.JdbcStore;
+import org.hatask.internal.jdbc.coordination.JdbcCoordinationStore;
 import org.hatask.spi.TaskRecord;
 import org.hatask.spi.TaskStore;
 import org.hatask.support.jdbc.DatabaseKind;
@@ -61,7 +61,7 @@ class PgBouncerTest {
 
         try (JdbcTaskStore store =
                         new JdbcTaskStore(pool, new JdbcStoreSettings("app", "ha_task", "shop", 1000, PATIENCE, true));
-                JdbcStore coordination = JdbcStore.over(
+                JdbcCoordinationStore coordination = JdbcCoordinationStore.create(
                         pool,
                         new JdbcCoordinationSettings("c", "n1", "app", "db", "ha_coordination", PATIENCE, true))) {
             coordination.start();

@@ -261,7 +261,7 @@ class PostgreSqlTaskStoreTest extends DatabaseServerTaskStoreTest {
                 .failsWithin(Duration.ofSeconds(30))
                 .withThrowableThat()
                 .withCauseInstanceOf(StoreUnavailableException.class)
-                .withMessageContaining("is not known"));
+                .withMessageContaining("may or may not have taken effect"));
         alone.forEach(answer -> assertThat(answer).succeedsWithin(Duration.ofSeconds(30)));
         assertThat(store.find(early.stream().map(TaskRecord::id).toList())).hasSameSizeAs(early);
     }

@@ -32,7 +32,7 @@ class SqlErrorsTest {
         "42501, 0" // a right was taken away
     })
     void whatMayBeOtherwiseInAMomentIsTriedAgain(String state, int code) {
-        assertThat(errors.of(new SQLException("no", state, code), Database.MYSQL))
+        assertThat(errors.translate(new SQLException("no", state, code), Database.MYSQL))
                 .isInstanceOf(StoreUnavailableException.class)
                 .hasMessageContaining("ledger");
     }
@@ -40,10 +40,10 @@ class SqlErrorsTest {
     @ParameterizedTest
     @CsvSource({"40P01, deadlock detected", "25P02, current transaction is aborted"})
     void ofWhatWasRolledBackItIsKnownThatNothingWasDone(String state, String message) {
-        assertThat(errors.of(new SQLException(message, state), Database.POSTGRESQL))
+        assertThat(errors.translate(new SQLException(message, state), Database.POSTGRESQL))
                 .isInstanceOf(StoreUnavailableException.class)
                 .hasMessageContaining(message)
-                .hasMessageContaining("Nothing was done");
+                .hasMessageContaining("Nothing was changed");
     }
 
     /** As the drivers of MariaDB and MySQL say it, which do not send it. */
@@ -55,14 +55,14 @@ class SqlErrorsTest {
                         + " 'max_allowed_packet' variable."
             })
     void whatIsTooLargeForAPacketIsToBlame(String message) {
-        assertThat(errors.of(new SQLException(message, "HZ000"), Database.MYSQL))
+        assertThat(errors.translate(new SQLException(message, "HZ000"), Database.MYSQL))
                 .isExactlyInstanceOf(TaskStoreException.class);
     }
 
     @ParameterizedTest
     @CsvSource({"22001, 1406", "22021, 0", "23505, 0", "23000, 1062"})
     void whatTheDatabaseCannotKeepIsToBlame(String state, int code) {
-        assertThat(errors.of(new SQLException("no", state, code), Database.MYSQL))
+        assertThat(errors.translate(new SQLException("no", state, code), Database.MYSQL))
                 .isExactlyInstanceOf(TaskStoreException.class)
                 .hasMessageContaining("ledger");
     }

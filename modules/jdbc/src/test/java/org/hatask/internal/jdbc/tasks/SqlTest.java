@@ -50,7 +50,7 @@ class SqlTest {
                         () -> TaskTables.dialect(connection(product, version, major, minor), SETTINGS, Duration.ZERO))
                 .withMessageContaining("ledger")
                 .withMessageContaining(product + " " + version)
-                .withMessageContaining("PostgreSQL from 12");
+                .withMessageContaining("PostgreSQL 12");
     }
 
     private static Connection connection(String product, String version, int major, int minor) throws Exception {

@@ -25,7 +25,7 @@ import org.hatask.internal.jdbc.SqlCallback;
 import org.jspecify.annotations.Nullable;
 
 /** The tables in memory, and for each process a pool through which it reaches them late, or never. */
-public final class SimulatedDatabase implements SimulatedStore, Tables {
+public final class SimulatedDatabase implements SimulatedStore, CoordinationTables {
 
     private static final Duration NEAR = Duration.ofMillis(1);
     private static final Duration FAR = Duration.ofMillis(30);
@@ -87,7 +87,7 @@ public final class SimulatedDatabase implements SimulatedStore, Tables {
     public Optional<StoreContents> contents() {
         if (written != contents) {
             written = contents;
-            readBack = contents == null ? null : RecordsAsText.read(contents.revision(), RecordsAsText.write(contents));
+            readBack = contents == null ? null : RecordsJson.read(contents.revision(), RecordsJson.write(contents));
         }
         return Optional.ofNullable(readBack);
     }
@@ -127,22 +127,22 @@ public final class SimulatedDatabase implements SimulatedStore, Tables {
     }
 
     @Override
-    public void open(long session) {
+    public void openSession(long session) {
         expiries.put(session, now().plus(sessionTimeout));
     }
 
     @Override
-    public boolean renew(long session) {
+    public boolean renewSession(long session) {
         return expiries.computeIfPresent(session, (id, before) -> now().plus(sessionTimeout)) != null;
     }
 
     @Override
-    public void expire() {
+    public void deleteExpiredSessions() {
         expiries.values().removeIf(end -> !end.isAfter(now()));
     }
 
     @Override
-    public void end(long session) {
+    public void deleteSession(long session) {
         expiries.remove(session);
     }
 
@@ -206,7 +206,7 @@ public final class SimulatedDatabase implements SimulatedStore, Tables {
     private final class Pool implements SimulatedWay, SqlExecutor {
 
         private final SimulatedProcess process;
-        private final JdbcStore store;
+        private final JdbcCoordinationStore store;
         private final Deque<Runnable> waiting = new ArrayDeque<>();
         private final Deque<Runnable> delayed = new ArrayDeque<>();
         private @Nullable CompletableFuture<?> current;
@@ -215,7 +215,7 @@ public final class SimulatedDatabase implements SimulatedStore, Tables {
 
         Pool(SimulatedProcess process) {
             this.process = process;
-            this.store = new JdbcStore(
+            this.store = new JdbcCoordinationStore(
                     new JdbcCoordinationSettings("simulated", "", "simulated", "nowhere", "", sessionTimeout, false),
                     process,
                     this,
@@ -224,7 +224,7 @@ public final class SimulatedDatabase implements SimulatedStore, Tables {
         }
 
         @Override
-        public <T> CompletableFuture<T> execute(SqlCallback<Tables, T> callback) {
+        public <T> CompletableFuture<T> execute(SqlCallback<CoordinationTables, T> callback) {
             CompletableFuture<T> answer = new CompletableFuture<>();
             waiting.add(() -> carryOut(callback, answer));
             next();
@@ -237,7 +237,7 @@ public final class SimulatedDatabase implements SimulatedStore, Tables {
             }
         }
 
-        private <T> void carryOut(SqlCallback<Tables, T> callback, CompletableFuture<T> answer) {
+        private <T> void carryOut(SqlCallback<CoordinationTables, T> callback, CompletableFuture<T> answer) {
             current = answer;
             if (unreachable || !up) {
                 simulation.after(NEAR, () -> process.reach(() -> fail(answer)));
@@ -296,7 +296,7 @@ public final class SimulatedDatabase implements SimulatedStore, Tables {
 
         @Override
         public void close() {
-            var unused = store.finish();
+            var unused = store.closeSession();
         }
 
         @Override

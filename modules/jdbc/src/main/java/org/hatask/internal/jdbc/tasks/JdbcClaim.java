@@ -26,16 +26,16 @@ import org.hatask.spi.TaskRecord;
  * ready}. A claim reads a limited number of index entries for each name that is requested and not paused. Tasks of
  * other names or signatures, tasks that are not due and finished tasks are outside these index ranges and cost nothing.
  */
-final class Claim {
+final class JdbcClaim {
 
     /**
      * The maximum number of tasks per name that a claim skips because they are locked, expired or reserved for other
      * nodes.
      */
-    static final int SKIPPED_AT_MOST = 300;
+    static final int MAX_SKIPPED = 300;
 
     /** The parts of a queue that a claim reads. A later window is read only if the earlier ones had too few claimable tasks. */
-    enum Window {
+    enum QueueWindow {
         /** The oldest due tasks, as many as were requested. Usually the only window that is read. */
         OLDEST,
         /** The next tasks in the queue. Needed while other nodes claim the oldest ones. */
@@ -47,7 +47,7 @@ final class Claim {
         NEWEST;
 
         int size(int atMost) {
-            return this == FURTHER ? atMost + SKIPPED_AT_MOST : atMost;
+            return this == FURTHER ? atMost + MAX_SKIPPED : atMost;
         }
     }
 
@@ -97,7 +97,7 @@ final class Claim {
             """.replace("{queue}", QUEUE_IN_POSTGRESQL)
             .replace("{claimable}", claimable("c.signature", "c.left_millis"))
             .replace("{starts}", ":start AND attempts = '" + TaskRows.NO_ATTEMPTS + "'")
-            .replace("{skipped}", Integer.toString(SKIPPED_AT_MOST))
+            .replace("{skipped}", Integer.toString(MAX_SKIPPED))
             .replace("{maxVersion}", Long.toString(TaskRows.MAX_VERSION));
 
     /** Reads a window of the queue number {@code #}, without locks. */
@@ -123,22 +123,22 @@ final class Claim {
             ORDER BY id LIMIT :atMost FOR UPDATE SKIP LOCKED
             """;
 
-    private record Queue(String task, String signature, long leftToOthersMillis, String firstAttempt) {}
+    private record RequestedQueue(String task, String signature, long leftToOthersMillis, String firstAttempt) {}
 
-    private record Candidate(String task, String id, long version, long readyAt, boolean claimable) {}
+    private record ClaimCandidate(String task, String id, long version, long readyAt, boolean claimable) {}
 
-    private final Connections connections;
+    private final TaskStoreConnections connections;
     private final ClaimRequest request;
     private final Instant now;
-    private final List<Queue> queues = new ArrayList<>();
+    private final List<RequestedQueue> queues = new ArrayList<>();
 
     /** Prepares a claim. {@code now} is the current time of the store. */
-    Claim(Connections connections, ClaimRequest request, Instant now) {
+    JdbcClaim(TaskStoreConnections connections, ClaimRequest request, Instant now) {
         this.connections = connections;
         this.request = request;
         this.now = now;
         request.tasks()
-                .forEach((name, task) -> queues.add(new Queue(
+                .forEach((name, task) -> queues.add(new RequestedQueue(
                         name,
                         task.signature(),
                         task.others().isEmpty() ? 0 : request.leaveToOthers().toMillis(),
@@ -158,52 +158,57 @@ final class Claim {
 
     TaskRows run() {
         return connections.database() == Database.POSTGRESQL
-                ? connections.statement(this::inOneStatement)
-                : connections.transaction(this::inSeveralStatements);
+                ? connections.runReadCommitted(this::claimInOneStatement)
+                : connections.runInTransaction(this::claimInSeveralStatements);
     }
 
-    private TaskRows inOneStatement(SqlSession session) throws SQLException {
+    private TaskRows claimInOneStatement(SqlSession session) throws SQLException {
         // The planner must see this limit. A power of ten gives one statement text for all usual sizes.
         long estimate = 100;
         while (estimate < request.atMost()) {
             estimate *= 10;
         }
         Map<String, ?> parameters = Map.of(
-                "tasks", queues.stream().map(Queue::task).toArray(String[]::new),
-                "signatures", queues.stream().map(Queue::signature).toArray(String[]::new),
-                "leftToOthers", queues.stream().map(Queue::leftToOthersMillis).toArray(Long[]::new),
-                "firstAttempts", queues.stream().map(Queue::firstAttempt).toArray(String[]::new),
+                "tasks", queues.stream().map(RequestedQueue::task).toArray(String[]::new),
+                "signatures", queues.stream().map(RequestedQueue::signature).toArray(String[]::new),
+                "leftToOthers",
+                        queues.stream().map(RequestedQueue::leftToOthersMillis).toArray(Long[]::new),
+                "firstAttempts",
+                        queues.stream().map(RequestedQueue::firstAttempt).toArray(String[]::new),
                 "start", request.tasks().values().stream().allMatch(request::startsWithClaim),
                 "worker", request.holder().worker(),
                 "node", request.holder().nodeId(),
                 "atMost", request.atMost());
-        return new TaskRows(session, connections.sealed())
+        return new TaskRows(session, connections.encryptedColumns())
                 .select(CLAIM_IN_POSTGRESQL.replace("{estimate}", Long.toString(estimate)), parameters);
     }
 
-    private TaskRows inSeveralStatements(SqlSession session) throws SQLException {
+    private TaskRows claimInSeveralStatements(SqlSession session) throws SQLException {
         List<String> paused = session.query(TaskQueries.PAUSED, Map.of(), row -> row.getString("task"));
-        List<Queue> remaining = new ArrayList<>(queues);
+        List<RequestedQueue> remaining = new ArrayList<>(queues);
         remaining.removeIf(queue -> paused.contains(queue.task()));
-        TaskRows locked = new TaskRows(session, connections.sealed());
+        TaskRows locked = new TaskRows(session, connections.encryptedColumns());
         Set<String> tried = new HashSet<>();
-        for (Window window : Window.values()) {
+        for (QueueWindow window : QueueWindow.values()) {
             if (remaining.isEmpty() || missing(locked) == 0) {
                 break;
             }
-            List<Candidate> found = candidates(session, remaining, window);
+            List<ClaimCandidate> found = candidates(session, remaining, window);
             lock(
                     found.stream()
                             .filter(task -> task.claimable() && tried.add(task.id()))
-                            .sorted(Comparator.comparingLong(Candidate::readyAt))
+                            .sorted(Comparator.comparingLong(ClaimCandidate::readyAt))
                             .toList(),
                     locked);
             Map<String, Long> sizes =
-                    found.stream().collect(Collectors.groupingBy(Candidate::task, Collectors.counting()));
+                    found.stream().collect(Collectors.groupingBy(ClaimCandidate::task, Collectors.counting()));
             remaining.removeIf(queue -> sizes.getOrDefault(queue.task(), 0L) < window.size(request.atMost()));
         }
         List<TaskRecord> claimed = locked.map(task -> request.give(task, now)).tasks();
-        session.batch(TaskUpdates.UPDATE, claimed, task -> Column.values(Column.CHANGING, task, connections.sealed()));
+        session.batch(
+                TaskUpdates.UPDATE,
+                claimed,
+                task -> Column.values(Column.CHANGING, task, connections.encryptedColumns()));
         return locked.map(task -> task.withVersion(task.version() + 1));
     }
 
@@ -211,7 +216,8 @@ final class Claim {
         return request.atMost() - locked.tasks().size();
     }
 
-    private List<Candidate> candidates(SqlSession session, List<Queue> from, Window window) throws SQLException {
+    private List<ClaimCandidate> candidates(SqlSession session, List<RequestedQueue> from, QueueWindow window)
+            throws SQLException {
         Map<String, Object> parameters =
                 new HashMap<>(Map.of("node", request.holder().nodeId(), "size", window.size(request.atMost())));
         for (int i = 0; i < from.size(); i++) {
@@ -220,9 +226,10 @@ final class Claim {
             parameters.put("leftToOthers" + i, from.get(i).leftToOthersMillis());
         }
         return session.query(
-                SqlSession.repeat(window == Window.NEWEST ? NEWEST_FIRST : OLDEST_FIRST, " UNION ALL ", from.size()),
+                SqlSession.repeat(
+                        window == QueueWindow.NEWEST ? NEWEST_FIRST : OLDEST_FIRST, " UNION ALL ", from.size()),
                 parameters,
-                row -> new Candidate(
+                row -> new ClaimCandidate(
                         row.getString("task"),
                         row.getString("id"),
                         row.getLong("version"),
@@ -231,15 +238,15 @@ final class Claim {
     }
 
     /** Locks the first candidates. The batch size doubles, so that many locked rows cost few statements. */
-    private void lock(List<Candidate> candidates, TaskRows locked) throws SQLException {
+    private void lock(List<ClaimCandidate> candidates, TaskRows locked) throws SQLException {
         int from = 0;
         for (int size = missing(locked); from < candidates.size() && missing(locked) > 0; size *= 2) {
             int to = Math.min(candidates.size(), from + Math.min(size, SqlSession.MAX_LIST));
-            List<Candidate> part = candidates.subList(from, to);
+            List<ClaimCandidate> part = candidates.subList(from, to);
             locked.select(
                     LOCK_UNCHANGED,
                     Map.of(
-                            "ids", part.stream().map(Candidate::id).toList(),
+                            "ids", part.stream().map(ClaimCandidate::id).toList(),
                             "idsWithVersions",
                                     part.stream()
                                             .map(task -> task.id() + "/" + task.version())

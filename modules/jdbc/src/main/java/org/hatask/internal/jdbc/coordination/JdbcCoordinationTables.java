@@ -23,7 +23,7 @@ import org.hatask.internal.jdbc.SqlStates;
 import org.jspecify.annotations.Nullable;
 
 /** Runs the coordination statements on one dedicated connection. Used by one thread at a time. */
-final class JdbcTables implements Tables, AutoCloseable {
+final class JdbcCoordinationTables implements CoordinationTables, AutoCloseable {
 
     private static final Duration NETWORK_TIMEOUT_MARGIN = Duration.ofSeconds(1);
 
@@ -42,9 +42,9 @@ final class JdbcTables implements Tables, AutoCloseable {
     /** Set by the first connection. */
     private @Nullable SqlDialect dialect;
 
-    JdbcTables(DataSource dataSource, JdbcCoordinationSettings settings) {
+    JdbcCoordinationTables(DataSource dataSource, JdbcCoordinationSettings settings) {
         this.pool = new ConnectionPool(
-                new ConnectionSource(dataSource, settings.dataSourceName()), 1, ConnectionPool.Kind.RESERVED);
+                new ConnectionSource(dataSource, settings.dataSourceName()), 1, ConnectionPool.BorrowPolicy.RESERVED);
         this.settings = settings;
         // A statement that hangs must leave time for another one before the session expires.
         this.timeoutSeconds =
@@ -69,7 +69,7 @@ final class JdbcTables implements Tables, AutoCloseable {
                 return callback.run(new SqlSession(connection.jdbc(), currentDialect, timeoutSeconds, true));
             });
         } catch (SQLException e) {
-            if (SqlStates.isAboutTables(e)) {
+            if (SqlStates.isSchemaError(e)) {
                 tablesChecked = false;
             }
             throw e;
@@ -79,7 +79,9 @@ final class JdbcTables implements Tables, AutoCloseable {
     private SqlDialect newDialect(Database database) {
         String table = settings.table();
         return new SqlDialect(
-                database, table, Map.of("clusters", table, "sessions", table + "_session", "now", database.now()));
+                database,
+                table,
+                Map.of("clusters", table, "sessions", table + "_session", "now", database.nowExpression()));
     }
 
     /** Runs a query with the parameter {@code cluster}. */
@@ -129,7 +131,7 @@ final class JdbcTables implements Tables, AutoCloseable {
     @Override
     public Optional<StoreContents> contents() throws SQLException {
         String sql = "SELECT revision, records FROM {clusters} WHERE cluster = :cluster";
-        return query(sql, row -> RecordsAsText.read(row.getLong(1), row.getString(2)))
+        return query(sql, row -> RecordsJson.read(row.getLong(1), row.getString(2)))
                 .findFirst();
     }
 
@@ -146,7 +148,7 @@ final class JdbcTables implements Tables, AutoCloseable {
                 {postgresql ON CONFLICT (cluster) DO NOTHING} {mysql ON DUPLICATE KEY UPDATE cluster = cluster}
                 """;
         try {
-            update(sql, Map.of("revision", first.revision(), "records", RecordsAsText.write(first)));
+            update(sql, Map.of("revision", first.revision(), "records", RecordsJson.write(first)));
         } catch (SQLException e) {
             if (database().ignoresDuplicates()
                     || !String.valueOf(e.getSQLState()).startsWith("23")) {
@@ -161,7 +163,7 @@ final class JdbcTables implements Tables, AutoCloseable {
                 UPDATE {clusters} SET revision = :next, records = :records
                 WHERE cluster = :cluster AND revision = :revision AND EXISTS (SELECT 1 FROM {sessions} WHERE id = :session)
                 """;
-        String records = RecordsAsText.write(next);
+        String records = RecordsJson.write(next);
         return tryUpdate(
                 sql, Map.of("next", next.revision(), "records", records, "revision", revision, "session", session));
     }
@@ -176,7 +178,7 @@ final class JdbcTables implements Tables, AutoCloseable {
     }
 
     @Override
-    public void open(long session) throws SQLException {
+    public void openSession(long session) throws SQLException {
         update(
                 "INSERT INTO {sessions} (id, cluster, node_id, expires_at) VALUES (:session, :cluster, :node, {now} + :timeout)",
                 Map.of(
@@ -189,19 +191,19 @@ final class JdbcTables implements Tables, AutoCloseable {
     }
 
     @Override
-    public boolean renew(long session) throws SQLException {
+    public boolean renewSession(long session) throws SQLException {
         return update(
                 "UPDATE {sessions} SET expires_at = {now} + :timeout WHERE id = :session",
                 Map.of("session", session, "timeout", settings.sessionTimeout().toMillis()));
     }
 
     @Override
-    public void expire() throws SQLException {
+    public void deleteExpiredSessions() throws SQLException {
         update("DELETE FROM {sessions} WHERE cluster = :cluster AND expires_at <= {now}", Map.of());
     }
 
     @Override
-    public void end(long session) throws SQLException {
+    public void deleteSession(long session) throws SQLException {
         update("DELETE FROM {sessions} WHERE id = :session", Map.of("session", session));
     }
 
@@ -216,11 +218,11 @@ final class JdbcTables implements Tables, AutoCloseable {
      * @throws CoordinationTablesException if the database is reachable and the tables are missing or have another
      *     version
      */
-    void require() throws SQLException {
+    void checkTables() throws SQLException {
         try {
             run(session -> true);
         } catch (SQLException e) {
-            if (!SqlStates.isAboutTables(e)) {
+            if (!SqlStates.isSchemaError(e)) {
                 throw e;
             }
             throw new CoordinationTablesException(

@@ -24,9 +24,9 @@ import org.slf4j.LoggerFactory;
  * tables without a pause between batches. Otherwise no row needs rewriting, and the scan reads one batch of open tasks
  * after each pause. The monitor of this object guards the state of the pass.
  */
-final class KeyScan {
+final class EncryptionKeyScan {
 
-    private static final Logger log = LoggerFactory.getLogger(KeyScan.class);
+    private static final Logger log = LoggerFactory.getLogger(EncryptionKeyScan.class);
 
     private static final Duration PAUSE = Duration.ofSeconds(10);
     private static final int READ_PER_BATCH = 500;
@@ -40,13 +40,13 @@ final class KeyScan {
             "{first :atMost SELECT cluster, id, arguments_key, update_key FROM {table} {primaryKey} WHERE id > :after ORDER BY id}";
 
     private static final String READ_VALUES = "SELECT id, task, idempotency_key, version, arguments_key, update_key, "
-            + String.join(", ", SealedColumns.NAMES) + " FROM {table} WHERE id = :id AND {decryptable}";
+            + String.join(", ", EncryptedColumns.NAMES) + " FROM {table} WHERE id = :id AND {decryptable}";
 
     private static final String WRITE_VALUES = "UPDATE {table} SET "
-            + SealedColumns.NAMES.stream().map(name -> name + " = :" + name).collect(Collectors.joining(", "))
+            + EncryptedColumns.NAMES.stream().map(name -> name + " = :" + name).collect(Collectors.joining(", "))
             + ", arguments_key = :key, update_key = :key WHERE id = :id AND version = :version";
 
-    private final Connections connections;
+    private final TaskStoreConnections connections;
     private final JdbcStoreSettings settings;
     private final LongSupplier nanoTime;
     private final boolean inTransition;
@@ -60,13 +60,13 @@ final class KeyScan {
     private boolean completionLogged;
     private volatile long withoutKey;
 
-    private record Keys(
+    private record RowKeyIds(
             String cluster,
             String id,
             @Nullable String arguments,
             @Nullable String update) {}
 
-    KeyScan(Connections connections, LongSupplier nanoTime) {
+    EncryptionKeyScan(TaskStoreConnections connections, LongSupplier nanoTime) {
         this.connections = connections;
         this.settings = connections.settings();
         this.nanoTime = nanoTime;
@@ -87,10 +87,10 @@ final class KeyScan {
             return false;
         }
         dueNanos = start + PAUSE.toNanos();
-        List<Keys> rows = connections.query(
+        List<RowKeyIds> rows = connections.query(
                 inCurrentTable(NEXT_ROWS),
                 Map.of("after", lastId, "atMost", READ_PER_BATCH),
-                row -> new Keys(row.getString(1), row.getString(2), row.getString(3), row.getString(4)));
+                row -> new RowKeyIds(row.getString(1), row.getString(2), row.getString(3), row.getString(4)));
         readingNanos += nanoTime.getAsLong() - start;
         boolean endOfTable = handle(rows) && rows.size() < READ_PER_BATCH;
         report(Math.max(withoutKey, withoutKeyInPass));
@@ -109,10 +109,10 @@ final class KeyScan {
     }
 
     /** Counts or re-encrypts the rows. Returns false if the limit of rewrites was reached before the last row. */
-    private boolean handle(List<Keys> rows) {
-        SealedColumns columns = connections.sealed();
+    private boolean handle(List<RowKeyIds> rows) {
+        EncryptedColumns columns = connections.encryptedColumns();
         int rewritten = 0;
-        for (Keys row : rows) {
+        for (RowKeyIds row : rows) {
             if (rewritten == REWRITTEN_PER_BATCH) {
                 return false;
             }
@@ -126,7 +126,7 @@ final class KeyScan {
             } else if (columns.isOutdated(row.arguments()) || columns.isOutdated(row.update())) {
                 rewritten++;
                 outdatedInPass++;
-                if (!connections.once(session -> rewrite(session, row.id()))) {
+                if (!connections.runAutoCommit(session -> rewrite(session, row.id()))) {
                     outdatedInPass--;
                 }
             }
@@ -143,7 +143,7 @@ final class KeyScan {
     private boolean rewrite(SqlSession session, String id) throws SQLException {
         List<Map<String, Object>> found;
         try {
-            found = session.query(inCurrentTable(READ_VALUES), Map.of("id", id), this::encryptAgain);
+            found = session.query(inCurrentTable(READ_VALUES), Map.of("id", id), this::reencrypt);
         } catch (IllegalArgumentException e) {
             return false;
         }
@@ -153,12 +153,13 @@ final class KeyScan {
         return true;
     }
 
-    private Map<String, Object> encryptAgain(ResultSet row) throws SQLException {
-        SealedColumns columns = connections.sealed();
+    private Map<String, Object> reencrypt(ResultSet row) throws SQLException {
+        EncryptedColumns columns = connections.encryptedColumns();
         Map<String, Object> values = new HashMap<>(
                 Map.of("id", row.getString("id"), "version", row.getLong("version"), "key", columns.currentKey()));
-        for (String column : SealedColumns.NAMES) {
-            String value = columns.seal(SealedColumns.Owner.of(row), column, columns.read(row, column, true));
+        for (String column : EncryptedColumns.NAMES) {
+            String value =
+                    columns.encrypt(EncryptedColumns.RowIdentity.of(row), column, columns.read(row, column, true));
             values.put(column, SqlSession.nullable(value, Types.VARCHAR));
         }
         return values;
@@ -178,7 +179,7 @@ final class KeyScan {
             log.info(
                     "All tasks in table {} and its history are encrypted with ha.security.key, whose id is {}",
                     settings.table(),
-                    connections.sealed().currentKey());
+                    connections.encryptedColumns().currentKey());
         }
         completionLogged = complete;
         if (inTransition && outdatedInPass == 0) {

@@ -16,9 +16,9 @@ import org.slf4j.LoggerFactory;
  * changed setting in the server's session, because a proxy such as PgBouncer may pass that session to the application
  * next. Used by one thread at a time.
  */
-public final class OwnConnection {
+public final class DedicatedConnection {
 
-    private static final Logger log = LoggerFactory.getLogger(OwnConnection.class);
+    private static final Logger log = LoggerFactory.getLogger(DedicatedConnection.class);
 
     private static final int VALIDATION_SECONDS = 2;
 
@@ -45,15 +45,15 @@ public final class OwnConnection {
         void run() throws SQLException;
     }
 
-    private OwnConnection(Connection connection, Database database) {
+    private DedicatedConnection(Connection connection, Database database) {
         this.connection = connection;
         this.database = database;
     }
 
     /** Wraps the connection and takes ownership. Closes the connection on failure. */
-    static OwnConnection of(Connection connection) throws SQLException {
+    static DedicatedConnection of(Connection connection) throws SQLException {
         try {
-            OwnConnection own = new OwnConnection(connection, Database.of(connection));
+            DedicatedConnection own = new DedicatedConnection(connection, Database.of(connection));
             own.prepare();
             return own;
         } catch (SQLException | RuntimeException e) {
@@ -109,7 +109,7 @@ public final class OwnConnection {
      * Runs the callback in one transaction at READ COMMITTED, and rolls back if the callback or the commit fails. If this process freezes
      * during the transaction, the database closes the connection after {@value #IDLE_SECONDS} seconds and so releases its locks.
      */
-    public <T> T inTransaction(SqlCallback<OwnConnection, T> callback) throws SQLException {
+    public <T> T inTransaction(SqlCallback<DedicatedConnection, T> callback) throws SQLException {
         connection.setAutoCommit(false);
         T result;
         try {

@@ -10,17 +10,17 @@ import org.hatask.internal.coordination.StoreContents;
  * The statements on the cluster table and the session table, for one cluster and one node. Every method runs one
  * statement in auto-commit mode, so that a paused or stopped node never holds a row lock.
  */
-interface Tables {
+interface CoordinationTables {
 
     /**
      * A cheap summary that shows whether the records or the sessions have changed.
      *
-     * @param signedAt the time of the master's last heartbeat
+     * @param heartbeatAt the time of the master's last heartbeat
      * @param now the database's current time
      * @param sessions the sum of the ids of all sessions
      * @param expired the number of expired sessions
      */
-    record VersionProbe(long revision, Instant signedAt, Instant now, long sessions, int expired) {}
+    record VersionProbe(long revision, Instant heartbeatAt, Instant now, long sessions, int expired) {}
 
     /** Reads the summary. Returns empty if the cluster has no row yet. */
     Optional<VersionProbe> probeVersion() throws SQLException;
@@ -43,15 +43,15 @@ interface Tables {
     boolean heartbeat(long revision, long session) throws SQLException;
 
     /** Inserts a new session. */
-    void open(long session) throws SQLException;
+    void openSession(long session) throws SQLException;
 
     /** Restarts the timeout of a session. Returns false if the session no longer exists. */
-    boolean renew(long session) throws SQLException;
+    boolean renewSession(long session) throws SQLException;
 
     /**
      * Deletes all expired sessions. A session that is renewed late, but before any node runs this statement, survives.
      */
-    void expire() throws SQLException;
+    void deleteExpiredSessions() throws SQLException;
 
-    void end(long session) throws SQLException;
+    void deleteSession(long session) throws SQLException;
 }

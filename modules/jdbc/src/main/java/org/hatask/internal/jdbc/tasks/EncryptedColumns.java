@@ -14,14 +14,14 @@ import org.hatask.spi.TaskRecord;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Encrypts and decrypts the columns that hold the application's data. Each value is bound to its cluster, its {@link Owner} and its column,
+ * Encrypts and decrypts the columns that hold the application's data. Each value is bound to its cluster, its {@link RowIdentity} and its column,
  * and is stored in Base64. Thread-safe.
  *
  * <p>Two columns name the keys of a row, or are null for unencrypted values: one for the arguments, which are written once, and one for
  * the values that every update writes. With these columns, a statement can skip rows that this node cannot read. Such rows stay unchanged
  * for a node that has the key.
  */
-final class SealedColumns {
+final class EncryptedColumns {
 
     static final String ARGUMENTS_KEY = "arguments_key";
     static final String UPDATE_KEY = "update_key";
@@ -39,17 +39,17 @@ final class SealedColumns {
     private static final String SUMMARY = " summary";
 
     /** The immutable columns of a row that identify the task to which a value belongs. */
-    record Owner(String id, String task, @Nullable String idempotencyKey) {
+    record RowIdentity(String id, String task, @Nullable String idempotencyKey) {
 
-        static Owner of(ResultSet row) throws SQLException {
-            return new Owner(row.getString("id"), row.getString("task"), row.getString("idempotency_key"));
+        static RowIdentity of(ResultSet row) throws SQLException {
+            return new RowIdentity(row.getString("id"), row.getString("task"), row.getString("idempotency_key"));
         }
 
         /**
          * Returns the associated data that binds a value to this task and column. The lengths make the concatenation
          * unambiguous.
          */
-        String place(String column) {
+        String associatedData(String column) {
             return column + "/" + id.length() + "/" + task.length() + "/" + id + task
                     + (idempotencyKey == null ? "" : "/" + idempotencyKey);
         }
@@ -58,7 +58,7 @@ final class SealedColumns {
     private final Mode mode;
     private final Sealer sealer;
 
-    SealedColumns(JdbcStoreSettings settings) {
+    EncryptedColumns(JdbcStoreSettings settings) {
         mode = settings.encryption().mode();
         sealer = new Sealer(settings.encryption().keys(), settings.cluster());
     }
@@ -101,23 +101,23 @@ final class SealedColumns {
             return currentKey();
         }
         return NAMES.contains(column.name())
-                ? seal(new Owner(task.id(), task.task(), task.key()), column.name(), (String) value)
+                ? encrypt(new RowIdentity(task.id(), task.task(), task.key()), column.name(), (String) value)
                 : value;
     }
 
     /** Encrypts the value of one of the columns in {@link #NAMES} with the current key. */
     @Nullable
-    String seal(Owner owner, String column, @Nullable String value) {
+    String encrypt(RowIdentity owner, String column, @Nullable String value) {
         if (value == null || column.equals("attempts") && value.equals(TaskRows.NO_ATTEMPTS)) {
             return value;
         }
-        String whole = seal(owner.place(column), value);
+        String whole = encrypt(owner.associatedData(column), value);
         return hasSummary(column)
-                ? seal(owner.place(column + SUMMARY), summary(column, value)) + SUMMARY_END + whole
+                ? encrypt(owner.associatedData(column + SUMMARY), summary(column, value)) + SUMMARY_END + whole
                 : whole;
     }
 
-    private String seal(String associatedData, String value) {
+    private String encrypt(String associatedData, String value) {
         return Base64.getEncoder().encodeToString(sealer.seal(associatedData, value.getBytes(StandardCharsets.UTF_8)));
     }
 
@@ -140,7 +140,7 @@ final class SealedColumns {
         }
         int split = hasSummary(column) ? stored.indexOf(SUMMARY_END) : -1;
         boolean summary = !whole && split >= 0;
-        String associatedData = Owner.of(row).place(summary ? column + SUMMARY : column);
+        String associatedData = RowIdentity.of(row).associatedData(summary ? column + SUMMARY : column);
         byte[] sealed = decode(summary ? stored.substring(0, split) : stored.substring(split + 1));
         return sealer.open(keyId, associatedData, sealed)
                 .map(value -> new String(value, StandardCharsets.UTF_8))

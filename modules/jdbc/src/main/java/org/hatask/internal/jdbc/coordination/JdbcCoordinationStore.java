@@ -1,6 +1,5 @@
 package org.hatask.internal.jdbc.coordination;
 
-import org.hatask.internal.text.Durations;
 import java.security.SecureRandom;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -32,10 +31,11 @@ import org.hatask.internal.coordination.StoreResponse.ResultCode;
 import org.hatask.internal.coordination.StoreSession;
 import org.hatask.internal.coordination.StoreWrite;
 import org.hatask.internal.jdbc.SqlCallback;
-import org.hatask.internal.jdbc.coordination.Tables.VersionProbe;
+import org.hatask.internal.jdbc.coordination.CoordinationTables.VersionProbe;
 import org.hatask.internal.supervision.FirstError;
 import org.hatask.internal.supervision.GuardedScheduler;
 import org.hatask.internal.supervision.HeapGuard;
+import org.hatask.internal.text.Durations;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -53,9 +53,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The loop owns all state. One statement runs at a time, on a connection that only this store uses.
  */
-public final class JdbcStore implements Store, Coordination {
+public final class JdbcCoordinationStore implements Store, Coordination {
 
-    private static final Logger log = LoggerFactory.getLogger(JdbcStore.class);
+    private static final Logger log = LoggerFactory.getLogger(JdbcCoordinationStore.class);
     private static final String PROBLEM = "database";
 
     private static final Duration MIN_POLL_DELAY = Duration.ofMillis(50);
@@ -92,7 +92,7 @@ public final class JdbcStore implements Store, Coordination {
     private final CoordinationProblems problems;
     private final ContentsWatcher watches;
     private final List<SessionListener> listeners = new CopyOnWriteArrayList<>();
-    private volatile Condition condition;
+    private volatile ConnectionStatus condition;
     private volatile @Nullable JdbcSession session;
 
     // Only the loop accesses the following fields.
@@ -116,15 +116,15 @@ public final class JdbcStore implements Store, Coordination {
     private boolean connecting;
     private boolean closed;
 
-    private record Condition(Connectivity state, Instant since) {}
+    private record ConnectionStatus(Connectivity state, Instant since) {}
 
     /** Creates a store that opens one connection of its own to the database of the application's data source. */
-    public static JdbcStore over(DataSource dataSource, JdbcCoordinationSettings settings) {
-        JdbcTables tables = new JdbcTables(dataSource, settings);
+    public static JdbcCoordinationStore create(DataSource dataSource, JdbcCoordinationSettings settings) {
+        JdbcCoordinationTables tables = new JdbcCoordinationTables(dataSource, settings);
         SingleThreadLoop loop = new SingleThreadLoop("ha-coordination");
         SingleThreadLoop statements = new SingleThreadLoop("ha-coordination-jdbc");
         try {
-            tables.require();
+            tables.checkTables();
         } catch (SQLException e) {
             log.warn(
                     "[{}] The coordination tables could not be checked at startup; the check is repeated at "
@@ -134,7 +134,7 @@ public final class JdbcStore implements Store, Coordination {
         }
         SqlExecutor executor = new SqlExecutor() {
             @Override
-            public <T> CompletableFuture<T> execute(SqlCallback<Tables, T> callback) {
+            public <T> CompletableFuture<T> execute(SqlCallback<CoordinationTables, T> callback) {
                 CompletableFuture<T> response = new CompletableFuture<>();
                 statements.execute(() -> {
                     try {
@@ -153,7 +153,7 @@ public final class JdbcStore implements Store, Coordination {
                 return response;
             }
         };
-        return new JdbcStore(settings, loop, executor, new SecureRandom(), () -> {
+        return new JdbcCoordinationStore(settings, loop, executor, new SecureRandom(), () -> {
             loop.close();
             statements.close();
             tables.close();
@@ -161,8 +161,12 @@ public final class JdbcStore implements Store, Coordination {
     }
 
     /** Creates a store. {@code cleanup} runs on close, and releases the loop and the executor. */
-    JdbcStore(
-            JdbcCoordinationSettings settings, Loop loop, SqlExecutor executor, RandomGenerator random, Runnable cleanup) {
+    JdbcCoordinationStore(
+            JdbcCoordinationSettings settings,
+            Loop loop,
+            SqlExecutor executor,
+            RandomGenerator random,
+            Runnable cleanup) {
         this.settings = settings;
         this.loop = loop;
         this.executor = executor;
@@ -171,7 +175,7 @@ public final class JdbcStore implements Store, Coordination {
         this.paths = new StorePaths(settings.cluster());
         this.problems = new CoordinationProblems(settings.cluster(), loop::nanoTime);
         this.watches = new ContentsWatcher(loop);
-        this.condition = new Condition(Connectivity.CONNECTING, loop.now());
+        this.condition = new ConnectionStatus(Connectivity.CONNECTING, loop.now());
     }
 
     /** Starts to connect. Returns immediately, even if the database is unreachable. */
@@ -179,8 +183,8 @@ public final class JdbcStore implements Store, Coordination {
     public void start() {
         loop.execute(() -> {
             connect();
-            look();
-            watchForSilence();
+            poll();
+            checkResponsiveness();
         });
     }
 
@@ -193,29 +197,30 @@ public final class JdbcStore implements Store, Coordination {
         connecting = true;
         long sentNanos = loop.nanoTime();
         JdbcSession previous = lastSession;
-        JdbcSession next = previous != null ? previous : new JdbcSession(this, 1 + random.nextLong(MAX_SESSION_ID), sentNanos);
+        JdbcSession next =
+                previous != null ? previous : new JdbcSession(this, 1 + random.nextLong(MAX_SESSION_ID), sentNanos);
         execute(tables -> {
                     if (previous != null) {
-                        return tables.renew(previous.id());
+                        return tables.renewSession(previous.id());
                     }
-                    tables.open(next.id());
+                    tables.openSession(next.id());
                     return true;
                 })
                 .thenCompose(renewedOk -> {
                     if (!renewedOk) {
-                        lost();
+                        onSessionLost();
                         return CompletableFuture.completedFuture(false);
                     }
                     lastSession = next;
-                    next.renewed(sentNanos);
-                    return refresh().thenApply(read -> connected(next));
+                    next.recordRenewal(sentNanos);
+                    return refresh().thenApply(read -> onConnected(next));
                 })
-                .exceptionally(error -> failed(error, false))
+                .exceptionally(error -> fallbackAfterFailure(error, false))
                 .thenRun(() -> {
                     connecting = false;
                     if (session == null) {
                         loop.schedule(retryDelay, this::connect);
-                        retryDelay = shorter(retryDelay.multipliedBy(2), MAX_RETRY_DELAY);
+                        retryDelay = min(retryDelay.multipliedBy(2), MAX_RETRY_DELAY);
                     }
                 })
                 .whenComplete(loop::reportFailure);
@@ -225,14 +230,14 @@ public final class JdbcStore implements Store, Coordination {
      * Returns the fallback result for a failed request. A failed statement was already logged; an {@link Error} comes
      * from code on the loop and is reported here.
      */
-    private <T extends @Nullable Object> T failed(Throwable error, T result) {
+    private <T extends @Nullable Object> T fallbackAfterFailure(Throwable error, T result) {
         if (FirstError.isError(error)) {
             loop.reportFailure(null, error);
         }
         return result;
     }
 
-    private boolean connected(JdbcSession current) {
+    private boolean onConnected(JdbcSession current) {
         if (closed) {
             return false;
         }
@@ -245,38 +250,40 @@ public final class JdbcStore implements Store, Coordination {
         pollDelay = MIN_POLL_DELAY;
         problems.clear(PROBLEM);
         session = current;
-        condition = new Condition(Connectivity.CONNECTED, loop.now());
+        condition = new ConnectionStatus(Connectivity.CONNECTED, loop.now());
         listeners.forEach(listener -> listener.onConnected(current));
         return true;
     }
 
     private void onStatementFailed(Throwable error) {
-        String text = "a coordination statement failed in the database at " + settings.address() + " (data source " + settings.dataSourceName()
-                + "): " + error.getMessage();
+        String text = "a coordination statement failed in the database at " + settings.address() + " (data source "
+                + settings.dataSourceName() + "): " + error.getMessage();
         if (problems.show(PROBLEM, text)) {
             log.warn("[{}] Coordination is interrupted: {}. Retrying", settings.cluster(), text);
         }
         if (session != null) {
             session = null;
-            condition = new Condition(Connectivity.SUSPENDED, loop.now());
+            condition = new ConnectionStatus(Connectivity.SUSPENDED, loop.now());
             listeners.forEach(SessionListener::onInterrupted);
             connect();
         }
     }
 
-    private void lost() {
-        log.warn("[{}] The database session of this node has expired, so the node has lost its membership "
-                + "and any mastership. Opening a new session", settings.cluster());
+    private void onSessionLost() {
+        log.warn(
+                "[{}] The database session of this node has expired, so the node has lost its membership "
+                        + "and any mastership. Opening a new session",
+                settings.cluster());
         lastSession = null;
         session = null;
-        condition = new Condition(Connectivity.LOST, loop.now());
+        condition = new ConnectionStatus(Connectivity.LOST, loop.now());
         listeners.forEach(SessionListener::onInterrupted);
         listeners.forEach(SessionListener::onSessionLost);
     }
 
     // Reading the database
 
-    private <T> CompletableFuture<T> execute(SqlCallback<Tables, T> callback) {
+    private <T> CompletableFuture<T> execute(SqlCallback<CoordinationTables, T> callback) {
         statementSentNanos = loop.nanoTime();
         CompletableFuture<T> response = new CompletableFuture<>();
         executor.execute(callback)
@@ -296,17 +303,17 @@ public final class JdbcStore implements Store, Coordination {
 
     /** Refreshes the cached records and sessions, so that they are at least as new as this call. */
     private CompletableFuture<Boolean> refresh() {
-        return execute(Tables::probeVersion).thenCompose(probed -> {
+        return execute(CoordinationTables::probeVersion).thenCompose(probed -> {
             VersionProbe probe = probed.orElse(null);
             if (probe == null) {
                 return reload().thenCompose(created -> refresh());
             }
-            heartbeatAt = probe.signedAt();
+            heartbeatAt = probe.heartbeatAt();
             clock = probe.now();
             clockNanos = loop.nanoTime();
             if (probe.expired() > 0) {
                 return execute(tables -> {
-                            tables.expire();
+                            tables.deleteExpiredSessions();
                             return true;
                         })
                         .thenCompose(expired -> reload());
@@ -323,7 +330,7 @@ public final class JdbcStore implements Store, Coordination {
      * certainly expired, and is not a session that was just opened.
      */
     private CompletableFuture<Boolean> reload() {
-        return execute(Tables::contents).thenCompose(read -> {
+        return execute(CoordinationTables::contents).thenCompose(read -> {
             StoreContents contents = read.orElse(null);
             if (contents == null) {
                 StoreContents first = new StoreContents(nextRevision(), StoreContents.EMPTY.records());
@@ -333,12 +340,12 @@ public final class JdbcStore implements Store, Coordination {
                         })
                         .thenCompose(created -> reload());
             }
-            return execute(Tables::sessions).thenApply(alive -> {
+            return execute(CoordinationTables::sessions).thenApply(alive -> {
                 sessions = alive;
-                learn(contents.retainSessions(alive));
+                updateCache(contents.retainSessions(alive));
                 JdbcSession current = session;
                 if (current != null && !alive.contains(current.id())) {
-                    lost();
+                    onSessionLost();
                     connect();
                 }
                 return true;
@@ -346,7 +353,7 @@ public final class JdbcStore implements Store, Coordination {
         });
     }
 
-    private void learn(StoreContents contents) {
+    private void updateCache(StoreContents contents) {
         if (watches.update(contents)) {
             pollDelay = MIN_POLL_DELAY;
         }
@@ -361,15 +368,15 @@ public final class JdbcStore implements Store, Coordination {
         return clock.plusNanos(loop.nanoTime() - clockNanos);
     }
 
-    private void look() {
+    private void poll() {
         if (closed) {
             return;
         }
         JdbcSession current = session;
         CompletableFuture<Boolean> polled = current == null ? DONE : request(current, this::refresh, () -> false);
         polled.thenRun(() -> {
-                    loop.schedule(pollDelay, this::look);
-                    pollDelay = shorter(pollDelay.multipliedBy(2), pollInterval());
+                    loop.schedule(pollDelay, this::poll);
+                    pollDelay = min(pollDelay.multipliedBy(2), pollInterval());
                 })
                 .whenComplete(loop::reportFailure);
     }
@@ -379,21 +386,21 @@ public final class JdbcStore implements Store, Coordination {
             return DONE;
         }
         long sentNanos = loop.nanoTime();
-        return execute(tables -> tables.renew(current.id())).thenCompose(renewedOk -> {
+        return execute(tables -> tables.renewSession(current.id())).thenCompose(renewedOk -> {
             if (renewedOk) {
-                current.renewed(sentNanos);
+                current.recordRenewal(sentNanos);
                 return DONE;
             }
             return reload();
         });
     }
 
-    private static Duration shorter(Duration one, Duration other) {
+    private static Duration min(Duration one, Duration other) {
         return one.compareTo(other) < 0 ? one : other;
     }
 
     /** Reports an unresponsive database. Such a database causes no error until a timeout expires. */
-    private void watchForSilence() {
+    private void checkResponsiveness() {
         if (closed) {
             return;
         }
@@ -405,14 +412,14 @@ public final class JdbcStore implements Store, Coordination {
                     + Durations.format(waiting) + ": the database at "
                     + settings.address()
                     + " hangs or accepts no connection, or a pooler such as PgBouncer has no free server "
-                            + "connection. A master whose session cannot be renewed stops its tasks";
+                    + "connection. A master whose session cannot be renewed stops its tasks";
             if (problems.show(PROBLEM, text)) {
                 log.warn("[{}] {}", settings.cluster(), text);
             }
         } else if (session != null) {
             problems.clear(PROBLEM);
         }
-        loop.schedule(threshold, this::watchForSilence);
+        loop.schedule(threshold, this::checkResponsiveness);
     }
 
     // Requests of the session
@@ -428,9 +435,10 @@ public final class JdbcStore implements Store, Coordination {
         CompletableFuture<T> response = new CompletableFuture<>();
         Runnable enqueue = () -> requests = requests.handle((done, error) -> true)
                 .thenCompose(next -> session == requester ? renewIfDue(requester) : DONE)
-                .thenCompose(
-                        next -> session == requester ? request.get() : CompletableFuture.completedFuture(fallback.get()))
-                .handle((value, error) -> response.complete(error == null ? value : failed(error, fallback.get())))
+                .thenCompose(next ->
+                        session == requester ? request.get() : CompletableFuture.completedFuture(fallback.get()))
+                .handle((value, error) ->
+                        response.complete(error == null ? value : fallbackAfterFailure(error, fallback.get())))
                 .whenComplete(loop::reportFailure);
         if (loop.isCurrent()) {
             enqueue.run();
@@ -483,7 +491,7 @@ public final class JdbcStore implements Store, Coordination {
                                 .thenCompose(read -> write(requester, writes, true));
                     }
                     if (outcome.modified()) {
-                        learn(outcome.contents());
+                        updateCache(outcome.contents());
                     }
                     return CompletableFuture.completedFuture(StoreResponse.done(now()));
                 });
@@ -507,7 +515,8 @@ public final class JdbcStore implements Store, Coordination {
                 : new StoreRecord(path, entry.value(), entry.version(), entry.owner(), entry.revision(), heartbeatAt);
     }
 
-    CompletableFuture<@Nullable List<String>> names(JdbcSession requester, String path, @Nullable Runnable changed) {
+    CompletableFuture<@Nullable List<String>> listChildren(
+            JdbcSession requester, String path, @Nullable Runnable changed) {
         return request(
                 requester,
                 () -> refresh().thenApply(read -> {
@@ -524,7 +533,7 @@ public final class JdbcStore implements Store, Coordination {
                 () -> null);
     }
 
-    void watchEnd(JdbcSession requester, String path, Runnable ended) {
+    void watchDeletion(JdbcSession requester, String path, Runnable ended) {
         var unused = request(
                 requester,
                 () -> refresh().thenApply(read -> {
@@ -535,7 +544,10 @@ public final class JdbcStore implements Store, Coordination {
     }
 
     CompletableFuture<StoreResponse> createMissing(JdbcSession requester, List<String> requestedPaths) {
-        return request(requester, () -> refresh().thenCompose(read -> createMissingNow(requester, requestedPaths)), () -> failureResponse(requester));
+        return request(
+                requester,
+                () -> refresh().thenCompose(read -> createMissingNow(requester, requestedPaths)),
+                () -> failureResponse(requester));
     }
 
     private CompletableFuture<StoreResponse> createMissingNow(JdbcSession requester, List<String> requestedPaths) {
@@ -616,7 +628,7 @@ public final class JdbcStore implements Store, Coordination {
 
     @Override
     public CoordinationStatus status() {
-        Condition now = condition;
+        ConnectionStatus now = condition;
         return new CoordinationStatus(
                 now.state(), now.since(), settings.address(), sessionTimeout(), problems.summary());
     }
@@ -625,7 +637,7 @@ public final class JdbcStore implements Store, Coordination {
      * Deletes the session, so that the other nodes remove this node's ephemeral records without waiting for the
      * timeout.
      */
-    CompletableFuture<?> finish() {
+    CompletableFuture<?> closeSession() {
         CompletableFuture<Boolean> ended = new CompletableFuture<>();
         loop.execute(() -> {
             closed = true;
@@ -636,7 +648,7 @@ public final class JdbcStore implements Store, Coordination {
                 return;
             }
             executor.execute(tables -> {
-                        tables.end(current.id());
+                        tables.deleteSession(current.id());
                         return true;
                     })
                     .whenComplete((done, error) -> ended.complete(true));
@@ -646,7 +658,8 @@ public final class JdbcStore implements Store, Coordination {
 
     @Override
     public void close() {
-        finish().completeOnTimeout(null, CLOSE_WAIT.toMillis(), TimeUnit.MILLISECONDS)
+        closeSession()
+                .completeOnTimeout(null, CLOSE_WAIT.toMillis(), TimeUnit.MILLISECONDS)
                 .join();
         cleanup.run();
     }

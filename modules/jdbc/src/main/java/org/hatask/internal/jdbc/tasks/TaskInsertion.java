@@ -17,7 +17,7 @@ import org.hatask.spi.TaskRecord;
  * Inserts new tasks, except those whose idempotency key exists. The keys have their own table, whose primary key
  * enforces their uniqueness. A key stays in that table when its task moves to the history.
  */
-final class Insertion {
+final class TaskInsertion {
 
     /**
      * The maximum number of attempts to insert the keys. Housekeeping may delete a task after its key was found, and
@@ -52,7 +52,7 @@ final class Insertion {
     private static final String ONE_KEY = "cluster = {cluster} AND task = :task# AND idempotency_key = :key#";
 
     private final List<TaskRecord> tasks;
-    private final SealedColumns sealed;
+    private final EncryptedColumns sealed;
     private final Function<Collection<String>, List<TaskRecord>> findCommitted;
     private final Map<IdempotencyKey, TaskRecord> firstByKey = new TreeMap<>();
 
@@ -61,7 +61,10 @@ final class Insertion {
      *
      * @param findCommitted finds tasks that were committed after this transaction took its snapshot
      */
-    Insertion(List<TaskRecord> tasks, SealedColumns sealed, Function<Collection<String>, List<TaskRecord>> findCommitted) {
+    TaskInsertion(
+            List<TaskRecord> tasks,
+            EncryptedColumns sealed,
+            Function<Collection<String>, List<TaskRecord>> findCommitted) {
         this.tasks = tasks;
         this.sealed = sealed;
         this.findCommitted = findCommitted;
@@ -149,7 +152,7 @@ final class Insertion {
             return;
         }
         for (Map<String, ?> row : rows) {
-            database.insertUnlessThere(session.connection(), () -> session.update(INSERT_KEY, row));
+            database.insertIfAbsent(session.connection(), () -> session.update(INSERT_KEY, row));
         }
     }
 

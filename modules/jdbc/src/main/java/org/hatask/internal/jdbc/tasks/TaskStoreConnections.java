@@ -13,7 +13,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.hatask.TaskStoreException;
 import org.hatask.internal.jdbc.ConnectionPool;
 import org.hatask.internal.jdbc.Database;
-import org.hatask.internal.jdbc.OwnConnection;
+import org.hatask.internal.jdbc.DedicatedConnection;
 import org.hatask.internal.jdbc.SqlCallback;
 import org.hatask.internal.jdbc.SqlDialect;
 import org.hatask.internal.jdbc.SqlSession;
@@ -27,9 +27,9 @@ import org.slf4j.LoggerFactory;
  * statements never join an application's transaction, whose snapshot could be outdated and which would hold the locks
  * for too long. Thread-safe.
  */
-final class Connections implements AutoCloseable {
+final class TaskStoreConnections implements AutoCloseable {
 
-    private static final Logger log = LoggerFactory.getLogger(Connections.class);
+    private static final Logger log = LoggerFactory.getLogger(TaskStoreConnections.class);
 
     /**
      * The maximum number of attempts for a transaction that the database rolls back after a deadlock or a serialization
@@ -40,12 +40,12 @@ final class Connections implements AutoCloseable {
     private final ConnectionPool pool;
     private final JdbcStoreSettings settings;
     private final SqlErrors errors;
-    private final Limit defaultTimeouts;
+    private final StatementTimeouts defaultTimeouts;
 
-    private final SealedColumns sealed;
+    private final EncryptedColumns encryptedColumns;
 
     /** Set by the first connection, and again when the clock offset has changed. */
-    private volatile @Nullable DialectAt dialect;
+    private volatile @Nullable CachedDialect dialect;
 
     /** Shared by all pools of a store. False until the tables were checked, and again after an error about a table. */
     private final AtomicBoolean tablesChecked;
@@ -58,27 +58,27 @@ final class Connections implements AutoCloseable {
      *
      * @param network longer than the statement timeout, so that the database cancels the statement first
      */
-    private record Limit(int statementSeconds, Duration network) {
+    private record StatementTimeouts(int statementSeconds, Duration network) {
 
-        static Limit of(Duration statement, Duration margin) {
+        static StatementTimeouts of(Duration statement, Duration margin) {
             int seconds = (int) Math.max(1, (statement.toMillis() + 999) / 1000);
-            return new Limit(seconds, margin.plusSeconds(seconds));
+            return new StatementTimeouts(seconds, margin.plusSeconds(seconds));
         }
     }
 
-    private record DialectAt(Duration clockOffset, SqlDialect dialect) {}
+    private record CachedDialect(Duration clockOffset, SqlDialect dialect) {}
 
-    private enum Kind {
-        ONCE,
+    private enum ExecutionMode {
+        AUTO_COMMIT,
         STATEMENT,
         TRANSACTION
     }
 
-    Connections(ConnectionPool pool, JdbcStoreSettings settings) {
+    TaskStoreConnections(ConnectionPool pool, JdbcStoreSettings settings) {
         this(pool, settings, new AtomicBoolean(), new AtomicReference<>(Duration.ZERO));
     }
 
-    private Connections(
+    private TaskStoreConnections(
             ConnectionPool pool,
             JdbcStoreSettings settings,
             AtomicBoolean tablesChecked,
@@ -87,14 +87,14 @@ final class Connections implements AutoCloseable {
         this.pool = pool;
         this.settings = settings;
         this.tablesChecked = tablesChecked;
-        sealed = new SealedColumns(settings);
+        encryptedColumns = new EncryptedColumns(settings);
         errors = new SqlErrors(settings);
-        defaultTimeouts = Limit.of(settings.statementTimeout(), Duration.ofSeconds(5));
+        defaultTimeouts = StatementTimeouts.of(settings.statementTimeout(), Duration.ofSeconds(5));
     }
 
     /** Returns an instance that accesses the same tables through another pool. */
-    Connections withPool(ConnectionPool other) {
-        return new Connections(other, settings, tablesChecked, clockOffset);
+    TaskStoreConnections withPool(ConnectionPool other) {
+        return new TaskStoreConnections(other, settings, tablesChecked, clockOffset);
     }
 
     Duration clockOffset() {
@@ -107,7 +107,7 @@ final class Connections implements AutoCloseable {
 
     /** Runs one query and maps each row. */
     <T> List<T> query(String sql, Map<String, ?> parameters, SqlCallback<ResultSet, T> mapper) {
-        return once(session -> session.query(sql, parameters, mapper));
+        return runAutoCommit(session -> session.query(sql, parameters, mapper));
     }
 
     /** Runs one query that selects at most one row. */
@@ -116,27 +116,30 @@ final class Connections implements AutoCloseable {
     }
 
     /** Runs a statement that only reads, inserts, or changes one row by its key. */
-    <T> T once(SqlCallback<SqlSession, T> work) {
-        return run(Kind.ONCE, defaultTimeouts, work);
+    <T> T runAutoCommit(SqlCallback<SqlSession, T> work) {
+        return run(ExecutionMode.AUTO_COMMIT, defaultTimeouts, work);
     }
 
-    /** Runs a statement like {@link #once(SqlCallback)}, but with a shorter time limit. */
-    <T> T once(Duration atMost, SqlCallback<SqlSession, T> work) {
-        Limit requested = Limit.of(atMost, Duration.ofSeconds(1));
-        return run(Kind.ONCE, requested.statementSeconds() < defaultTimeouts.statementSeconds() ? requested : defaultTimeouts, work);
+    /** Runs a statement like {@link #runAutoCommit(SqlCallback)}, but with a shorter time limit. */
+    <T> T runAutoCommit(Duration atMost, SqlCallback<SqlSession, T> work) {
+        StatementTimeouts requested = StatementTimeouts.of(atMost, Duration.ofSeconds(1));
+        return run(
+                ExecutionMode.AUTO_COMMIT,
+                requested.statementSeconds() < defaultTimeouts.statementSeconds() ? requested : defaultTimeouts,
+                work);
     }
 
     /** Runs one statement at READ COMMITTED. The callback may run again after a rollback. */
-    <T> T statement(SqlCallback<SqlSession, T> work) {
-        return run(Kind.STATEMENT, defaultTimeouts, work);
+    <T> T runReadCommitted(SqlCallback<SqlSession, T> work) {
+        return run(ExecutionMode.STATEMENT, defaultTimeouts, work);
     }
 
     /** Runs several statements in one transaction at READ COMMITTED. The callback may run again after a rollback. */
-    <T> T transaction(SqlCallback<SqlSession, T> work) {
-        return run(Kind.TRANSACTION, defaultTimeouts, work);
+    <T> T runInTransaction(SqlCallback<SqlSession, T> work) {
+        return run(ExecutionMode.TRANSACTION, defaultTimeouts, work);
     }
 
-    private <T> T run(Kind kind, Limit timeouts, SqlCallback<SqlSession, T> work) {
+    private <T> T run(ExecutionMode kind, StatementTimeouts timeouts, SqlCallback<SqlSession, T> work) {
         for (int attempt = 1; ; attempt++) {
             try {
                 return pool.execute(timeouts.network(), connection -> runOn(connection, kind, timeouts, work));
@@ -154,7 +157,11 @@ final class Connections implements AutoCloseable {
         }
     }
 
-    private <T> T runOn(OwnConnection connection, Kind kind, Limit timeouts, SqlCallback<SqlSession, T> work)
+    private <T> T runOn(
+            DedicatedConnection connection,
+            ExecutionMode kind,
+            StatementTimeouts timeouts,
+            SqlCallback<SqlSession, T> work)
             throws SQLException {
         SqlDialect cached = dialectFor(connection.jdbc());
         if (!tablesChecked.get()) {
@@ -167,15 +174,16 @@ final class Connections implements AutoCloseable {
             connection.discardOldPlans();
         }
         SqlSession session = new SqlSession(connection.jdbc(), cached, timeouts.statementSeconds(), cachePlans);
-        boolean autoCommit = kind == Kind.ONCE || kind == Kind.STATEMENT && connection.isReadCommitted();
+        boolean autoCommit =
+                kind == ExecutionMode.AUTO_COMMIT || kind == ExecutionMode.STATEMENT && connection.isReadCommitted();
         return autoCommit ? work.run(session) : connection.inTransaction(same -> work.run(session));
     }
 
     private SqlDialect dialectFor(Connection connection) throws SQLException {
-        DialectAt cached = dialect;
+        CachedDialect cached = dialect;
         Duration offset = clockOffset();
         if (cached == null || !cached.clockOffset().equals(offset)) {
-            cached = new DialectAt(offset, TaskTables.dialect(connection, settings, offset));
+            cached = new CachedDialect(offset, TaskTables.dialect(connection, settings, offset));
             dialect = cached;
         }
         return cached.dialect();
@@ -184,7 +192,7 @@ final class Connections implements AutoCloseable {
     /** Checks the tables unless they are already checked, and creates missing tables if the settings allow. */
     void checkTables() {
         if (!tablesChecked.get()) {
-            once(session -> true);
+            runAutoCommit(session -> true);
         }
     }
 
@@ -193,12 +201,12 @@ final class Connections implements AutoCloseable {
     }
 
     Database database() {
-        DialectAt cached = dialect;
-        return cached != null ? cached.dialect().database() : once(SqlSession::database);
+        CachedDialect cached = dialect;
+        return cached != null ? cached.dialect().database() : runAutoCommit(SqlSession::database);
     }
 
-    SealedColumns sealed() {
-        return sealed;
+    EncryptedColumns encryptedColumns() {
+        return encryptedColumns;
     }
 
     /** Returns a session on a connection of the application. */
@@ -208,11 +216,11 @@ final class Connections implements AutoCloseable {
     }
 
     TaskStoreException translate(SQLException e) {
-        if (SqlStates.isAboutTables(e)) {
+        if (SqlStates.isSchemaError(e)) {
             tablesChecked.set(false);
         }
-        DialectAt cached = dialect;
-        return errors.of(e, cached == null ? null : cached.dialect().database());
+        CachedDialect cached = dialect;
+        return errors.translate(e, cached == null ? null : cached.dialect().database());
     }
 
     @Override

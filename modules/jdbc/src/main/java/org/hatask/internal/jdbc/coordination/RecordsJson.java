@@ -12,20 +12,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Converts all records of a cluster to and from the JSON text that is stored in the cluster's row. */
-final class RecordsAsText {
+final class RecordsJson {
 
-    private static final Logger log = LoggerFactory.getLogger(RecordsAsText.class);
+    private static final Logger log = LoggerFactory.getLogger(RecordsJson.class);
     private static final ObjectMapper JSON = new ObjectMapper();
 
     /** The JSON form of one record. The component names are the stored keys. */
-    private record Row(String path, String value, int version, long owner, long revision, long changedAt) {}
+    private record StoredRecord(String path, String value, int version, long owner, long revision, long changedAt) {}
 
-    private RecordsAsText() {}
+    private RecordsJson() {}
 
     /** Returns the JSON text. All record values that HA Task writes are UTF-8 text. */
     static String write(StoreContents contents) {
-        List<Row> rows = contents.records().values().stream()
-                .map(entry -> new Row(
+        List<StoredRecord> rows = contents.records().values().stream()
+                .map(entry -> new StoredRecord(
                         entry.path(),
                         new String(entry.value(), StandardCharsets.UTF_8),
                         entry.version(),
@@ -44,7 +44,7 @@ final class RecordsAsText {
     static StoreContents read(long revision, String text) {
         TreeMap<String, StoreRecord> records = new TreeMap<>();
         try {
-            for (Row row : JSON.readValue(text, Row[].class)) {
+            for (StoredRecord row : JSON.readValue(text, StoredRecord[].class)) {
                 records.put(
                         row.path(),
                         new StoreRecord(
@@ -56,8 +56,10 @@ final class RecordsAsText {
                                 Instant.ofEpochMilli(row.changedAt())));
             }
         } catch (JsonProcessingException | RuntimeException e) {
-            log.warn("The coordination records in the database are corrupt. They are treated as empty, and the"
-                    + " nodes recreate them", e);
+            log.warn(
+                    "The coordination records in the database are corrupt. They are treated as empty, and the"
+                            + " nodes recreate them",
+                    e);
             records.clear();
         }
         return new StoreContents(revision, records);

@@ -17,9 +17,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.hatask.internal.jdbc.ConnectionPool;
 import org.hatask.internal.jdbc.ConnectionSource;
-import org.hatask.internal.jdbc.OwnConnection;
+import org.hatask.internal.jdbc.DedicatedConnection;
+import org.hatask.internal.jdbc.fence.LockState.FenceWriter;
 import org.hatask.internal.jdbc.fence.LockState.Held;
-import org.hatask.internal.jdbc.fence.LockState.Writer;
 import org.hatask.internal.supervision.EngineThreads;
 import org.hatask.internal.supervision.GuardedScheduler;
 import org.hatask.spi.FenceBlockedException;
@@ -40,7 +40,7 @@ import org.slf4j.LoggerFactory;
  * guards all state, and is never held during a database call. The threads exist only while writers wait or a fence is
  * blocked.
  */
-final class FenceWatch {
+final class FenceMonitor {
 
     /** The length of a tick in production. */
     static final Duration TICK = Duration.ofMillis(100);
@@ -64,7 +64,7 @@ final class FenceWatch {
     private final ConnectionSource source;
     private final String table;
     private final Duration tick;
-    private final Map<String, Fence> fences = new HashMap<>();
+    private final Map<String, FenceState> fences = new HashMap<>();
 
     /** One thread ticks while the other inspects. */
     private final ScheduledThreadPoolExecutor threads =
@@ -76,7 +76,7 @@ final class FenceWatch {
     /** Holds the connection for inspections, which stays open only while a fence needs them. */
     private @Nullable ConnectionPool pool;
 
-    FenceWatch(ConnectionSource source, String table, Duration tick) {
+    FenceMonitor(ConnectionSource source, String table, Duration tick) {
         this.source = source;
         this.table = table;
         this.tick = tick;
@@ -90,8 +90,8 @@ final class FenceWatch {
      */
     void prepare() {
         threads.execute(() -> {
-            try (ConnectionPool first = new ConnectionPool(source, 1, ConnectionPool.Kind.ON_DEMAND)) {
-                first.execute(NETWORK_TIMEOUT, OwnConnection::database);
+            try (ConnectionPool first = new ConnectionPool(source, 1, ConnectionPool.BorrowPolicy.ON_DEMAND)) {
+                first.execute(NETWORK_TIMEOUT, DedicatedConnection::database);
             } catch (SQLException e) {
                 log.debug("Opening a connection to the fence table {} failed", table, e);
             }
@@ -107,7 +107,7 @@ final class FenceWatch {
      * @throws FenceBlockedException if the fence is blocked and the maximum number of callers already wait
      */
     synchronized Waiter enter(String name, long epoch, boolean durable) {
-        Fence fence = fences.computeIfAbsent(name, Fence::new);
+        FenceState fence = fences.computeIfAbsent(name, FenceState::new);
         fence.idleTicks = 0;
         Held blocked = fence.blocked;
         if (blocked != null && !durable && (fence.hasDirectWaiter() || blockedWaiters() >= MAX_BLOCKED_WAITERS)) {
@@ -165,11 +165,11 @@ final class FenceWatch {
 
     /** Counts one tick, starts the inspections that are due, and returns the waiters whose statements must be cancelled. */
     private synchronized List<Waiter> advance() {
-        Map<Fence, Long> due = new HashMap<>();
+        Map<FenceState, Long> due = new HashMap<>();
         List<Waiter> rejected = new ArrayList<>();
-        for (Fence fence : List.copyOf(fences.values())) {
+        for (FenceState fence : List.copyOf(fences.values())) {
             if (!fence.isStalled()) {
-                progress(fence);
+                resetStall(fence);
                 continue;
             }
             fence.stalledTicks++;
@@ -180,7 +180,12 @@ final class FenceWatch {
             }
             // If the inspection must borrow its connection, the waiters themselves may have taken the last one.
             if (fence.blocked == null && ++fence.unansweredTicks >= UNANSWERED_AFTER_TICKS && source.borrows()) {
-                block(fence, new Held(Held.UNKNOWN, "no connection was available to inspect the lock", Held.END_IT));
+                block(
+                        fence,
+                        new Held(
+                                Held.UNKNOWN,
+                                "no connection was available to inspect the lock",
+                                Held.TERMINATE_REMEDY));
             }
             if (fence.blocked == null
                     ? fence.stalledTicks >= INSPECT_AFTER_TICKS
@@ -197,7 +202,8 @@ final class FenceWatch {
             }
         }
         if (!due.isEmpty() && !inspecting) {
-            ConnectionPool open = pool != null ? pool : new ConnectionPool(source, 1, ConnectionPool.Kind.ON_DEMAND);
+            ConnectionPool open =
+                    pool != null ? pool : new ConnectionPool(source, 1, ConnectionPool.BorrowPolicy.ON_DEMAND);
             pool = open;
             threads.execute(() -> inspect(open, due));
             inspecting = true;
@@ -206,9 +212,9 @@ final class FenceWatch {
     }
 
     /** Inspects the locks of the due fences. The map has the waiting epoch of each fence. */
-    private void inspect(ConnectionPool connections, Map<Fence, Long> due) {
+    private void inspect(ConnectionPool connections, Map<FenceState, Long> due) {
         try {
-            for (Fence fence : List.copyOf(due.keySet())) {
+            for (FenceState fence : List.copyOf(due.keySet())) {
                 long epoch = Objects.requireNonNull(due.get(fence));
                 LockState state = connections.execute(
                         NETWORK_TIMEOUT,
@@ -220,7 +226,7 @@ final class FenceWatch {
             }
         } catch (SQLException | RuntimeException | Error e) {
             log.debug("Inspecting the locks of the fence table {} failed", table, e);
-            Held unknown = new Held(Held.UNKNOWN, "inspecting the lock failed (" + e + ")", Held.END_IT);
+            Held unknown = new Held(Held.UNKNOWN, "inspecting the lock failed (" + e + ")", Held.TERMINATE_REMEDY);
             due.keySet().forEach(fence -> record(fence, unknown));
         } finally {
             synchronized (this) {
@@ -229,14 +235,14 @@ final class FenceWatch {
         }
     }
 
-    private synchronized boolean needsInspection(Fence fence) {
+    private synchronized boolean needsInspection(FenceState fence) {
         return fence.isStalled() && fence.stalledTicks >= INSPECT_AFTER_TICKS;
     }
 
-    private synchronized void record(Fence fence, LockState state) {
+    private synchronized void record(FenceState fence, LockState state) {
         fence.unansweredTicks = 0;
-        if (state instanceof LockState.Ended ended) {
-            for (Writer writer : ended.writers()) {
+        if (state instanceof LockState.Terminated ended) {
+            for (FenceWriter writer : ended.writers()) {
                 if (fence.ended.add(writer)) {
                     log.warn(
                             "Fence '{}' was locked by a former master with epoch {} while epoch {} waited. The former"
@@ -254,7 +260,7 @@ final class FenceWatch {
             return;
         }
         if (state instanceof LockState.Free || (state instanceof Held held && fence.hasNewCommit(held.passes()))) {
-            progress(fence);
+            resetStall(fence);
             removeIfUnused(fence);
         } else if (++fence.heldInspections > 1 && fence.stalledTicks >= BLOCKED_AFTER_TICKS) {
             // One result is not enough: after a pause of the database, the lock may belong to a waiter of this node.
@@ -262,11 +268,14 @@ final class FenceWatch {
                     fence,
                     state instanceof Held held
                             ? held
-                            : new Held(Held.UNKNOWN, "the database is still rolling that transaction back", "Try again later."));
+                            : new Held(
+                                    Held.UNKNOWN,
+                                    "the database is still rolling that transaction back",
+                                    "Try again later."));
         }
     }
 
-    private void block(Fence fence, Held held) {
+    private void block(FenceState fence, Held held) {
         if (fence.blocked == null) {
             boolean keepFirst = blockedWaiters() < MAX_BLOCKED_WAITERS;
             for (Waiter waiter : fence.waiters) {
@@ -289,7 +298,7 @@ final class FenceWatch {
         fence.blocked = held;
     }
 
-    private void progress(Fence fence) {
+    private void resetStall(FenceState fence) {
         if (fence.blocked != null) {
             log.info("Fence '{}' is no longer blocked", fence.name);
             notifyAll();
@@ -301,7 +310,7 @@ final class FenceWatch {
         fence.ended.clear();
     }
 
-    private void removeIfUnused(Fence fence) {
+    private void removeIfUnused(FenceState fence) {
         if (fence.waiters.isEmpty() && fence.holders.isEmpty() && fence.blocked == null) {
             fences.remove(fence.name, fence);
         }
@@ -317,12 +326,12 @@ final class FenceWatch {
     }
 
     /** The local writers of one fence. */
-    private static final class Fence {
+    private static final class FenceState {
 
         final String name;
         final List<Waiter> waiters = new ArrayList<>();
         final List<Waiter> holders = new ArrayList<>();
-        final Set<Writer> ended = new HashSet<>();
+        final Set<FenceWriter> ended = new HashSet<>();
 
         /** The highest epoch of the waiters, or of the last waiter if none is left. */
         long epoch;
@@ -341,7 +350,7 @@ final class FenceWatch {
         int heldInspections;
         int idleTicks;
 
-        Fence(String name) {
+        FenceState(String name) {
             this.name = name;
         }
 
@@ -373,7 +382,7 @@ final class FenceWatch {
     /** One call of {@code pass}. Used by the caller's thread, unless a method documents otherwise. */
     final class Waiter {
 
-        private final Fence fence;
+        private final FenceState fence;
         private final long epoch;
         private final boolean durable;
         private int blockedTicks;
@@ -382,7 +391,7 @@ final class FenceWatch {
         /** Guarded by this waiter's monitor. */
         private @Nullable Statement statement;
 
-        private Waiter(Fence fence, long epoch, boolean durable) {
+        private Waiter(FenceState fence, long epoch, boolean durable) {
             this.fence = fence;
             this.epoch = epoch;
             this.durable = durable;
@@ -393,7 +402,7 @@ final class FenceWatch {
          * that row is rolled back, InnoDB aborts all but one of them as a deadlock.
          */
         void awaitTurnToCreate() {
-            synchronized (FenceWatch.this) {
+            synchronized (FenceMonitor.this) {
                 awaitWhile(() -> fence.creator != null && fence.creator != this && fence.isStalled());
                 fence.creator = this;
             }
@@ -426,10 +435,10 @@ final class FenceWatch {
         }
 
         private void awaitWhile(BooleanSupplier condition) {
-            synchronized (FenceWatch.this) {
+            synchronized (FenceMonitor.this) {
                 try {
                     while (rejection == null && condition.getAsBoolean()) {
-                        FenceWatch.this.wait();
+                        FenceMonitor.this.wait();
                     }
                 } catch (InterruptedException e) {
                     Thread.currentThread().interrupt();
@@ -440,22 +449,22 @@ final class FenceWatch {
         }
 
         /** Records that the transaction holds the lock, until {@link #release}. */
-        void acquired() {
-            synchronized (FenceWatch.this) {
+        void markAcquired() {
+            synchronized (FenceMonitor.this) {
                 throwIfRejected(null);
                 fence.holders.add(this);
-                progress(fence);
+                resetStall(fence);
             }
         }
 
         /** Records that the call no longer waits, with or without the lock. */
         void leave() {
-            synchronized (FenceWatch.this) {
+            synchronized (FenceMonitor.this) {
                 fence.waiters.remove(this);
                 fence.updateEpoch();
                 if (fence.creator == this) {
                     fence.creator = null;
-                    FenceWatch.this.notifyAll();
+                    FenceMonitor.this.notifyAll();
                 }
                 removeIfUnused(fence);
             }
@@ -463,7 +472,7 @@ final class FenceWatch {
 
         /** Records that the transaction has ended. May be called on any thread. */
         void release() {
-            synchronized (FenceWatch.this) {
+            synchronized (FenceMonitor.this) {
                 fence.holders.remove(this);
                 removeIfUnused(fence);
             }
@@ -472,12 +481,12 @@ final class FenceWatch {
         private void reject(Held held) {
             if (!durable && rejection == null) {
                 rejection = held;
-                FenceWatch.this.notifyAll();
+                FenceMonitor.this.notifyAll();
             }
         }
 
         private @Nullable Held blocked() {
-            synchronized (FenceWatch.this) {
+            synchronized (FenceMonitor.this) {
                 return fence.blocked;
             }
         }
