@@ -179,7 +179,7 @@ class DurableFaultsTest {
                         NetworkState.DISCONNECTED,
                         method -> StackWalker.getInstance()
                                         .walk(frames -> frames.anyMatch(
-                                                frame -> frame.getMethodName().equals("insteadOfRunning")))
+                                                frame -> frame.getMethodName().equals("replacementStep")))
                                 && failed.compareAndSet(false, true)));
         HaSchedules schedules = nodes.node("n1").bean(HaSchedules.class);
 

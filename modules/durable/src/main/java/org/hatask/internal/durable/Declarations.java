@@ -94,21 +94,21 @@ public record Declarations(List<Declaration> all, @Nullable String movedTo, long
         if (all.stream().anyMatch(known -> known.matches(own) && known.nodes().containsAll(own.nodes()))) {
             return this;
         }
-        List<Declaration> kept = new ArrayList<>();
+        List<Declaration> retained = new ArrayList<>();
         for (int i = 0; i < all.size(); i++) {
             Declaration known = all.get(i);
             Instant ended = known.endedAt();
             if (ended == null || ended.plus(RETENTION).isAfter(now) && all.size() - i <= MAX_RETAINED) {
-                kept.add(
+                retained.add(
                         known.matches(own)
                                 ? known.withNodes(Stream.concat(known.nodes().stream(), own.nodes().stream()), now)
                                 : known);
             }
         }
-        if (kept.stream().noneMatch(own::matches)) {
-            kept.add(own);
+        if (retained.stream().noneMatch(own::matches)) {
+            retained.add(own);
         }
-        return new Declarations(kept, movedTo, moves);
+        return new Declarations(retained, movedTo, moves);
     }
 
     /** Removes the nodes that are not among these incarnations. */

@@ -204,8 +204,8 @@ final class DeclaredSchedules {
         Declarations declarations = movedTo == null
                 ? Declarations.NONE.withDeclaration(declaration(task), now)
                 : Declarations.NONE.withMove(movedTo, 0);
-        Recurrence fresh = schedules.newRecurrence(task, now).with(declarations);
-        TaskRecord wanted = schedules.record(task, name, Schedules.KEY, fresh, now);
+        Recurrence initial = schedules.newRecurrence(task, now).with(declarations);
+        TaskRecord wanted = schedules.record(task, name, Schedules.KEY, initial, now);
         TaskRecord known = records.get(name);
         TaskRecord stored = store.submit(List.of(movedTo == null ? wanted : Transitions.makeDormant(wanted)))
                 .get(0);
@@ -218,7 +218,7 @@ final class DeclaredSchedules {
             if (!unused) {
                 return record;
             }
-            TaskRecord again = Transitions.withRecurrence(record, fresh);
+            TaskRecord again = Transitions.withRecurrence(record, initial);
             return movedTo == null ? Transitions.reactivate(again, now) : Transitions.makeDormant(again);
         }));
     }

@@ -174,9 +174,9 @@ public final class TransactionScope implements TransactionSynchronization {
 
     @Override
     public void savepointRollback(Object savepoint) {
-        int kept = savepoints.getOrDefault(savepoint, 0);
-        savepoints.values().removeIf(size -> size > kept);
-        complete(kept, Completion.ROLLED_BACK);
+        int retained = savepoints.getOrDefault(savepoint, 0);
+        savepoints.values().removeIf(size -> size > retained);
+        complete(retained, Completion.ROLLED_BACK);
     }
 
     @Override

@@ -283,7 +283,7 @@ class ChangeWriterTest {
     }
 
     @Test
-    void anInterruptEndsTheWaitDuringAStoreOutage() throws Exception {
+    void anInterruptStopsTheWriterDuringAStoreOutage() throws Exception {
         TaskStore gone = (TaskStore) Proxy.newProxyInstance(
                 TaskStore.class.getClassLoader(), new Class<?>[] {TaskStore.class}, (proxy, method, arguments) -> {
                     Thread.currentThread().interrupt();
