@@ -21,7 +21,7 @@ class ClusterStateTest {
     }
 
     @Test
-    void whoWaitsForAChangeIsNotHeldUpByAListenerThatBlocks() {
+    void aBlockingListenerDoesNotDelayTheChangeFuture() {
         ExecutorService notifier = Executors.newSingleThreadExecutor();
         CountDownLatch released = new CountDownLatch(1);
         try {

@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 class DefaultReturnValueTest {
 
     @Test
-    void isWhatACallerCanTakeForTheTypeOfTheMethod() {
+    void returnsTheDefaultValueOfEachType() {
         assertThat(DefaultReturnValue.of(boolean.class)).isEqualTo(false);
         assertThat(DefaultReturnValue.of(char.class)).isEqualTo('\0');
         assertThat(DefaultReturnValue.of(byte.class)).isEqualTo((byte) 0);

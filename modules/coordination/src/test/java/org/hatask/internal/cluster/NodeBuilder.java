@@ -4,7 +4,7 @@ import java.net.URI;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
-/** Records of members for tests, which say only what is not as usual: up, at {@code http://<id>}, ready to lead and to work. */
+/** Builds {@link Node} records for tests. By default a node is up, listens at {@code http://<id>}, and may lead and execute tasks. */
 public final class NodeBuilder {
 
     private final String id;

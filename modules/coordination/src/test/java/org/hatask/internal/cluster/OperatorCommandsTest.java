@@ -12,18 +12,18 @@ class OperatorCommandsTest {
 
     @Test
     void aFloodOfRefusedCommandsDisplacesNoAcceptedCommand() {
-        OperatorCommands orders = OperatorCommands.NONE;
+        OperatorCommands commands = OperatorCommands.NONE;
         for (int i = 0; i < OperatorCommands.MAX_ACTIONS + 5; i++) {
-            orders = orders.with(action("done-" + i, CommandResult.DONE));
+            commands = commands.with(action("done-" + i, CommandResult.DONE));
         }
-        List<OperatorAction> accepted = orders.actions();
+        List<OperatorAction> accepted = commands.actions();
         assertThat(accepted).hasSize(OperatorCommands.MAX_ACTIONS).startsWith(action("done-5", CommandResult.DONE));
 
         for (int i = 0; i < 500; i++) {
-            orders = orders.with(action("refused-" + i, CommandResult.REFUSED));
+            commands = commands.with(action("refused-" + i, CommandResult.REFUSED));
         }
 
-        assertThat(orders.actions())
+        assertThat(commands.actions())
                 .hasSize(OperatorCommands.MAX_ACTIONS + OperatorCommands.MAX_REFUSED)
                 .startsWith(accepted.toArray(OperatorAction[]::new))
                 .endsWith(action("refused-499", CommandResult.REFUSED));

@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
-/** What it does in a cluster is told by {@link MasterElectionConformanceTest}. */
+/** Tests the witness delays. {@link MasterElectionConformanceTest} covers the behaviour in a cluster. */
 class DeadMasterRemoverTest {
 
     @Test
-    void ofManyAFewWitnessAtOnceAndThenTwiceAsManyEachTime() {
+    void fourNodesWitnessImmediatelyAndEachLaterRoundDoubles() {
         assertThat(LongStream.range(0, 1000)
                         .boxed()
                         .map(DeadMasterRemover::witnessDelay)

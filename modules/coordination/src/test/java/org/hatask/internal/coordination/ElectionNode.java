@@ -24,7 +24,7 @@ import org.hatask.internal.cluster.OperatorAction;
 import org.hatask.internal.cluster.OperatorAction.CommandKind;
 import org.slf4j.LoggerFactory;
 
-/** A node of its own inside this process, over any store: its session, its membership and, if wanted, its election. */
+/** A test node in this process, on any store: a session, a membership and optionally an election. */
 public class ElectionNode implements AutoCloseable {
 
     public static final Duration SOON = Duration.ofSeconds(30);
@@ -34,7 +34,7 @@ public class ElectionNode implements AutoCloseable {
         ((Logger) LoggerFactory.getLogger("org.apache")).setLevel(Level.WARN);
     }
 
-    /** Makes an election for a node. */
+    /** Creates the election of a node. */
     public interface Strategy {
         MasterElection create(Store store, ClusterState state, MastershipListener listener);
     }
@@ -55,27 +55,27 @@ public class ElectionNode implements AutoCloseable {
     private final Coordination coordination;
     private final ExecutorService notifier = Executors.newSingleThreadExecutor();
     private final MasterElection election;
-    private final StoreCommandHandler operations;
+    private final StoreCommandHandler commandHandler;
 
-    /** Why it cannot take its mastership up, or null. */
+    /** If not null, the promotion of this node fails with this reason. */
     public volatile String failing;
 
-    /** What a hand-over waits for. */
+    /** A hand-over of this node waits for this future. */
     public volatile CompletableFuture<?> quiet = CompletableFuture.completedFuture(null);
 
     private boolean closed;
 
     /**
-     * @param store of this node alone
-     * @param operated whether the operator alone decides
+     * @param store a store that only this node uses
+     * @param operatorChoosesMaster whether only operators choose the master
      */
-    public <S extends Store & Coordination> ElectionNode(Node node, S store, Strategy strategy, boolean operated) {
+    public <S extends Store & Coordination> ElectionNode(Node node, S store, Strategy strategy, boolean operatorChoosesMaster) {
         this.node = node;
         this.state = new ClusterState(node, notifier);
         this.anyStore = store;
         this.coordination = store;
         this.membership = new StoreMembership(store, state);
-        this.operations = new StoreCommandHandler(store, state, operated, SOON);
+        this.commandHandler = new StoreCommandHandler(store, state, operatorChoosesMaster, SOON);
         this.election = strategy == null
                 ? null
                 : strategy.create(store, state, new MastershipListener() {
@@ -84,17 +84,17 @@ public class ElectionNode implements AutoCloseable {
                         gainedNanos = System.nanoTime();
                         events.add("gained " + epoch);
                         if (failing == null) {
-                            operations.onPromoted(epoch);
+                            commandHandler.onPromoted(epoch);
                         } else {
-                            operations.onPromotionFailed(failing);
-                            election().release(epoch, "it could not take up its duties: " + failing);
+                            commandHandler.onPromotionFailed(failing);
+                            election().release(epoch, "could not start the master duties: " + failing);
                         }
                     }
 
                     @Override
                     public void onLost(long epoch, String cause) {
                         events.add("lost " + epoch + ": " + cause);
-                        operations.onDemoted();
+                        commandHandler.onDemoted();
                     }
 
                     @Override
@@ -129,12 +129,12 @@ public class ElectionNode implements AutoCloseable {
         return coordination.status();
     }
 
-    /** Whether it would lead at once. */
+    /** Returns whether this node could act as master immediately after winning. */
     public boolean isWarm() {
         return ((StoreElection) election).hasValidLease();
     }
 
-    /** Does it with this node's session. */
+    /** Executes the writes with this node's session. */
     public StoreResponse.ResultCode write(StoreWrite... writes) {
         StoreSession session = anyStore.session();
         return session == null
@@ -142,19 +142,19 @@ public class ElectionNode implements AutoCloseable {
                 : session.write(List.of(writes)).join().result();
     }
 
-    /** What stands there, as far as this node can ask; else null. */
+    /** Returns the record, or null if the record is missing or this node has no session. */
     public StoreRecord read(String path) {
         StoreSession session = anyStore.session();
         return session == null ? null : session.read(List.of(path)).join().entry(0);
     }
 
-    /** Names below that path, or null when this node cannot ask. */
+    /** Returns the names of the path's children, or null if the read fails. */
     public List<String> names(String path) {
         StoreSession session = anyStore.session();
         return session == null ? null : session.listChildren(path, null).join();
     }
 
-    /** Gives an order here and waits for its end. */
+    /** Submits an operator command on this node and waits for the result. */
     public OperatorAction order(CommandKind kind, String nodeId) {
         return order(kind, nodeId, null);
     }
@@ -164,7 +164,7 @@ public class ElectionNode implements AutoCloseable {
     }
 
     public CompletableFuture<OperatorAction> ordering(CommandKind kind, String nodeId, Long epoch) {
-        return operations.submit(new CommandHandler.Command(kind, nodeId, epoch, "alice", "test"));
+        return commandHandler.submit(new CommandHandler.Command(kind, nodeId, epoch, "alice", "test"));
     }
 
     public NodeState stateOf(String id) {
@@ -179,7 +179,7 @@ public class ElectionNode implements AutoCloseable {
         return election.mastership().isHeld();
     }
 
-    /** Whether it is master and its listener was told so, which comes a moment later. */
+    /** Returns whether this node is master and the listener has been notified, which happens slightly later. */
     public boolean isToldMaster() {
         long epoch = epoch();
         return epoch != 0 && !events.isEmpty() && events.get(events.size() - 1).equals("gained " + epoch);

@@ -30,14 +30,14 @@ class EligibilityTest {
                 .withState(state);
     }
 
-    private static Eligibility standing(Node self, List<Node> members, OperatorCommands orders, boolean inVain) {
+    private static Eligibility eligibility(Node self, List<Node> members, OperatorCommands commands, boolean appointmentExpired) {
         Master master = new Master("n9", "i-n9", 4, NOON, "x");
         return Eligibility.of(
-                new ClusterView(self, members, master, null, null, 4, orders, new CompletableFuture<>()), null, inVain);
+                new ClusterView(self, members, master, null, null, 4, commands, new CompletableFuture<>()), null, appointmentExpired);
     }
 
-    private static EligibilityStatus meaning(Node self, List<Node> members, OperatorCommands orders) {
-        return standing(self, members, orders, false).status();
+    private static EligibilityStatus status(Node self, List<Node> members, OperatorCommands commands) {
+        return eligibility(self, members, commands, false).status();
     }
 
     private static OperatorCommands promoted(Node node) {
@@ -51,13 +51,13 @@ class EligibilityTest {
     }
 
     @Test
-    void withoutOrdersTheStrategyDecides() {
-        assertThat(meaning(N1, List.of(N1, N2), OperatorCommands.NONE)).isEqualTo(EligibilityStatus.ELECTABLE);
-        assertThat(meaning(N1, List.of(N2), OperatorCommands.NONE)).isEqualTo(EligibilityStatus.NOT_A_MEMBER);
+    void withoutCommandsTheStrategyDecides() {
+        assertThat(status(N1, List.of(N1, N2), OperatorCommands.NONE)).isEqualTo(EligibilityStatus.ELECTABLE);
+        assertThat(status(N1, List.of(N2), OperatorCommands.NONE)).isEqualTo(EligibilityStatus.NOT_A_MEMBER);
         Node pure = node("n3", NodeState.UP, false);
-        assertThat(meaning(pure, List.of(N1, pure), OperatorCommands.NONE)).isEqualTo(EligibilityStatus.BARRED);
+        assertThat(status(pure, List.of(N1, pure), OperatorCommands.NONE)).isEqualTo(EligibilityStatus.BARRED);
         Node stopping = node("n1", NodeState.DRAINING, true);
-        assertThat(standing(stopping, List.of(stopping, N2), OperatorCommands.NONE, false))
+        assertThat(eligibility(stopping, List.of(stopping, N2), OperatorCommands.NONE, false))
                 .isEqualTo(new Eligibility(EligibilityStatus.BARRED, "shutdown of n1"));
     }
 
@@ -65,77 +65,77 @@ class EligibilityTest {
     void aStoppingNodeMayLeadIfAllOthersStopToo() {
         Node other = N2.withState(NodeState.DRAINING);
         Node stopping = N1.withState(NodeState.DRAINING);
-        assertThat(meaning(stopping, List.of(stopping, other), OperatorCommands.NONE))
+        assertThat(status(stopping, List.of(stopping, other), OperatorCommands.NONE))
                 .isEqualTo(EligibilityStatus.ELECTABLE);
         Node pure = node("n3", NodeState.DRAINING, false);
-        assertThat(meaning(pure, List.of(pure, other), OperatorCommands.NONE)).isEqualTo(EligibilityStatus.BARRED);
+        assertThat(status(pure, List.of(pure, other), OperatorCommands.NONE)).isEqualTo(EligibilityStatus.BARRED);
     }
 
     @Test
-    void whosePlaceIsTakenByAnotherProcessDoesNotLead() {
+    void aNodeWhoseIdIsUsedByAnotherProcessDoesNotLead() {
         Node twin = aNode("n1", "another").at("http://n1:80").startedAt(NOON).build();
 
-        assertThat(standing(N1, List.of(twin, N2), OperatorCommands.NONE, false))
+        assertThat(eligibility(N1, List.of(twin, N2), OperatorCommands.NONE, false))
                 .isEqualTo(new Eligibility(
                         EligibilityStatus.BARRED, "node id n1 is in use by another process at http://n1:80"));
     }
 
     @Test
     void theOthersDeferToThePromotedProcessAsLongAsItLives() {
-        assertThat(standing(N1, List.of(N1, N2), promoted(N2), false))
+        assertThat(eligibility(N1, List.of(N1, N2), promoted(N2), false))
                 .isEqualTo(new Eligibility(EligibilityStatus.DEFERS, "promotion of n2 by alice"));
-        assertThat(meaning(N2, List.of(N1, N2), promoted(N2))).isEqualTo(EligibilityStatus.APPOINTED);
-        assertThat(meaning(N1, List.of(N1), promoted(N2))).isEqualTo(EligibilityStatus.ELECTABLE);
+        assertThat(status(N2, List.of(N1, N2), promoted(N2))).isEqualTo(EligibilityStatus.APPOINTED);
+        assertThat(status(N1, List.of(N1), promoted(N2))).isEqualTo(EligibilityStatus.ELECTABLE);
         Node restarted =
                 aNode("n2", "another").at("http://n2:80").startedAt(NOON).build();
-        assertThat(meaning(N1, List.of(N1, restarted), promoted(N2))).isEqualTo(EligibilityStatus.ELECTABLE);
+        assertThat(status(N1, List.of(N1, restarted), promoted(N2))).isEqualTo(EligibilityStatus.ELECTABLE);
         Node leaving = N2.withState(NodeState.DRAINING);
-        assertThat(meaning(N1, List.of(N1, leaving), promoted(N2))).isEqualTo(EligibilityStatus.ELECTABLE);
+        assertThat(status(N1, List.of(N1, leaving), promoted(N2))).isEqualTo(EligibilityStatus.ELECTABLE);
     }
 
     @Test
     void aPromotedNodeThatNeverTakesOverIsNotWaitedForForEver() {
-        assertThat(standing(N1, List.of(N1, N2), promoted(N2), true).status()).isEqualTo(EligibilityStatus.ELECTABLE);
-        assertThat(standing(N2, List.of(N1, N2), promoted(N2), true).status()).isEqualTo(EligibilityStatus.APPOINTED);
+        assertThat(eligibility(N1, List.of(N1, N2), promoted(N2), true).status()).isEqualTo(EligibilityStatus.ELECTABLE);
+        assertThat(eligibility(N2, List.of(N1, N2), promoted(N2), true).status()).isEqualTo(EligibilityStatus.APPOINTED);
     }
 
     @Test
     void aDemotedProcessIsTakenAgainWhenTheOthersDoNotTakeOver() {
-        assertThat(standing(N1, List.of(N1, N2), demoted(N1), true).status()).isEqualTo(EligibilityStatus.ELECTABLE);
+        assertThat(eligibility(N1, List.of(N1, N2), demoted(N1), true).status()).isEqualTo(EligibilityStatus.ELECTABLE);
     }
 
     @Test
     void aDemotedProcessIsOutWhileAnotherCanLead() {
-        assertThat(meaning(N1, List.of(N1, N2), demoted(N1))).isEqualTo(EligibilityStatus.BARRED);
-        assertThat(meaning(N1, List.of(N1), demoted(N1))).isEqualTo(EligibilityStatus.ELECTABLE);
-        assertThat(meaning(N1, List.of(N1, node("n2", NodeState.UP, false)), demoted(N1)))
+        assertThat(status(N1, List.of(N1, N2), demoted(N1))).isEqualTo(EligibilityStatus.BARRED);
+        assertThat(status(N1, List.of(N1), demoted(N1))).isEqualTo(EligibilityStatus.ELECTABLE);
+        assertThat(status(N1, List.of(N1, node("n2", NodeState.UP, false)), demoted(N1)))
                 .isEqualTo(EligibilityStatus.ELECTABLE);
-        assertThat(meaning(N2, List.of(N1, N2), demoted(N1))).isEqualTo(EligibilityStatus.ELECTABLE);
+        assertThat(status(N2, List.of(N1, N2), demoted(N1))).isEqualTo(EligibilityStatus.ELECTABLE);
     }
 
     @Test
-    void whoStandsAsideDoesSoWhileAnotherCanLeadEvenIfPromoted() {
-        assertThat(aside(N1, List.of(N1, N2), OperatorCommands.NONE))
+    void aNodePrefersOthersWhileAnotherCanLeadEvenIfPromoted() {
+        assertThat(preferringOthers(N1, List.of(N1, N2), OperatorCommands.NONE))
                 .isEqualTo(new Eligibility(EligibilityStatus.PREFERS_OTHERS, "stuck"));
-        assertThat(aside(N1, List.of(N1, N2), promoted(N1)).status()).isEqualTo(EligibilityStatus.PREFERS_OTHERS);
-        assertThat(aside(N1, List.of(N1), OperatorCommands.NONE).status()).isEqualTo(EligibilityStatus.ELECTABLE);
-        assertThat(aside(N1, List.of(N1, node("n2", NodeState.UP, false)), promoted(N1))
+        assertThat(preferringOthers(N1, List.of(N1, N2), promoted(N1)).status()).isEqualTo(EligibilityStatus.PREFERS_OTHERS);
+        assertThat(preferringOthers(N1, List.of(N1), OperatorCommands.NONE).status()).isEqualTo(EligibilityStatus.ELECTABLE);
+        assertThat(preferringOthers(N1, List.of(N1, node("n2", NodeState.UP, false)), promoted(N1))
                         .status())
                 .isEqualTo(EligibilityStatus.APPOINTED);
     }
 
-    private static Eligibility aside(Node self, List<Node> members, OperatorCommands orders) {
+    private static Eligibility preferringOthers(Node self, List<Node> members, OperatorCommands commands) {
         return Eligibility.of(
-                new ClusterView(self, members, null, null, null, 4, orders, new CompletableFuture<>()), "stuck", false);
+                new ClusterView(self, members, null, null, null, 4, commands, new CompletableFuture<>()), "stuck", false);
     }
 
     @Test
-    void aDrainStandsAboveEverything() {
+    void aDrainOverridesAPromotion() {
         OperatorCommands.DrainCommand drain = new OperatorCommands.DrainCommand(NOON, "bob", null);
-        OperatorCommands orders = promoted(N1).withDrained("n1", drain);
+        OperatorCommands commands = promoted(N1).withDrained("n1", drain);
 
-        assertThat(standing(N1, List.of(N1, N2), orders, false))
+        assertThat(eligibility(N1, List.of(N1, N2), commands, false))
                 .isEqualTo(new Eligibility(EligibilityStatus.BARRED, "drain of n1 by bob"));
-        assertThat(orders.drained()).isEqualTo(Map.of("n1", drain));
+        assertThat(commands.drained()).isEqualTo(Map.of("n1", drain));
     }
 }

@@ -17,7 +17,7 @@ class InvalidRecordLogTest {
     private final InvalidRecordLog records = new InvalidRecordLog("test", nanos::get);
 
     @Test
-    void eachVersionOfARecordIsToldOnce(CapturedOutput output) {
+    void eachRevisionOfARecordIsLoggedOnce(CapturedOutput output) {
         records.report("/ha/test/members/x", 1, "is odd");
         records.report("/ha/test/members/x", 1, "is odd");
         records.report("/ha/test/members/x", 2, "is odd again");
@@ -27,7 +27,7 @@ class InvalidRecordLogTest {
     }
 
     @Test
-    void whatIsGoneAndComesBackIsToldAnew(CapturedOutput output) {
+    void aDeletedRecordThatReturnsIsLoggedAgain(CapturedOutput output) {
         records.report("/ha/test/members/x", 1, "is odd");
         records.report("/ha/test/master", 1, "is odd");
         records.retain("/ha/test/members", List.of());
@@ -39,7 +39,7 @@ class InvalidRecordLogTest {
     }
 
     @Test
-    void whoWritesOftenIsToldALimitedNumberOfTimesUntilTheTimeIsOver(CapturedOutput output) {
+    void warningsAreLimitedPerPeriod(CapturedOutput output) {
         for (int i = 0; i < 10_000; i++) {
             records.report("/ha/test/members/x" + i, 1, "is odd");
         }

@@ -30,14 +30,16 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/** What every {@link MasterElection} promises. Each test has a store of its own, and over a real one waits most of its time. */
+/**
+ * Tests the guarantees of every {@link MasterElection}. Each test has its own store. The tests run concurrently, because they mostly wait.
+ */
 @Timeout(120)
 @Execution(ExecutionMode.CONCURRENT)
 public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
 
     private static final Duration PAUSE = Duration.ofMillis(10);
 
-    /** For what must come without the end of a session. */
+    /** The session timeout for tests in which a change must happen without a session expiry. */
     private static final Duration LONG_SESSION = Duration.ofSeconds(10);
 
     protected final StorePaths paths = new StorePaths("test");
@@ -45,13 +47,13 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
 
     protected abstract ElectionNode.Strategy strategy();
 
-    /** Over the store of this test, which keeps the cluster {@code test}. */
+    /** Creates a node of the cluster {@code test} on this test's store. */
     protected abstract N newNode(Node node, Duration session, ElectionNode.Strategy strategy);
 
-    /** How long a silent node is waited for, unless the test says otherwise. */
+    /** Returns the default session timeout. */
     protected abstract Duration session();
 
-    /** Why a master that cannot reach the store any more has lost its mastership, as a pattern. */
+    /** Returns a pattern for the cause that a master reports after losing the connection to the store. */
     protected String lossWithoutStore() {
         return "the lease expired";
     }
@@ -60,19 +62,19 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
 
     protected abstract void restartStore() throws Exception;
 
-    /** It comes back and has lost everything. */
+    /** Restarts the store without any data. */
     protected abstract void emptyStore() throws Exception;
 
-    /** For good. */
+    /** Stops the store permanently. */
     protected abstract void closeStore() throws Exception;
 
-    /** As when the store has not heard of the node for too long. */
+    /** Expires the node's session. */
     protected abstract void endSession(N node) throws Exception;
 
-    /** For a strategy under which {@link #endSession} has to keep the node away, lest it be its own successor. */
+    /** Lets the node return, if {@link #endSession} had to block the node so that the node would not succeed itself. */
     protected void letBack() {}
 
-    /** Takes the mastership from the one, in a way of which it hears before the other can begin. */
+    /** Removes the mastership from {@code master} in a way that the master detects before {@code other} can take over. */
     protected abstract void unseat(N master, N other);
 
     @AfterEach
@@ -125,7 +127,7 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
     }
 
     @Test
-    void whoResignedDoesNotStandAgain() {
+    void aNodeThatResignedDoesNotReenterTheElection() {
         N n1 = startAsMaster("n1");
         n1.election().resign("enough", ElectionNode.SOON);
         await().during(Duration.ofMillis(800)).until(() -> !n1.isMaster());
@@ -144,9 +146,9 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
         assertThat(pure.events).isEmpty();
     }
 
-    /** Its transaction was done, the answer got lost with the connection, and meanwhile the way of choosing has changed its mind. */
+    /** The transaction succeeded, the response was lost with the connection, and meanwhile the strategy has chosen another node. */
     @Test
-    void aMastershipWonUnnoticedByANodeThatIsNotEntitledAnyMoreIsGivenFree() {
+    void aMastershipWonUnnoticedIsReleasedIfTheNodeMayNoLongerLead() {
         N n0 = start(ElectionNode.node("n0", 1, false));
         await().until(() -> n0.write(StoreWrite.exists(paths.lease()), StoreWrite.exists(paths.epoch()))
                 == StoreResponse.ResultCode.DONE);
@@ -171,7 +173,7 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
         await().pollInterval(PAUSE).until(() -> n1.events.size() > 1);
         System.out.println("deposition noticed after " + (System.nanoTime() - begin) / 1_000_000 + " ms");
         assertThat(n1.events.get(1)).startsWith("lost 1: was deposed");
-        // It is the only candidate.
+        // n1 is the only candidate.
         awaitHeld(n1);
         assertThat(n1.epoch()).isEqualTo(2);
     }
@@ -205,13 +207,13 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
         assertThat(n1.masterId()).isEqualTo("n1");
         restartStore();
         awaitHeld(n1);
-        // Whether the session outlived the restart decides; the epoch tells which.
+        // The epoch depends on whether the session survived the restart.
         long epoch = n1.epoch();
         assertThat(n1.events).last().isEqualTo("gained " + epoch);
     }
 
     @Test
-    void theLossIsToldAtTheEndOfTheLeaseWhenTheStoreStaysAway() throws Exception {
+    void theLossIsReportedWhenTheLeaseExpiresDuringAStoreOutage() throws Exception {
         N n1 = startAsMaster("n1");
         stopStore();
         await().until(() -> n1.events.size() == 2);
@@ -235,13 +237,13 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
     }
 
     @Test
-    void aMasterWhoDoesNotKnowTheEpochsOfTheOthersIsOutbid() {
+    void aMasterWithALowerEpochThanAnotherNodeHasSeenIsDeposed() {
         N n1 = startAsMaster("n1");
         N n2 = start("n2");
         awaitStanding(n2);
-        // As if n2 had seen more before ZooKeeper was emptied.
+        // As if n2 had seen higher epochs before the store was emptied.
         n2.state.setMaster(new Master("n0", "gone", 40, Instant.now(), "earlier"));
-        // At its regular look n2 may have outbid it already.
+        // The periodic check of n2 may already have deposed n1.
         assertThat(n1.write(StoreWrite.delete(paths.master(), StoreWrite.ANY_VERSION)))
                 .isIn(StoreResponse.ResultCode.DONE, StoreResponse.ResultCode.MISSING);
         await().until(() -> n1.epoch() > 40 || n2.epoch() > 40);
@@ -249,15 +251,15 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
     }
 
     @Test
-    void aStrangersRecordIsNoMasterAndIsWaitedFor() {
+    void anInvalidMasterRecordDelaysTheElection() {
         N n1 = startAsMaster("n1");
         n1.election().resign("test", ElectionNode.SOON);
         byte[] junk = "junk".getBytes(StandardCharsets.UTF_8);
         n1.write(StoreWrite.create(paths.master(), junk));
-        // After two sessions it is rightly taken away, and a busy machine may take that long to look.
-        long patienceEnds = System.nanoTime() + session().multipliedBy(2).toNanos();
+        // The record is correctly deleted after two session timeouts, and a busy machine may take that long.
+        long deletionAllowedNanos = System.nanoTime() + session().multipliedBy(2).toNanos();
         N n2 = start("n2");
-        await().during(Duration.ofMillis(800)).until(() -> !n2.isMaster() || n2.gainedNanos - patienceEnds > 0);
+        await().during(Duration.ofMillis(800)).until(() -> !n2.isMaster() || n2.gainedNanos - deletionAllowedNanos > 0);
         n1.write(StoreWrite.delete(paths.master(), StoreWrite.ANY_VERSION));
         awaitHeld(n2);
     }
@@ -308,7 +310,7 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
     void twoNodesThatFightNeverHoldItAtTheSameInstant() throws InterruptedException {
         N n1 = startAsMaster("n1");
         N n2 = start("n2");
-        // Only a member may give an order.
+        // Only a member accepts operator commands.
         await().until(() -> n1.state.view().members().size() == 2
                 && n2.state.view().members().size() == 2
                 && n2.masterId().equals("n1"));
@@ -321,7 +323,7 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
             boolean first = awaitMaster(n1, n2) == n1;
             long epoch = Math.max(n1.epoch(), n2.epoch());
             unseat(first ? n1 : n2, first ? n2 : n1);
-            // The observer has seen it, too: else it might not get the processor during a short reign.
+            // Wait for the observer too, which otherwise might not be scheduled during a short term.
             await().pollInterval(PAUSE).until(() -> owners.keySet().stream().anyMatch(seen -> seen > epoch));
         }
         stop.set(true);
@@ -337,9 +339,9 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
         }
     }
 
-    /** Two machines with a bridge of the same name, and no {@code ha.node.id}. */
+    /** Simulates two machines that have the same bridge address and no {@code ha.node.id}. */
     @Test
-    void aMasterWhosePlaceAmongTheMembersIsTakenByAnotherLeavesItTheMastership() {
+    void aMasterHandsOverToTheProcessThatReplacedItsMemberRecord() {
         N n1 = startAsMaster("n1");
         Node same = n1.node;
         Node twin = aNode(same.id(), "twin")
@@ -355,10 +357,10 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
         assertThat(n1.events.get(1)).startsWith("lost 1: node id n1 is in use");
     }
 
-    // ---- a master that is not well
+    // ---- an unhealthy master
 
     @Test
-    void aMasterThatStandsAsideHandsOverInOrderAndStandsAgainAfterwards() {
+    void aMasterThatPrefersOthersHandsOverAndLaterReentersTheElection() {
         N n1 = startAsMaster("n1");
         N n2 = start("n2");
         awaitStanding(n2);
@@ -375,7 +377,7 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
     }
 
     @Test
-    void whoStandsAsideLeadsAllTheSameWhileNobodyElseCan() {
+    void aNodeThatPrefersOthersLeadsWhileNoOtherNodeCan() {
         N n1 = startAsMaster("n1");
         n1.election().preferOtherNodes("n1 is suspect");
         await().during(Duration.ofMillis(500)).until(n1::isMaster);
@@ -388,7 +390,7 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
     }
 
     @Test
-    void aPromotedMasterThatStandsAsideIsReplacedAtOnceAndItsPromotionIsOver() {
+    void aPromotedMasterThatPrefersOthersIsReplacedAndItsPromotionEnds() {
         N n1 = start("n1", LONG_SESSION);
         awaitHeld(n1);
         N n2 = start("n2", LONG_SESSION);
@@ -408,7 +410,7 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
     }
 
     @Test
-    void aPromotionOfANodeThatStandsAsideFailsAndSaysWhy() {
+    void aPromotionOfANodeThatPrefersOthersFailsWithTheReason() {
         N n1 = start("n1", LONG_SESSION);
         awaitHeld(n1);
         N n2 = start("n2", LONG_SESSION);
@@ -422,7 +424,7 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
         await().atMost(LONG_SESSION).until(n1::isMaster);
     }
 
-    // ---- a master whose process is gone
+    // ---- a master whose process has died
 
     @Test
     void aMasterThatTwoOthersMissIsDeposedWithoutWaitingForItsSession() {
@@ -437,7 +439,7 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
         await().during(Duration.ofMillis(500)).until(n1::isMaster);
         n3.election().reportMasterDead(first);
 
-        // It lives, as behind a firewall that rejects: it is deposed all the same, notices, and stands anew.
+        // n1 is alive, as behind a rejecting firewall. The node is deposed anyway, detects that, and re-enters the election.
         await().until(() -> n1.events.size() >= 2);
         assertThat(n1.events.get(1)).startsWith("lost 1: was deposed");
         await().pollInterval(PAUSE).until(() -> Math.max(n2.epoch(), n3.epoch()) == 2 || n1.epoch() >= 2);
@@ -461,7 +463,7 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
     }
 
     @Test
-    void whoIsReachedAgainIsNotDeposedByAnOldWitness() {
+    void aWithdrawnWitnessDoesNotCount() {
         N n1 = startAsMaster("n1");
         N n2 = start("n2");
         N n3 = start("n3");
@@ -496,7 +498,7 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
         await().during(Duration.ofMillis(500)).until(n1::isMaster);
     }
 
-    // ---- what operators order, which stands above every strategy
+    // ---- operator commands, which override every strategy
 
     @Test
     void aPromotionHandsOverInOrderAndStaysWhileThePromotedNodeLives() {
@@ -561,7 +563,7 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
             await().until(() -> node.stateOf("n1") == NodeState.DRAINED);
         }
         assertThat(n1.state.view().self().state()).isEqualTo(NodeState.DRAINED);
-        // Also across its restart, and when it is alone.
+        // The drain also holds after a restart, and when the node is alone.
         n1.close();
         N again = start("n1");
         await().until(() -> again.stateOf("n1") == NodeState.DRAINED);
@@ -581,7 +583,7 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
         N n3 = start("n3");
         awaitStanding(n2);
         awaitStanding(n3);
-        // Whichever is written first stays under way until the other is answered.
+        // The command that is stored first stays in progress until the other command has a result.
         n1.quiet = new CompletableFuture<>();
 
         CompletableFuture<OperatorAction> first = n2.ordering(CommandKind.PROMOTE, "n2", null);
@@ -596,14 +598,14 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
         String winner = both.get(0).result() == CommandResult.DONE ? "n2" : "n3";
         await().until(() -> n2.masterId().equals(winner));
         await().during(Duration.ofMillis(500)).until(() -> n2.masterId().equals(winner));
-        // Both are in the record, for whoever looks at it.
+        // The history contains both commands.
         await().untilAsserted(() -> assertThat(n2.state.view().commands().actions())
                 .extracting(OperatorAction::result)
                 .containsExactlyInAnyOrder(CommandResult.DONE, CommandResult.REFUSED));
     }
 
     @Test
-    void ordersThatMakeNoSenseAreRefusedWithWhatToDoAndNothingChanges() {
+    void invalidCommandsAreRefusedWithARemedyAndChangeNothing() {
         N n1 = startAsMaster("n1");
         N n2 = start("n2");
         start(ElectionNode.node("n9", 9, false));
@@ -635,7 +637,7 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
     }
 
     @Test
-    void withoutTheStoreAnOrderIsRefusedAtOnce() throws Exception {
+    void withoutTheStoreACommandIsRefusedImmediately() throws Exception {
         N n1 = startAsMaster("n1");
         stopStore();
         await().until(() -> n1.status().state() != Coordination.Connectivity.CONNECTED);
@@ -644,7 +646,7 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
     }
 
     @Test
-    void ordersSurviveAStoreThatComesBackEmpty() throws Exception {
+    void commandsSurviveAStoreThatComesBackEmpty() throws Exception {
         N n1 = startAsMaster("n1");
         N n2 = start("n2");
         awaitStanding(n2);
@@ -664,7 +666,7 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
     }
 
     @Test
-    void aRecordOfOrdersThatCannotBeReadLeavesInForceWhatWasOrdered() {
+    void earlierCommandsStayInForceIfTheirRecordIsUnreadable() {
         N n1 = startAsMaster("n1");
         N n2 = start("n2");
         awaitStanding(n2);
@@ -691,7 +693,7 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
             AtomicReference<String> overlap,
             Map<Long, String> owners) {
         while (!stop.get()) {
-            // Asked in this order, both can only be true when there was an instant at which both were.
+            // With this order of reads, the condition is only true if both nodes were master at the same instant.
             long a = n1.epoch();
             long b = n2.epoch();
             if (a != 0 && b != 0 && n1.epoch() == a) {
@@ -755,16 +757,19 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
                 .orElseThrow();
     }
 
-    /** Until it would win at once, knows the master, and it and all others know each other: orders are judged by that. */
+    /**
+     * Waits until the node is a candidate with a valid lease, sees the master, and all nodes see each other. Operator commands are checked
+     * against that view.
+     */
     protected final void awaitStanding(N node) {
         await().until(() -> node.isWarm()
-                && nodes.stream().allMatch(other -> knows(node, other) && knows(other, node))
+                && nodes.stream().allMatch(other -> seesMember(node, other) && seesMember(other, node))
                 && nodes.stream()
                         .anyMatch(other -> other.isMaster() && node.masterId().equals(other.node.id()))
                 && isCandidate(node));
     }
 
-    private static boolean knows(ElectionNode one, ElectionNode other) {
+    private static boolean seesMember(ElectionNode one, ElectionNode other) {
         return one.memberIds().contains(other.node.id());
     }
 

@@ -45,7 +45,7 @@ class RecordCodecTest {
     }
 
     @Test
-    void aRecordTellsTheTasksInAFewBytes() {
+    void aMemberRecordListsTheTasksInAFewBytes() {
         Map<String, String> signatures =
                 Map.of("desk.price", "(java.lang.String)double", "desk.book", "(com.acme.Order)com.acme.Trade");
         Node node = node().withTasks(NodeTasks.of(signatures));
@@ -77,7 +77,7 @@ class RecordCodecTest {
     }
 
     @Test
-    void tooManyTasksForARecordAreLeftOutByWhoWritesAndWhoReads() {
+    void anOversizedTaskListIsOmittedOnWriteAndOnRead() {
         Map<String, String> few = new HashMap<>();
         for (int i = 0; i < 500; i++) {
             few.put("pricing.task" + i, "()void");
@@ -124,7 +124,7 @@ class RecordCodecTest {
     }
 
     @Test
-    void whatIsNoRecordIsEmpty() {
+    void invalidContentGivesAnEmptyResult() {
         for (String text : List.of("", "hello", "{}", "[]", "null", "{\"nodeId\":3", "{\"id\":\"n1\"}")) {
             assertThat(RecordCodec.readNode(bytes(text))).isEmpty();
             assertThat(RecordCodec.readMaster(bytes(text))).isEmpty();

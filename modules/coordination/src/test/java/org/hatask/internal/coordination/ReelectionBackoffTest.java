@@ -18,12 +18,12 @@ class ReelectionBackoffTest {
     }
 
     @Test
-    void whoWasNeverDeposedDoesNotYield() {
+    void aNodeThatWasNeverDeposedDoesNotBackOff() {
         assertThat(isOverAfter(0)).isTrue();
     }
 
     @Test
-    void whoIsDeposedYieldsForAWhile() {
+    void aDeposedNodeBacksOff() {
         deposedAfter(100);
 
         assertThat(isOverAfter(109)).isFalse();
@@ -31,7 +31,7 @@ class ReelectionBackoffTest {
     }
 
     @Test
-    void whoIsDeposedSoonAgainYieldsForTwiceAsLongUpToFiveMinutes() {
+    void theBackoffDoublesUpToFiveMinutes() {
         deposedAfter(100);
         deposedAfter(111);
 
@@ -51,7 +51,7 @@ class ReelectionBackoffTest {
     }
 
     @Test
-    void whoWasLeftAloneForAsLongBeginsAnew() {
+    void theBackoffResetsAfterAQuietPeriodOfTheSameLength() {
         deposedAfter(100);
         deposedAfter(111);
         deposedAfter(131 + 20);

@@ -22,22 +22,22 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What the core needs of every {@link Store}. */
+/** Tests the contract that the coordination logic requires of every {@link Store}. */
 @Timeout(120)
 public abstract class StoreConformanceTest {
 
     private final List<Store> stores = new ArrayList<>();
 
-    /** Of the stores made from now on. Long, unless the test waits for it. */
+    /** The session timeout of stores that are created afterwards. Long, unless a test waits for an expiry. */
     protected Duration sessionTimeout = Duration.ofSeconds(12);
 
-    /** Of one more node of the same cluster, which is empty at the start of a test. Started. */
+    /** Creates and starts the store of another node in the same cluster. The cluster is empty at the start of a test. */
     protected abstract Store newStore(String nodeId) throws Exception;
 
-    /** As an orderly stop does. */
+    /** Closes the store, as a graceful shutdown does. */
     protected abstract void close(Store store);
 
-    /** As when the store has not heard of the node for too long. */
+    /** Expires the store's session. */
     protected abstract void endSession(Store store) throws Exception;
 
     @AfterEach
@@ -48,7 +48,7 @@ public abstract class StoreConformanceTest {
     protected final Store connect(String nodeId) throws Exception {
         Store store = newStore(nodeId);
         stores.add(store);
-        // On a busy machine the first session may be over before its first request.
+        // On a busy machine the first session may expire before the first request.
         await().until(() -> {
             StoreSession session = store.session();
             return session != null
@@ -82,7 +82,7 @@ public abstract class StoreConformanceTest {
     }
 
     @Test
-    void writesAreDoneAllOrNoneAndTheFirstThatFailsIsTold() throws Exception {
+    void writesAreAtomicAndTheFirstFailureIsReported() throws Exception {
         Store a = connect("a");
         String one = a.paths().members() + "/one";
         String two = a.paths().members() + "/two";
@@ -116,7 +116,7 @@ public abstract class StoreConformanceTest {
     }
 
     @Test
-    void ofAllWhoChangeTheSameVersionOneSucceeds() throws Exception {
+    void onlyOneWriteToTheSameVersionSucceeds() throws Exception {
         List<Store> all = List.of(connect("a"), connect("b"), connect("c"));
         String path = all.get(0).paths().epoch();
         int each = 15;
@@ -127,11 +127,11 @@ public abstract class StoreConformanceTest {
                     while (done < each) {
                         StoreSession session = session(store);
                         StoreRecord seen = session.read(List.of(path)).join().entry(0);
-                        StoreResponse answer = session.write(
+                        StoreResponse response = session.write(
                                         List.of(StoreWrite.set(path, text("same"), seen.version())))
                                 .join();
-                        assertThat(answer.result()).isIn(ResultCode.DONE, ResultCode.CHANGED);
-                        done += answer.isDone() ? 1 : 0;
+                        assertThat(response.result()).isIn(ResultCode.DONE, ResultCode.CHANGED);
+                        done += response.isDone() ? 1 : 0;
                     }
                 }))
                 .toList();
@@ -141,7 +141,7 @@ public abstract class StoreConformanceTest {
     }
 
     @Test
-    void whatASessionOwnsEndsWithItAndTheOthersAreTold() throws Exception {
+    void ephemeralRecordsEndWithTheSessionAndWatchersAreNotified() throws Exception {
         Store a = connect("a");
         Store b = connect("b");
         String members = a.paths().members();
@@ -156,10 +156,10 @@ public abstract class StoreConformanceTest {
                     .isTrue();
             await().until(() -> onLoop(b, copy::all).size() == 1);
             CompletableFuture<Void> ended = new CompletableFuture<>();
-            CompletableFuture<Void> told = new CompletableFuture<>();
+            CompletableFuture<Void> childrenChanged = new CompletableFuture<>();
             session(b).watchDeletion(own, () -> ended.complete(null));
             assertThat(session(b)
-                            .listChildren(members, () -> told.complete(null))
+                            .listChildren(members, () -> childrenChanged.complete(null))
                             .get(60, TimeUnit.SECONDS))
                     .containsExactly("own-" + inOrder);
             long former = session(a).id();
@@ -171,7 +171,7 @@ public abstract class StoreConformanceTest {
             }
 
             ended.get(60, TimeUnit.SECONDS);
-            told.get(60, TimeUnit.SECONDS);
+            childrenChanged.get(60, TimeUnit.SECONDS);
             await().until(() -> onLoop(b, copy::all).isEmpty());
             assertThat(read(b, own)).isNull();
             if (!inOrder) {
@@ -181,7 +181,7 @@ public abstract class StoreConformanceTest {
     }
 
     @Test
-    void aLostSessionIsToldAndItsRequestsAreNotDone() throws Exception {
+    void aLostSessionIsReportedAndItsRequestsAreNotExecuted() throws Exception {
         Store a = connect("a");
         StoreSession former = session(a);
         CompletableFuture<Void> lost = new CompletableFuture<>();
@@ -196,15 +196,15 @@ public abstract class StoreConformanceTest {
 
         lost.get(60, TimeUnit.SECONDS);
         assertThat(former.hasValidLease()).isFalse();
-        StoreResponse answer = former.write(List.of(StoreWrite.create(a.paths().members() + "/late", text(""))))
+        StoreResponse response = former.write(List.of(StoreWrite.create(a.paths().members() + "/late", text(""))))
                 .get(60, TimeUnit.SECONDS);
-        assertThat(answer.result()).isIn(ResultCode.SESSION_ENDED, ResultCode.UNKNOWN);
+        assertThat(response.result()).isIn(ResultCode.SESSION_ENDED, ResultCode.UNKNOWN);
         await().until(() -> a.session() != null);
         assertThat(read(a, a.paths().members() + "/late")).isNull();
     }
 
     @Test
-    void aSessionThatIsHeardOfCertainlyLivesForItsTimeoutAtMost() throws Exception {
+    void aRenewedLeaseStaysValidAndIsShorterThanTheSessionTimeout() throws Exception {
         sessionTimeout = Duration.ofSeconds(2);
         Store a = connect("a");
         await().during(a.sessionTimeout().multipliedBy(2)).until(() -> {
@@ -219,7 +219,7 @@ public abstract class StoreConformanceTest {
     }
 
     @Test
-    void whatIsMissingIsMadeByOneOfSeveral() throws Exception {
+    void severalSessionsCanCreateTheSameMissingRecords() throws Exception {
         Store a = connect("a");
         Store b = connect("b");
         String top = a.paths().members() + "/top";
@@ -236,7 +236,7 @@ public abstract class StoreConformanceTest {
     }
 
     @Test
-    void whoHasWaitedLongestIsFirstInTheQueue() throws Exception {
+    void theOldestCandidateIsFirstInTheQueue() throws Exception {
         List<Store> all = List.of(connect("a"), connect("b"), connect("c"));
         List<CandidateQueue> queues = new ArrayList<>();
         for (Store store : all) {
@@ -265,8 +265,8 @@ public abstract class StoreConformanceTest {
         return first;
     }
 
-    protected static <T> T onLoop(Store store, Supplier<T> what) throws Exception {
-        return CompletableFuture.supplyAsync(what, store.loop()).get(60, TimeUnit.SECONDS);
+    protected static <T> T onLoop(Store store, Supplier<T> action) throws Exception {
+        return CompletableFuture.supplyAsync(action, store.loop()).get(60, TimeUnit.SECONDS);
     }
 
     private static ClusterState state() {

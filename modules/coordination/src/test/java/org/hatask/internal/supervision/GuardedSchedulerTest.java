@@ -12,7 +12,7 @@ class GuardedSchedulerTest {
 
     private final AtomicInteger runs = new AtomicInteger();
 
-    /** Fails again when it is logged, as any error can while the heap is full. */
+    /** Fails again while being logged, as any error can while the heap is full. */
     private static final class Unloggable extends OutOfMemoryError {
         @Override
         public String getMessage() {

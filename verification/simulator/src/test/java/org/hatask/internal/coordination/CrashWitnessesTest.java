@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A member that a test does not start stands for a process that is dead or frozen: it answers no witness. */
+/** A member that a test does not start represents a dead or frozen process, which answers no witness. */
 class CrashWitnessesTest {
 
     private final MemoryServer server = new MemoryServer();

@@ -10,8 +10,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * A master that lives and that others miss, as behind a firewall that rejects them: it would be deposed again at once, and so on,
- * several times a second. In simulated time.
+ * Tests the backoff of a living master that other nodes cannot reach, for example behind a rejecting firewall. Without the backoff, the
+ * node would be elected and deposed several times a second. Runs in simulated time.
  */
 class DeposedMasterTest {
 
@@ -37,14 +37,14 @@ class DeposedMasterTest {
     }
 
     @Test
-    void itLeavesTheMastershipToAnotherForAWhile() {
+    void aDeposedMasterLeavesTheMastershipToAnotherNodeForAWhile() {
         scenario.until(() -> n1.heldEpoch() == 3);
 
         assertThat(sinceDeposed()).isGreaterThan(SESSION.multipliedBy(2));
     }
 
     @Test
-    void itStandsAtOnceWhenThereIsNobodyElse() {
+    void theBackoffEndsWhenThereIsNoOtherCandidate() {
         n2.stop();
 
         scenario.until(() -> n1.heldEpoch() == 3);
@@ -53,8 +53,8 @@ class DeposedMasterTest {
     }
 
     @Test
-    void itStandsAtOnceWhenAnOperatorPromotesIt() {
-        // The deposition has deleted the member record, and only a member can be promoted.
+    void theBackoffEndsWhenAnOperatorPromotesTheNode() {
+        // The removal has deleted the member record, and only a member can be promoted.
         scenario.until(() -> n2.state.view().member("n1").isPresent());
         n2.order(CommandKind.PROMOTE, "n1");
 

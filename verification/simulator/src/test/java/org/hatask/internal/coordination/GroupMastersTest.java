@@ -20,7 +20,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
-/** Masters of groups in simulated time; that no part of a group has two is shown by {@link SimulatorTest}. */
+/** Tests the masters of groups in simulated time. {@link SimulatorTest} checks that no partition ever has two masters. */
 class GroupMastersTest {
 
     private static final Duration SESSION = SimulatedCluster.SESSION;
@@ -35,7 +35,7 @@ class GroupMastersTest {
         scenario.until(() -> new TreeMap<>(Map.of("n1", 4, "n2", 4, "n3", 4)).equals(accounts()));
     }
 
-    /** How many partitions each node leads. */
+    /** Returns the number of partitions that each node leads. */
     private Map<String, Integer> accounts() {
         Map<String, Integer> led = new TreeMap<>();
         for (SimulatedNode node : nodes) {
@@ -55,12 +55,12 @@ class GroupMastersTest {
                 .orElseThrow();
     }
 
-    private boolean isAnybodyMasterOfAll() {
+    private boolean allPartitionsHaveAMaster() {
         return accounts().values().stream().mapToInt(count -> count).sum() == 12;
     }
 
     @Test
-    void theOthersHaveWhatADeadNodeLedLongBeforeItsSessionEnds() {
+    void thePartitionsOfADeadNodeMoveLongBeforeItsSessionExpires() {
         for (boolean isClusterMaster : List.of(true, false)) {
             SimulatedNode victim = nodes.stream()
                     .filter(node -> !node.process.isDead() && node.heldEpoch() != 0 == isClusterMaster)
@@ -70,7 +70,7 @@ class GroupMastersTest {
             long killed = scenario.simulation.now();
             victim.kill();
 
-            scenario.until(this::isAnybodyMasterOfAll);
+            scenario.until(this::allPartitionsHaveAMaster);
 
             assertThat(Duration.ofNanos(scenario.simulation.now() - killed))
                     .as("whether it was master of the cluster: %s", isClusterMaster)
@@ -107,7 +107,7 @@ class GroupMastersTest {
     }
 
     @Test
-    void whatAnOperatorSaysForgesNoLineOfTheLog() {
+    void anOperatorCommandCannotForgeALogLine() {
         Logger log = (Logger) LoggerFactory.getLogger(StoreGroupCommandHandler.class);
         ListAppender<ILoggingEvent> lines = new ListAppender<>();
         lines.start();
@@ -161,7 +161,7 @@ class GroupMastersTest {
 
         otherThanClusterMaster().kill();
 
-        scenario.until(this::isAnybodyMasterOfAll);
+        scenario.until(this::allPartitionsHaveAMaster);
         assertThat(client.failNextWriteTo).isNull();
     }
 
@@ -174,7 +174,7 @@ class GroupMastersTest {
 
         scenario.until(owner.groups.resign()::isDone);
 
-        scenario.until(this::isAnybodyMasterOfAll);
+        scenario.until(this::allPartitionsHaveAMaster);
         assertThat(client.failNextWriteTo).isNull();
     }
 
@@ -186,7 +186,7 @@ class GroupMastersTest {
 
         scenario.until(owner.groups.resign()::isDone);
 
-        scenario.until(this::isAnybodyMasterOfAll);
+        scenario.until(this::allPartitionsHaveAMaster);
         assertThat(owner.failNextGroupHandOver).isFalse();
     }
 
@@ -200,7 +200,7 @@ class GroupMastersTest {
 
     @Test
     void nothingIsWrittenWhileNothingChanges() {
-        scenario.pass(SESSION.multipliedBy(3)); // The groups without keys are spread, too.
+        scenario.pass(SESSION.multipliedBy(3)); // Lets the groups without keys get balanced too.
         Assignment before = nodes.get(0).state.view().assignment();
 
         scenario.pass(Duration.ofMinutes(1));

@@ -17,7 +17,7 @@ import org.hatask.spi.TaskFailure;
 import org.hatask.spi.TaskRecord;
 import org.junit.jupiter.api.Tag;
 
-/** Whatever stands in a znode is understood or as good as nothing; and every step can be made from a task that is understood. */
+/** Checks that any content of a record is either parsed or ignored, and that every transition works on a parsed task. */
 @Tag("fuzz")
 class RecordsFuzz {
 
@@ -53,17 +53,17 @@ class RecordsFuzz {
         RecordCodec.readCommands(input).ifPresent(orders -> RecordCodec.readCommands(RecordCodec.write(orders))
                 .orElseThrow());
         RecordCodec.write(RecordCodec.readHistory(input));
-        TaskJson.read(input, 1).ifPresent(RecordsFuzz::everyStepCanBeMade);
+        TaskJson.read(input, 1).ifPresent(RecordsFuzz::checkAllTransitions);
     }
 
-    private static void everyStepCanBeMade(TaskRecord task) {
-        isReadAsItIsWritten(task);
+    private static void checkAllTransitions(TaskRecord task) {
+        checkRoundTrip(task);
         task.view();
         task.isDue(NOW);
-        steps(task.state()).forEach(step -> isReadAsItIsWritten(step.apply(task)));
+        steps(task.state()).forEach(step -> checkRoundTrip(step.apply(task)));
     }
 
-    private static void isReadAsItIsWritten(TaskRecord task) {
+    private static void checkRoundTrip(TaskRecord task) {
         TaskRecord read = TaskJson.read(TaskJson.write(task), task.version()).orElseThrow();
         if (!read.equals(task)) {
             throw new AssertionError(task + " is read as " + read);

@@ -10,7 +10,7 @@ import org.hatask.internal.cluster.Placements;
 import org.hatask.internal.coordination.SimulatedNode.Mutation;
 import org.hatask.internal.coordination.StoreElection.ElectionStrategy;
 
-/** A simulated cluster that a test drives step by step. Unlike {@link SimulatedCluster}, it injects no random faults. */
+/** A simulated cluster that a test drives step by step. Unlike {@link SimulatedCluster}, a scenario injects no random faults. */
 final class Scenario {
 
     private static final Duration TIMEOUT = Duration.ofMinutes(2);

@@ -20,8 +20,8 @@ import org.hatask.internal.coordination.StoreResponse.ResultCode;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A process's way to the {@link SimulatedServer}: one connection at a time, on which everything arrives in order, late, or never.
- * What was under way when it breaks was done or not, and nobody says which.
+ * A process's client of the {@link SimulatedServer}. The client has one connection at a time, which delivers messages in order, late or
+ * never. If the connection breaks, the outcome of the pending requests is unknown.
  */
 final class SimulatedClient implements Store, SimulatedWay {
 
@@ -36,16 +36,16 @@ final class SimulatedClient implements Store, SimulatedWay {
     private final List<SessionListener> listeners = new ArrayList<>();
     private final List<SimulatedCopy> copies = new ArrayList<>();
 
-    /** Told once of a change below a path, and once of the end of a record. */
+    /** One-time callbacks by path, for changes of the children and for deletions. */
     private final Map<String, Set<Runnable>> nameWatches = new HashMap<>();
 
     private final Map<String, Set<Runnable>> endWatches = new HashMap<>();
     private @Nullable Link link;
     private @Nullable Session session;
     private int interruptions = 1;
-    private long heard;
+    private long lastReceivedNanos;
 
-    /** Whether nothing gets through, without anybody being told. */
+    /** Whether the network holds back all messages without reporting an error. */
     private boolean silent;
 
     private final Deque<Runnable> delayed = new ArrayDeque<>();
@@ -57,7 +57,7 @@ final class SimulatedClient implements Store, SimulatedWay {
     private boolean unreachable;
     private boolean closed;
 
-    /** One connection. */
+    /** One connection to the server. */
     private static final class Link {
         private boolean broken;
         private long lastToServer;
@@ -79,7 +79,6 @@ final class SimulatedClient implements Store, SimulatedWay {
         ping();
     }
 
-    /** Ends the session, as an orderly stop does. */
     @Override
     public void close() {
         closed = true;
@@ -90,7 +89,6 @@ final class SimulatedClient implements Store, SimulatedWay {
         server.remove(this);
     }
 
-    /** The process has died: whoever it was connected to sees that, but its session lives on. */
     @Override
     public void died() {
         closed = true;
@@ -102,9 +100,8 @@ final class SimulatedClient implements Store, SimulatedWay {
         return this;
     }
 
-    // ---- what happens to the network
+    // ---- network faults
 
-    /** The connection breaks and both ends notice. */
     @Override
     public void cut() {
         Link broken = link;
@@ -122,7 +119,6 @@ final class SimulatedClient implements Store, SimulatedWay {
         }
     }
 
-    /** Nothing gets through. What was sent comes late, or never when one end gives the connection up before. */
     @Override
     public void setSilent(boolean now) {
         silent = now;
@@ -131,12 +127,12 @@ final class SimulatedClient implements Store, SimulatedWay {
         }
     }
 
-    private void carry(long arrival, Runnable what) {
+    private void deliver(long arrival, Runnable action) {
         simulation.at(arrival, () -> {
             if (silent) {
-                delayed.add(what);
+                delayed.add(action);
             } else {
-                what.run();
+                action.run();
             }
         });
     }
@@ -152,7 +148,7 @@ final class SimulatedClient implements Store, SimulatedWay {
                     }
                     Session known = session;
                     if (known != null
-                            && process.nanoTime() - heard
+                            && process.nanoTime() - lastReceivedNanos
                                     > server.sessionTimeout().toNanos()) {
                         ended(known);
                         known = null;
@@ -172,9 +168,9 @@ final class SimulatedClient implements Store, SimulatedWay {
     private void connected(Session current) {
         link = new Link();
         session = current;
-        heard = process.nanoTime();
+        lastReceivedNanos = process.nanoTime();
         server.hear(current.id);
-        // What has changed meanwhile is told now, and perhaps a little more.
+        // Fires the watches for changes during the interruption. Some notifications may be spurious.
         nameWatches.keySet().stream().sorted().toList().forEach(this::namesChanged);
         endWatches.keySet().stream().sorted().toList().forEach(path -> {
             if (server.read(List.of(path)).entry(0) == null) {
@@ -213,7 +209,7 @@ final class SimulatedClient implements Store, SimulatedWay {
         }
     }
 
-    /** Keeps the session alive, and notices a connection on which nothing comes any more. */
+    /** Keeps the session alive, and detects a connection that no longer delivers messages. */
     private void ping() {
         if (closed) {
             return;
@@ -222,7 +218,7 @@ final class SimulatedClient implements Store, SimulatedWay {
         Link now = link;
         Duration timeout = server.sessionTimeout();
         if (now != null && current != null) {
-            if (process.nanoTime() - heard > timeout.toNanos() * 2 / 3) {
+            if (process.nanoTime() - lastReceivedNanos > timeout.toNanos() * 2 / 3) {
                 now.broken = true;
                 lost(now);
             } else {
@@ -232,10 +228,8 @@ final class SimulatedClient implements Store, SimulatedWay {
         process.schedule(timeout.dividedBy(4), this::ping);
     }
 
-    /**
-     * @param unknown what to do when the connection breaks before the answer has come
-     */
-    private <T> void request(Supplier<T> atServer, Consumer<T> answered, Runnable unknown) {
+    /** @param unknown runs if the connection breaks before the response arrives */
+    private <T> void request(Supplier<T> atServer, Consumer<T> onResponse, Runnable unknown) {
         Link via = link;
         Session current = session;
         if (via == null || current == null) {
@@ -245,28 +239,28 @@ final class SimulatedClient implements Store, SimulatedWay {
         Object number = new Object();
         via.underWay.put(number, unknown);
         via.lastToServer = Math.max(via.lastToServer, simulation.now() + latency());
-        carry(via.lastToServer, () -> {
+        deliver(via.lastToServer, () -> {
             if (via.broken || !server.isUp() || !server.isOpen(current.id)) {
                 return;
             }
             server.hear(current.id);
-            T answer = atServer.get();
+            T response = atServer.get();
             toClient(via, () -> {
                 if (via.underWay.remove(number) != null) {
-                    answered.accept(answer);
+                    onResponse.accept(response);
                 }
             });
         });
     }
 
-    private void toClient(Link via, Runnable what) {
+    private void toClient(Link via, Runnable action) {
         via.lastToClient = Math.max(via.lastToClient, simulation.now() + latency());
-        carry(via.lastToClient, () -> {
+        deliver(via.lastToClient, () -> {
             if (!via.broken) {
                 process.reach(() -> {
                     if (link == via) {
-                        heard = process.nanoTime();
-                        what.run();
+                        lastReceivedNanos = process.nanoTime();
+                        action.run();
                     }
                 });
             }
@@ -280,11 +274,11 @@ final class SimulatedClient implements Store, SimulatedWay {
 
     // ---- changes
 
-    /** A record is another one now, or gone. */
+    /** Delivers the change of a record. A null record was deleted. */
     void changed(String path, @Nullable StoreRecord now) {
         Link via = link;
         if (via == null) {
-            return; // The next connection brings it.
+            return; // The next connection delivers the change.
         }
         toClient(via, () -> {
             if (now == null) {
@@ -296,16 +290,16 @@ final class SimulatedClient implements Store, SimulatedWay {
     }
 
     private void namesChanged(String parent) {
-        Set<Runnable> told = nameWatches.remove(parent);
-        if (told != null) {
-            told.forEach(Runnable::run);
+        Set<Runnable> watchers = nameWatches.remove(parent);
+        if (watchers != null) {
+            watchers.forEach(Runnable::run);
         }
     }
 
     private void recordEnded(String path) {
-        Set<Runnable> told = endWatches.remove(path);
-        if (told != null) {
-            told.forEach(Runnable::run);
+        Set<Runnable> watchers = endWatches.remove(path);
+        if (watchers != null) {
+            watchers.forEach(Runnable::run);
         }
     }
 
@@ -438,13 +432,13 @@ final class SimulatedClient implements Store, SimulatedWay {
         }
     }
 
-    /** One write is proof enough here: the server hears of it before it answers. */
+    /** One acknowledged write confirms the lease, because the server extends the session before responding. */
     private final class Session implements StoreSession {
 
         private final long id;
-        private boolean proved;
-        private long provedSend;
-        private int provedInterruptions;
+        private boolean confirmed;
+        private long confirmedSendNanos;
+        private int confirmedInterruptions;
 
         Session(long id) {
             this.id = id;
@@ -463,13 +457,13 @@ final class SimulatedClient implements Store, SimulatedWay {
         @Override
         public Duration leaseRemaining() {
             long length = timeout().toNanos() / 10 * 9;
-            long left = proved ? provedSend + length - process.nanoTime() : 0;
+            long left = confirmed ? confirmedSendNanos + length - process.nanoTime() : 0;
             return left > 0 ? Duration.ofNanos(left) : Duration.ZERO;
         }
 
         @Override
         public boolean isConfirmed() {
-            return provedInterruptions == interruptions;
+            return confirmedInterruptions == interruptions;
         }
 
         @Override
@@ -478,7 +472,7 @@ final class SimulatedClient implements Store, SimulatedWay {
                 failNextWriteTo = null;
                 return CompletableFuture.failedFuture(new IllegalStateException("Injected by the test"));
             }
-            CompletableFuture<StoreResponse> answer = new CompletableFuture<>();
+            CompletableFuture<StoreResponse> response = new CompletableFuture<>();
             long sent = process.nanoTime();
             int interruption = interruptions;
             if (session != this) {
@@ -487,15 +481,15 @@ final class SimulatedClient implements Store, SimulatedWay {
             request(
                     () -> server.write(id, writes),
                     written -> {
-                        if (written.isDone() && (!proved || sent - provedSend > 0)) {
-                            proved = true;
-                            provedSend = sent;
-                            provedInterruptions = Math.max(provedInterruptions, interruption);
+                        if (written.isDone() && (!confirmed || sent - confirmedSendNanos > 0)) {
+                            confirmed = true;
+                            confirmedSendNanos = sent;
+                            confirmedInterruptions = Math.max(confirmedInterruptions, interruption);
                         }
-                        answer.complete(written);
+                        response.complete(written);
                     },
-                    () -> answer.complete(unanswered()));
-            return answer;
+                    () -> response.complete(unanswered()));
+            return response;
         }
 
         @Override
@@ -510,17 +504,17 @@ final class SimulatedClient implements Store, SimulatedWay {
 
         @Override
         public CompletableFuture<StoreResponse> read(List<String> wanted) {
-            CompletableFuture<StoreResponse> answer = new CompletableFuture<>();
+            CompletableFuture<StoreResponse> response = new CompletableFuture<>();
             if (session != this) {
                 return CompletableFuture.completedFuture(unanswered());
             }
-            request(() -> server.read(wanted), answer::complete, () -> answer.complete(unanswered()));
-            return answer;
+            request(() -> server.read(wanted), response::complete, () -> response.complete(unanswered()));
+            return response;
         }
 
         @Override
         public CompletableFuture<@Nullable List<String>> listChildren(String path, @Nullable Runnable changed) {
-            CompletableFuture<@Nullable List<String>> answer = new CompletableFuture<>();
+            CompletableFuture<@Nullable List<String>> response = new CompletableFuture<>();
             if (changed != null) {
                 nameWatches.computeIfAbsent(path, any -> new LinkedHashSet<>()).add(changed);
             }
@@ -528,9 +522,9 @@ final class SimulatedClient implements Store, SimulatedWay {
                     () -> server.below(path).stream()
                             .map(entry -> entry.path().substring(path.length() + 1))
                             .toList(),
-                    answer::complete,
-                    () -> answer.complete(null));
-            return answer;
+                    response::complete,
+                    () -> response.complete(null));
+            return response;
         }
 
         @Override
@@ -540,15 +534,15 @@ final class SimulatedClient implements Store, SimulatedWay {
 
         @Override
         public CompletableFuture<StoreResponse> createMissing(List<String> wanted) {
-            CompletableFuture<StoreResponse> answer = new CompletableFuture<>();
+            CompletableFuture<StoreResponse> response = new CompletableFuture<>();
             request(
                     () -> {
                         wanted.forEach(path -> server.write(id, List.of(StoreWrite.create(path, new byte[0]))));
                         return StoreResponse.done(null);
                     },
-                    answer::complete,
-                    () -> answer.complete(unanswered()));
-            return answer;
+                    response::complete,
+                    () -> response.complete(unanswered()));
+            return response;
         }
     }
 }

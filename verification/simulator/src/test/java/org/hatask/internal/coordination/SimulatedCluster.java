@@ -27,20 +27,20 @@ import org.hatask.internal.durable.SimulatedSchedule;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The life of a cluster: troubles of all kinds, then quiet, then troubles again. At every step it is looked whether a promise is
- * broken, and in the quiet whether all is well again.
+ * Runs a cluster through alternating periods of random faults and quiet. Safety rules are checked after every step, and recovery is checked
+ * at the end of each quiet period.
  */
 final class SimulatedCluster {
 
     static final Duration SESSION = Duration.ofSeconds(6);
-    private static final Duration TROUBLED = Duration.ofSeconds(60);
-    private static final Duration QUIET = Duration.ofSeconds(45);
+    private static final Duration FAULT_PERIOD = Duration.ofSeconds(60);
+    private static final Duration QUIET_PERIOD = Duration.ofSeconds(45);
     private static final List<String> GROUP_TARGETS =
             List.of("accounts", "accounts/3", "accounts/8", "imports", "reports");
-    private static final Duration LONGEST_WAY = Duration.ofMillis(50);
-    private static final int LONGEST_STORY = 60;
+    private static final Duration MAX_CALL_DELAY = Duration.ofMillis(50);
+    private static final int MAX_RECENT_EVENTS = 60;
 
-    /** So many nodes announce an address at which others are refused. */
+    /** The share of nodes that publish an address which refuses connections. */
     private static final double WRONG_ADDRESSES = 0.1;
 
     private final Simulation simulation;
@@ -52,25 +52,25 @@ final class SimulatedCluster {
     private final List<String> ids = new ArrayList<>();
     private final Map<String, SimulatedNode> nodes = new HashMap<>();
 
-    /** All that live, also those whose id and address another has by now. */
+    /** All living processes, including those whose id and address another process now uses. */
     private final List<SimulatedNode> processes = new ArrayList<>();
 
-    /** Since when a master is none of the members, as another process has its place. */
+    /** Since when each master has been without a member record, because another process has replaced that record. */
     private final Map<SimulatedNode, Long> outside = new HashMap<>();
 
     private final Map<Long, Node> mastersByEpoch = new HashMap<>();
     private final List<Partition> partitions;
     private final Map<Partition, Long> highestEpochs = new HashMap<>();
-    private final Map<String, Integer> troubles;
+    private final Map<String, Integer> faultCounts;
     private final SimulatedVersions versions = new SimulatedVersions();
 
-    /** Whether nodes start in other versions than {@link #deployed} during the troubles. */
+    /** Whether nodes may start in versions other than {@link #deployed} during the fault periods. */
     private final boolean hasVersions;
 
-    /** The version that all nodes run when it is quiet. */
+    /** The version that all nodes run during the quiet periods. */
     private Placements deployed = SimulatedVersions.FIRST;
 
-    /** When the store last lost records. The rules between versions hold again once the nodes have restored them. */
+    /** When the store last lost records. The rules between versions hold again once the nodes have restored the records. */
     private long lossNanos = Long.MIN_VALUE / 2;
 
     private int starts;
@@ -78,30 +78,30 @@ final class SimulatedCluster {
     private @Nullable SimulatedNode lastMaster;
     private long lastChangeNanos;
 
-    /** When somebody has removed the records of a living master, who has to notice it first. */
+    /** When a foreign client last deleted a record. A living master needs time to detect the deletion. */
     private long intrusionNanos = Long.MIN_VALUE / 2;
 
-    private boolean troubled;
+    private boolean injectingFaults;
 
-    /** Between two troubles. */
+    /** The longest time between two faults. */
     private Duration longestPause = Duration.ZERO;
 
     private long steps;
-    private @Nullable String wrong;
+    private @Nullable String violation;
 
-    /** What happened last, to understand what was wrong. */
-    private final Deque<String> story = new ArrayDeque<>();
+    /** The most recent events, for the failure message. */
+    private final Deque<String> recentEvents = new ArrayDeque<>();
 
     /**
-     * @param store by which the nodes find each other
-     * @param mutation what is broken in all nodes
-     * @param troubles counts what happened, by its name
+     * @param store creates the coordination store
+     * @param mutation the deliberate bug in all nodes
+     * @param faultCounts counts the injected faults by name
      */
     SimulatedCluster(
-            long seed, Function<Simulation, SimulatedStore> store, Mutation mutation, Map<String, Integer> troubles) {
+            long seed, Function<Simulation, SimulatedStore> store, Mutation mutation, Map<String, Integer> faultCounts) {
         this.simulation = new Simulation(seed);
         this.mutation = mutation;
-        this.troubles = troubles;
+        this.faultCounts = faultCounts;
         this.server = store.apply(simulation);
         this.strategy = ElectionStrategy.values()[simulation.random.nextInt(ElectionStrategy.values().length)];
         int size = 2 + simulation.random.nextInt(6);
@@ -113,86 +113,86 @@ final class SimulatedCluster {
             }
         }
         this.links = new SimulatedLinks(simulation, unreachable);
-        // Where an operator assigns the master, tasks have no groups.
+        // If operators assign the master, tasks have no groups.
         this.hasVersions = strategy != ElectionStrategy.ASSIGNED && simulation.chance(0.5);
         this.partitions = SimulatedVersions.ALL.stream()
                 .flatMap(version -> SimulatedVersions.partitions(version).stream())
                 .distinct()
                 .toList();
-        this.schedule = new SimulatedSchedule(simulation, this::wrong, this::tell);
+        this.schedule = new SimulatedSchedule(simulation, this::reportViolation, this::recordEvent);
     }
 
     /**
-     * Lets it live.
+     * Runs the given number of fault periods, each followed by a quiet period.
      *
-     * @return how many steps it took
+     * @return the number of simulation steps
      */
     long live(int rounds) {
         for (String id : ids) {
             simulation.after(simulation.between(Duration.ZERO, Duration.ofSeconds(3)), () -> start(id));
         }
         call();
-        lookForOutsiders();
-        run(QUIET);
-        for (int round = 0; round < rounds && wrong == null; round++) {
-            troubled = true;
+        checkMastersAreMembers();
+        run(QUIET_PERIOD);
+        for (int round = 0; round < rounds && violation == null; round++) {
+            injectingFaults = true;
             longestPause = simulation.chance(0.3) ? Duration.ofMillis(500) : Duration.ofSeconds(8);
-            trouble();
-            run(TROUBLED);
-            troubled = false;
-            run(Duration.ofSeconds(10)); // What has begun ends by itself.
+            injectFault();
+            run(FAULT_PERIOD);
+            injectingFaults = false;
+            run(Duration.ofSeconds(10)); // Lets the injected faults end.
             processes.stream().filter(process -> !nodes.containsValue(process)).forEach(SimulatedNode::kill);
             processes.stream()
                     .filter(process -> !process.process.isDead() && !process.version.equals(deployed))
                     .forEach(SimulatedNode::kill);
             ids.stream().filter(id -> !isUp(id)).forEach(this::start);
-            run(QUIET);
-            String lack = wrong != null ? null : schedule.lacks() != null ? schedule.lacks() : lacks();
-            if (lack != null) {
-                nodes.values().forEach(node -> tell(node.toString()));
-                tell("the store has " + server);
-                wrong = lack;
+            run(QUIET_PERIOD);
+            String problem = violation != null ? null : schedule.lacks() != null ? schedule.lacks() : checkRecovery();
+            if (problem != null) {
+                nodes.values().forEach(node -> recordEvent(node.toString()));
+                recordEvent("the store has " + server);
+                violation = problem;
             }
         }
         return steps;
     }
 
-    /** What was wrong, or null. */
+    /** Returns the first violation with the recent events, or null. */
     @Nullable
     String wrong() {
-        return wrong == null
+        return violation == null
                 ? null
-                : strategy + " with " + ids.size() + " nodes, after " + steps + " steps: " + wrong + "\n"
-                        + String.join("\n", story);
+                : strategy + " with " + ids.size() + " nodes, after " + steps + " steps: " + violation + "\n"
+                        + String.join("\n", recentEvents);
     }
 
-    private void tell(String event) {
-        if (story.size() == LONGEST_STORY) {
-            story.remove();
+    private void recordEvent(String event) {
+        if (recentEvents.size() == MAX_RECENT_EVENTS) {
+            recentEvents.remove();
         }
-        story.add(Duration.ofNanos(simulation.now()).toMillis() + " ms: " + event);
+        recentEvents.add(Duration.ofNanos(simulation.now()).toMillis() + " ms: " + event);
     }
 
     private void run(Duration time) {
         long end = simulation.now() + time.toNanos();
-        simulation.at(end, () -> {}); // Also when nobody lives.
-        while (simulation.now() < end && wrong == null) {
+        simulation.at(end, () -> {}); // Keeps the queue non-empty even if all nodes are dead.
+        while (simulation.now() < end && violation == null) {
             simulation.step();
             steps++;
             check();
         }
     }
 
-    private void wrong(String what) {
-        if (wrong == null) {
-            wrong = what;
+    private void reportViolation(String description) {
+        if (violation == null) {
+            violation = description;
         }
     }
 
-    // ---- what must hold at every moment
+    // ---- rules that must hold at every moment
 
     private void check() {
-        // All of them at every step would take most of the time; who becomes master is looked at in that moment.
+        // Checking all partitions at every step would be too slow. A partition is also checked whenever its master changes.
         checkOnlyMaster(partitions.get((int) (steps % partitions.size())));
         SimulatedNode master = null;
         for (SimulatedNode node : processes) {
@@ -201,29 +201,29 @@ final class SimulatedCluster {
                 continue;
             }
             if (master != null && !isIntruded()) {
-                wrong(master.node.id() + " in epoch " + master.heldEpoch() + " and " + node.node.id() + " in " + epoch
+                reportViolation(master.node.id() + " in epoch " + master.heldEpoch() + " and " + node.node.id() + " in " + epoch
                         + " are master at once");
             }
             master = master == null ? node : master;
             Node known = mastersByEpoch.putIfAbsent(epoch, node.node);
             if (known == null) {
-                began(node, epoch);
+                onNewEpoch(node, epoch);
             } else if (!known.isSameProcessAs(node.node)) {
-                wrong("epoch " + epoch + " had the masters " + known.id() + " and " + node.node.id());
+                reportViolation("epoch " + epoch + " had the masters " + known.id() + " and " + node.node.id());
             }
             if (epoch < highestEpoch && master == node && !isIntruded()) {
-                wrong(node.node.id() + " is master of epoch " + epoch + " after " + highestEpoch);
+                reportViolation(node.node.id() + " is master of epoch " + epoch + " after " + highestEpoch);
             }
             highestEpoch = Math.max(highestEpoch, epoch);
         }
     }
 
-    /** A node has become master of parts of groups. */
-    private void leads(SimulatedNode master, Map<Partition, Long> epochs) {
+    /** Checks a node that has become master of partitions. */
+    private void onPartitionsGained(SimulatedNode master, Map<Partition, Long> epochs) {
         epochs.forEach((partition, epoch) -> {
             long highest = highestEpochs.getOrDefault(partition, 0L);
             if (epoch < highest && !isIntruded()) {
-                wrong(master.node.id() + " is master of " + partition + " in epoch " + epoch + " after " + highest);
+                reportViolation(master.node.id() + " is master of " + partition + " in epoch " + epoch + " after " + highest);
             }
             highestEpochs.put(partition, Math.max(highest, epoch));
             checkOnlyMaster(partition);
@@ -241,7 +241,7 @@ final class SimulatedCluster {
         }
         broken = broken != null ? broken : SimulatedVersions.fencesOut(master, processes, Partition.CLUSTER);
         if (broken != null) {
-            wrong(broken);
+            reportViolation(broken);
         }
     }
 
@@ -260,7 +260,7 @@ final class SimulatedCluster {
                 .filter(process -> process.heldEpoch(partition) != 0)
                 .toList();
         if (masters.size() > 1 && !isIntruded()) {
-            wrong(masters.stream()
+            reportViolation(masters.stream()
                     .map(master -> master.node.id() + " in epoch " + master.heldEpoch(partition))
                     .collect(Collectors.joining(" and ", "", " are master of " + partition + " at once")));
         }
@@ -270,7 +270,7 @@ final class SimulatedCluster {
         return simulation.now() - intrusionNanos <= SESSION.toNanos();
     }
 
-    private void began(SimulatedNode master, long epoch) {
+    private void onNewEpoch(SimulatedNode master, long epoch) {
         checkVersions(master, Partition.CLUSTER, epoch);
         SimulatedNode former = lastMaster;
         // A node that is alone may lead at once, and another node can appear before its takeover is complete.
@@ -283,14 +283,14 @@ final class SimulatedCluster {
             long lasted = former.endedNanos() - lastChangeNanos;
             long age = simulation.now() - master.startedNanos();
             if (lasted < SESSION.toNanos() / 2 && age < SESSION.toNanos() / 2) {
-                wrong(master.node.id() + " is master again right after its start, and died so before");
+                reportViolation(master.node.id() + " is master again right after its start, although the previous process died as a new master");
             }
         }
         lastMaster = master;
         lastChangeNanos = simulation.now();
     }
 
-    /** Somebody calls a task of the master, as far as he knows who that is; it arrives soon, or late. */
+    /** Sends a call from a random node to the master in that node's view. The call arrives after a short or a long delay. */
     private void call() {
         SimulatedNode caller = nodes.get(ids.get(simulation.random.nextInt(ids.size())));
         Master master = caller == null || !caller.process.isRunning()
@@ -301,7 +301,7 @@ final class SimulatedCluster {
                     .filter(process -> master.is(process.node))
                     .findFirst()
                     .ifPresent(target -> simulation.after(
-                            simulation.between(Duration.ZERO, simulation.chance(0.2) ? SESSION : LONGEST_WAY),
+                            simulation.between(Duration.ZERO, simulation.chance(0.2) ? SESSION : MAX_CALL_DELAY),
                             () -> target.process.reach(() -> execute(target, master.epoch()))));
         }
         simulation.after(simulation.between(Duration.ZERO, Duration.ofSeconds(1)), this::call);
@@ -309,63 +309,63 @@ final class SimulatedCluster {
 
     private void execute(SimulatedNode node, long epoch) {
         if (node.begins(epoch) && epoch < highestEpoch && !isIntruded()) {
-            wrong(node.node.id() + " begins a task of epoch " + epoch + " after " + highestEpoch + " has begun");
+            reportViolation(node.node.id() + " begins a task of epoch " + epoch + " after " + highestEpoch + " has begun");
         }
     }
 
-    /** Who is no member does not lead. */
-    private void lookForOutsiders() {
+    /** Checks that a node whose member record was replaced does not stay master. */
+    private void checkMastersAreMembers() {
         for (SimulatedNode process : processes) {
-            StoreRecord place = server.read(List.of(new StorePaths("simulated").member(process.node.id())))
+            StoreRecord memberRecord = server.read(List.of(new StorePaths("simulated").member(process.node.id())))
                     .entry(0);
-            boolean taken = place != null
-                    && RecordCodec.readNode(place.value())
+            boolean replaced = memberRecord != null
+                    && RecordCodec.readNode(memberRecord.value())
                             .filter(process.node::isSameProcessAs)
                             .isEmpty();
-            if (!taken || process.heldEpoch() == 0) {
+            if (!replaced || process.heldEpoch() == 0) {
                 outside.remove(process);
             } else if (simulation.now() - outside.computeIfAbsent(process, first -> simulation.now())
                     > SESSION.multipliedBy(3).toNanos()) {
-                wrong(process.node.id() + " is master of epoch " + process.heldEpoch() + " and no member");
+                reportViolation(process.node.id() + " is master of epoch " + process.heldEpoch() + " and no member");
             }
         }
-        simulation.after(Duration.ofSeconds(1), this::lookForOutsiders);
+        simulation.after(Duration.ofSeconds(1), this::checkMastersAreMembers);
     }
 
-    // ---- what must hold when all is quiet
+    // ---- rules that must hold after a quiet period
 
-    private @Nullable String lacks() {
+    private @Nullable String checkRecovery() {
         Set<String> all = new TreeSet<>(ids);
         List<SimulatedNode> masters =
                 nodes.values().stream().filter(node -> node.heldEpoch() != 0).toList();
         SimulatedNode any = Objects.requireNonNull(nodes.get(ids.get(0)));
-        OperatorCommands orders = any.state.view().commands();
+        OperatorCommands commands = any.state.view().commands();
         for (SimulatedNode node : nodes.values()) {
             Set<String> seen =
                     node.state.view().members().stream().map(Node::id).collect(Collectors.toCollection(TreeSet::new));
             if (!seen.equals(all)) {
                 return node.node.id() + " sees the members " + seen + " of " + all;
             }
-            if (!node.state.view().commands().hasSameEffectAs(orders)) {
-                return node.node.id() + " knows other orders than " + any.node.id();
+            if (!node.state.view().commands().hasSameEffectAs(commands)) {
+                return node.node.id() + " sees other operator commands than " + any.node.id();
             }
         }
-        String expected = expectedMaster(orders);
+        String expected = expectedMaster(commands);
         if (expected == null) {
-            return masters.isEmpty() ? null : masters.get(0).node.id() + " is master and nobody should: " + orders;
+            return masters.isEmpty() ? null : masters.get(0).node.id() + " is master, but there should be no master: " + commands;
         }
         if (masters.size() != 1) {
-            return "nobody is master: " + orders + ", " + any.state.view().master();
+            return "there is not exactly one master: " + commands + ", " + any.state.view().master();
         }
         SimulatedNode master = masters.get(0);
         if (!expected.equals("any") && !expected.equals(master.node.id())) {
-            return master.node.id() + " is master and not " + expected + ": " + orders;
+            return master.node.id() + " is master and not " + expected + ": " + commands;
         }
-        if (orders.isDrained(master.node.id())) {
+        if (commands.isDrained(master.node.id())) {
             return master.node.id() + " is master and drained";
         }
         if (master.runs() != master.heldEpoch()) {
-            return master.node.id() + " is master of epoch " + master.heldEpoch() + " and was not told";
+            return master.node.id() + " is master of epoch " + master.heldEpoch() + " but was not notified";
         }
         for (SimulatedNode node : nodes.values()) {
             Master seen = node.state.view().master();
@@ -374,30 +374,30 @@ final class SimulatedCluster {
                         + master.heldEpoch();
             }
         }
-        return strategy == ElectionStrategy.ASSIGNED ? null : lacksOfGroups(master, orders);
+        return strategy == ElectionStrategy.ASSIGNED ? null : checkGroupRecovery(master, commands);
     }
 
-    /** Each part of a group has a master who was told, and all know him; and they are spread over all who may lead. */
-    private @Nullable String lacksOfGroups(SimulatedNode clusterMaster, OperatorCommands orders) {
+    /** Checks that each partition has a notified master that all nodes see, and that the partitions are balanced. */
+    private @Nullable String checkGroupRecovery(SimulatedNode clusterMaster, OperatorCommands commands) {
         Assignment assignment = clusterMaster.state.view().assignment();
         Map<String, Integer> counts = new TreeMap<>();
         assignment.groups().forEach((group, states) -> counts.put(group, states.size()));
-        boolean mayAnyLead = ids.stream().anyMatch(id -> !orders.isDrained(id));
+        boolean mayAnyLead = ids.stream().anyMatch(id -> !commands.isDrained(id));
         if (mayAnyLead && !counts.equals(deployed.groups())) {
             return "the groups are " + counts + ", but the living nodes declare " + deployed.groups();
         }
         Map<String, Integer> led = new TreeMap<>();
         ids.stream()
-                .filter(id -> !orders.isDrained(id) && !assignment.isDrained("accounts", id))
+                .filter(id -> !commands.isDrained(id) && !assignment.isDrained("accounts", id))
                 .forEach(id -> led.put(id, 0));
         for (Partition partition : SimulatedVersions.partitions(deployed)) {
             List<SimulatedNode> masters = nodes.values().stream()
                     .filter(node -> node.heldEpoch(partition) != 0)
                     .toList();
             boolean mayBeLed =
-                    ids.stream().anyMatch(id -> !orders.isDrained(id) && !assignment.isDrained(partition.group(), id));
+                    ids.stream().anyMatch(id -> !commands.isDrained(id) && !assignment.isDrained(partition.group(), id));
             if (masters.isEmpty() && !mayBeLed) {
-                continue; // Operators want nobody.
+                continue; // Operators have drained all nodes.
             }
             if (masters.size() != 1) {
                 return partition + " has the masters " + masters + " by "
@@ -405,14 +405,14 @@ final class SimulatedCluster {
             }
             SimulatedNode master = masters.get(0);
             if (!master.runsForGroups().contains(partition)) {
-                return master.node.id() + " is master of " + partition + " and was not told";
+                return master.node.id() + " is master of " + partition + " but was not notified";
             }
             for (SimulatedNode node : nodes.values()) {
                 if (!node.state.view().isMaster(master.node, partition)) {
                     return node.node.id() + " does not know that " + master.node.id() + " is master of " + partition;
                 }
             }
-            if (orders.isDrained(master.node.id())) {
+            if (commands.isDrained(master.node.id())) {
                 return master.node.id() + " is master of " + partition + " and drained";
             }
             if (mayBeLed && assignment.isDrained(partition.group(), master.node.id())) {
@@ -425,18 +425,18 @@ final class SimulatedCluster {
         }
         IntSummaryStatistics spread =
                 led.values().stream().mapToInt(count -> count).summaryStatistics();
-        // What an operator has put somewhere counts there, and is not among these.
+        // Partitions that an operator has placed count towards a node's load but are not counted here.
         return spread.getMax() - spread.getMin() > 3 ? "accounts are not spread: " + led : null;
     }
 
-    /** Null when nobody is to be master, {@code any} when it does not matter who. */
-    private @Nullable String expectedMaster(OperatorCommands orders) {
-        OperatorCommands.Appointment appointment = orders.appointment();
+    /** Returns the id of the expected master, null if there should be no master, or {@code any} if any node may be master. */
+    private @Nullable String expectedMaster(OperatorCommands commands) {
+        OperatorCommands.Appointment appointment = commands.appointment();
         if (strategy == ElectionStrategy.ASSIGNED) {
             return appointment == null ? "any" : appointment.nodeId();
         }
         List<SimulatedNode> able = nodes.values().stream()
-                .filter(node -> !orders.isDrained(node.node.id()))
+                .filter(node -> !commands.isDrained(node.node.id()))
                 .toList();
         if (able.isEmpty()) {
             return null;
@@ -455,7 +455,7 @@ final class SimulatedCluster {
                         .orElse(null);
     }
 
-    // ---- troubles
+    // ---- faults
 
     private boolean isUp(String id) {
         SimulatedNode node = nodes.get(id);
@@ -468,7 +468,7 @@ final class SimulatedCluster {
         }
     }
 
-    /** Also where one lives already, on a machine with the same address. */
+    /** Starts a process, even if a process with the same id and address is alive. */
     private void startAnother(String id) {
         Placements version = mayChangeVersion() && simulation.chance(0.3) ? anyVersion() : deployed;
         SimulatedNode node = new SimulatedNode(
@@ -480,10 +480,10 @@ final class SimulatedCluster {
                 id,
                 ++starts,
                 version,
-                this::wrong,
-                this::tell,
-                this::leads);
-        tell(id + " started, " + node.node.incarnation() + ", version " + SimulatedVersions.ALL.indexOf(version));
+                this::reportViolation,
+                this::recordEvent,
+                this::onPartitionsGained);
+        recordEvent(id + " started, " + node.node.incarnation() + ", version " + SimulatedVersions.ALL.indexOf(version));
         nodes.put(id, node);
         processes.removeIf(process -> process.process.isDead());
         processes.add(node);
@@ -492,7 +492,7 @@ final class SimulatedCluster {
     }
 
     private boolean mayChangeVersion() {
-        return hasVersions && troubled && !isRestoring() && !isForgetful();
+        return hasVersions && injectingFaults && !isRestoring() && !hasLostEpochs();
     }
 
     private Placements anyVersion() {
@@ -514,9 +514,9 @@ final class SimulatedCluster {
         ids.forEach(id -> simulation.after(simulation.between(Duration.ZERO, SESSION), () -> start(id)));
     }
 
-    /** A trouble every now and then, each of which ends by itself soon. */
-    private void trouble() {
-        if (!troubled) {
+    /** Injects a random, short fault and schedules the next fault. */
+    private void injectFault() {
+        if (!injectingFaults) {
             return;
         }
         String id = ids.get(simulation.random.nextInt(ids.size()));
@@ -524,28 +524,28 @@ final class SimulatedCluster {
         Duration longest = simulation.chance(0.3)
                 ? Duration.ofMillis(500)
                 : simulation.chance(0.5) ? SESSION.dividedBy(3) : SESSION.multipliedBy(2);
-        Duration lasting = simulation.between(Duration.ofMillis(5), longest);
+        Duration duration = simulation.between(Duration.ofMillis(5), longest);
         if (node == null || node.process.isDead() || node.isStopping()) {
             start(id);
         } else if (mayChangeVersion() && simulation.chance(0.05)) {
             redeploy();
         } else {
-            trouble(node, lasting);
+            injectFault(node, duration);
         }
         Duration most = simulation.chance(0.3) ? Duration.ofMillis(100) : longestPause;
-        simulation.after(simulation.between(Duration.ZERO, most), this::trouble);
+        simulation.after(simulation.between(Duration.ZERO, most), this::injectFault);
     }
 
-    private void trouble(SimulatedNode node, Duration lasting) {
-        int trouble = simulation.random.nextInt(14);
-        if (isForgetful() && trouble < 4) {
-            return; // Somebody must be left who remembers the epochs.
+    private void injectFault(SimulatedNode node, Duration duration) {
+        int fault = simulation.random.nextInt(14);
+        if (hasLostEpochs() && fault < 4) {
+            return; // At least one node that has seen the latest epoch must stay alive.
         }
-        switch (trouble) {
+        switch (fault) {
             case 0, 1 -> {
                 count(node.node.id(), "killed");
                 node.kill();
-                simulation.after(lasting, () -> start(node.node.id()));
+                simulation.after(duration, () -> start(node.node.id()));
             }
             case 2 -> {
                 count(node.node.id(), "stopped in order");
@@ -558,8 +558,8 @@ final class SimulatedCluster {
             case 4, 5 -> {
                 count(node.node.id(), "paused");
                 node.process.pause();
-                simulation.after(lasting, () -> {
-                    tell(node.node.id() + " continued");
+                simulation.after(duration, () -> {
+                    recordEvent(node.node.id() + " continued");
                     node.process.resume();
                 });
             }
@@ -571,7 +571,7 @@ final class SimulatedCluster {
                 count(node.node.id(), "cut off");
                 node.way.setUnreachable(true);
                 schedule.cutOff(node.process, true);
-                simulation.after(lasting, () -> {
+                simulation.after(duration, () -> {
                     node.way.setUnreachable(false);
                     schedule.cutOff(node.process, false);
                 });
@@ -579,7 +579,7 @@ final class SimulatedCluster {
             case 8 -> {
                 count(node.node.id(), "cut off in silence");
                 node.way.setSilent(true);
-                simulation.after(lasting, () -> node.way.setSilent(false));
+                simulation.after(duration, () -> node.way.setSilent(false));
             }
             case 9 -> {
                 if (simulation.chance(0.4) && server.isUp()) {
@@ -590,8 +590,8 @@ final class SimulatedCluster {
                     if (empty) {
                         recordsLost();
                     }
-                    simulation.after(lasting, () -> {
-                        tell("the store is back");
+                    simulation.after(duration, () -> {
+                        recordEvent("the store is back");
                         server.start();
                     });
                 }
@@ -599,7 +599,7 @@ final class SimulatedCluster {
             case 10 -> {
                 count(node.node.id(), "stood aside");
                 node.standAside("it is suspect");
-                simulation.after(lasting, () -> node.standAside(null));
+                simulation.after(duration, () -> node.standAside(null));
             }
             case 11 -> {
                 List<StoreRecord> records = server.below(StorePaths.SHARED);
@@ -607,7 +607,7 @@ final class SimulatedCluster {
                 boolean isOfGroups = victim != null && victim.path().equals(new StorePaths("simulated").groups());
                 if (victim != null && (victim.owner() != 0 || isOfGroups) && mayLoseRecords()) {
                     count("a stranger", "deleted a record");
-                    tell(victim.path());
+                    recordEvent(victim.path());
                     intrusionNanos = simulation.now();
                     recordsLost();
                     server.write(0, List.of(StoreWrite.delete(victim.path(), StoreWrite.ANY_VERSION)));
@@ -615,34 +615,34 @@ final class SimulatedCluster {
             }
             default -> {
                 CommandKind kind = CommandKind.values()[simulation.random.nextInt(CommandKind.values().length)];
-                String whom = ids.get(simulation.random.nextInt(ids.size()));
+                String targetNode = ids.get(simulation.random.nextInt(ids.size()));
                 if (strategy != ElectionStrategy.ASSIGNED && simulation.chance(0.5)) {
                     String target = GROUP_TARGETS.get(simulation.random.nextInt(GROUP_TARGETS.size()));
-                    count(node.node.id(), "ordered for a group");
-                    tell(kind + " " + whom + " for " + target);
-                    node.order(kind, whom, target);
+                    count(node.node.id(), "group command");
+                    recordEvent(kind + " " + targetNode + " for " + target);
+                    node.order(kind, targetNode, target);
                     return;
                 }
-                count(node.node.id(), "ordered");
-                tell(kind + " " + whom);
-                node.order(kind, whom);
+                count(node.node.id(), "command");
+                recordEvent(kind + " " + targetNode);
+                node.order(kind, targetNode);
             }
         }
     }
 
-    /** The store is the only record of which version may run, so it must not lose records while several versions live. */
+    /** Only the store records which version may run, so records must not be lost while several versions are alive. */
     private boolean mayLoseRecords() {
         return processes.stream().allMatch(node -> node.process.isDead() || node.version.equals(deployed));
     }
 
-    /** Whether the store was emptied, and nobody has told it the epochs yet. */
-    private boolean isForgetful() {
+    /** Returns whether the store was emptied and no node has restored the epoch yet. */
+    private boolean hasLostEpochs() {
         StoreRecord epoch =
                 server.read(List.of(new StorePaths("simulated").epoch())).entry(0);
         return epoch == null || epoch.version() < highestEpoch;
     }
 
-    /** Who has never heard of the epoch cannot go on from it. */
+    /** Returns whether all nodes have seen the latest epoch, which a node needs in order to restore the epoch. */
     private boolean allKnowTheEpoch() {
         return nodes.values().stream()
                 .allMatch(node -> !node.process.isDead()
@@ -650,8 +650,8 @@ final class SimulatedCluster {
                         && node.state.view().lastEpoch() >= highestEpoch);
     }
 
-    private void count(String who, String trouble) {
-        tell(who + " " + trouble);
-        troubles.merge(trouble, 1, Integer::sum);
+    private void count(String subject, String fault) {
+        recordEvent(subject + " " + fault);
+        faultCounts.merge(fault, 1, Integer::sum);
     }
 }

@@ -12,14 +12,14 @@ import org.hatask.internal.cluster.Node;
 import org.hatask.internal.link.LinkTransport.PeerWatcher;
 import org.jspecify.annotations.Nullable;
 
-/** What nodes see of each other by connecting: a process that answers, one that does not, or nobody. */
+/** Simulates the links between nodes. A connection attempt either reaches the process or is refused. */
 final class SimulatedLinks {
 
     private static final Duration REDIAL = Duration.ofSeconds(1);
 
     private final Simulation simulation;
 
-    /** Ids of nodes that announce a wrong address, at which everybody is refused. */
+    /** The ids of the nodes that publish a wrong address, which refuses all connections. */
     private final Set<String> unreachable;
 
     private final Set<String> dead = new HashSet<>();
@@ -27,12 +27,12 @@ final class SimulatedLinks {
 
     private static final class Attended {
         private final Node target;
-        private final PeerWatcher attendant;
+        private final PeerWatcher listener;
         private boolean linked;
 
-        Attended(Node target, PeerWatcher attendant) {
+        Attended(Node target, PeerWatcher listener) {
             this.target = target;
-            this.attendant = attendant;
+            this.listener = listener;
         }
     }
 
@@ -41,53 +41,53 @@ final class SimulatedLinks {
         this.unreachable = unreachable;
     }
 
-    void attend(SimulatedNode who, Collection<Node> targets, PeerWatcher attendant) {
-        Map<String, Attended> now = attended.computeIfAbsent(who, any -> new TreeMap<>());
+    void attend(SimulatedNode watcher, Collection<Node> targets, PeerWatcher listener) {
+        Map<String, Attended> now = attended.computeIfAbsent(watcher, any -> new TreeMap<>());
         now.keySet().retainAll(targets.stream().map(Node::incarnation).collect(Collectors.toSet()));
         for (Node target : targets) {
             if (!now.containsKey(target.incarnation())) {
-                Attended added = new Attended(target, attendant);
+                Attended added = new Attended(target, listener);
                 now.put(target.incarnation(), added);
-                dial(who, added);
+                dial(watcher, added);
             }
         }
     }
 
-    private @Nullable Attended attended(SimulatedNode who, Node target) {
-        return attended.getOrDefault(who, Map.of()).get(target.incarnation());
+    private @Nullable Attended findPeer(SimulatedNode watcher, Node target) {
+        return attended.getOrDefault(watcher, Map.of()).get(target.incarnation());
     }
 
-    boolean isLinked(SimulatedNode who, Node target) {
-        Attended current = attended(who, target);
+    boolean isLinked(SimulatedNode watcher, Node target) {
+        Attended current = findPeer(watcher, target);
         return current != null && current.linked;
     }
 
-    /** Its links close, and whoever had one dials again. */
+    /** Closes the links to a dead node, so that the peers reconnect. */
     void died(SimulatedNode node) {
         dead.add(node.node.incarnation());
         attended.remove(node);
-        attended.keySet().forEach(who -> {
-            Attended current = attended(who, node.node);
+        attended.keySet().forEach(watcher -> {
+            Attended current = findPeer(watcher, node.node);
             if (current != null && current.linked) {
                 current.linked = false;
-                dial(who, current);
+                dial(watcher, current);
             }
         });
     }
 
-    private void dial(SimulatedNode who, Attended current) {
+    private void dial(SimulatedNode watcher, Attended current) {
         simulation.after(
                 simulation.between(Duration.ofMillis(1), Duration.ofMillis(40)),
-                () -> who.process.reach(() -> {
-                    if (attended(who, current.target) != current || current.linked) {
+                () -> watcher.process.reach(() -> {
+                    if (findPeer(watcher, current.target) != current || current.linked) {
                         return;
                     }
                     if (unreachable.contains(current.target.id()) || dead.contains(current.target.incarnation())) {
-                        current.attendant.onConnectionRefused(current.target);
-                        simulation.after(REDIAL, () -> dial(who, current));
+                        current.listener.onConnectionRefused(current.target);
+                        simulation.after(REDIAL, () -> dial(watcher, current));
                     } else {
                         current.linked = true;
-                        current.attendant.onConnected(current.target);
+                        current.listener.onConnected(current.target);
                     }
                 }));
     }

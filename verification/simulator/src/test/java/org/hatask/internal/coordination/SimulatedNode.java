@@ -28,22 +28,22 @@ import org.hatask.internal.execute.MasterAdmission;
 import org.hatask.internal.lifecycle.CrashTakeover;
 import org.jspecify.annotations.Nullable;
 
-/** One start of a node: the real coordination, in a simulated process with a simulated way to the store. */
+/** One incarnation of a node: the real coordination code in a simulated process, with a simulated connection to the store. */
 final class SimulatedNode implements MastershipListener {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(10);
+    private static final Duration COMMAND_WAIT = Duration.ofSeconds(10);
     private static final Duration LONGEST_TASK = Duration.ofSeconds(4);
 
-    /** What may be broken on purpose, to show that it is found. */
+    /** A deliberate bug, which shows that the simulator detects such bugs. */
     enum Mutation {
         NONE,
-        /** A master takes itself for one until it is told otherwise, however long ago its session was last proved. */
+        /** A master ignores the lease and stays master until the listener is notified of the loss. */
         NO_LEASE,
-        /** A master begins what was sent for another epoch. */
+        /** A master starts a task that was sent for another epoch. */
         NO_EPOCH_CHECK,
         /** A mastership is handed over while its tasks run. */
         NO_WAIT_AT_HANDOVER,
-        /** A node joins whatever the other nodes declare. */
+        /** A node joins regardless of the other nodes' declarations. */
         NO_DECLARATIONS
     }
 
@@ -54,7 +54,7 @@ final class SimulatedNode implements MastershipListener {
     final ClusterState state;
     final StoreElection election;
 
-    /** Null where an operator alone decides who is master. */
+    /** Null if only operators choose the master. */
     final @Nullable StoreGroups groups;
 
     /** Makes the listener throw when the next hand-over of a partition starts. */
@@ -64,24 +64,24 @@ final class SimulatedNode implements MastershipListener {
     private final Mutation mutation;
     private final DeclarationGate gate;
     private final StoreMembership membership;
-    private final StoreCommandHandler operations;
+    private final StoreCommandHandler commandHandler;
     private final SimulatedLinks links;
     private final MasterAdmission masterTasks;
 
-    /** What is wrong, if anything is. */
-    private final Consumer<String> wrong;
+    /** Receives the description of each violated rule. */
+    private final Consumer<String> violations;
 
-    private final Consumer<String> teller;
+    private final Consumer<String> eventLog;
     private final GroupTasks groupTasks;
 
     /** The epoch whose tasks run here, or 0. */
-    private long runs;
+    private long runningEpoch;
 
-    /** The epoch of which it was told, or 0. */
-    private long told;
+    /** The epoch of which the listener was notified, or 0. */
+    private long notifiedEpoch;
 
-    /** Whether the tasks that run are only being waited for. */
-    private boolean drains;
+    /** Whether a hand-over is waiting for the running tasks. */
+    private boolean draining;
 
     private boolean stopping;
     private boolean wasAlone;
@@ -97,14 +97,14 @@ final class SimulatedNode implements MastershipListener {
             String id,
             int start,
             Placements version,
-            Consumer<String> wrong,
-            Consumer<String> teller,
-            BiConsumer<SimulatedNode, Map<Partition, Long>> leads) {
+            Consumer<String> violations,
+            Consumer<String> eventLog,
+            BiConsumer<SimulatedNode, Map<Partition, Long>> onPartitionsGained) {
         this.simulation = simulation;
         this.mutation = mutation;
         this.startedNanos = simulation.now();
-        this.wrong = wrong;
-        this.teller = teller;
+        this.violations = violations;
+        this.eventLog = eventLog;
         this.process = new SimulatedProcess(simulation);
         this.way = server.way(process);
         this.version = version;
@@ -123,11 +123,11 @@ final class SimulatedNode implements MastershipListener {
         Store store = gate;
         this.membership = new StoreMembership(store, state);
         this.election = new StoreElection(strategy, store, state, this);
-        this.groupTasks = new GroupTasks(leads);
+        this.groupTasks = new GroupTasks(onPartitionsGained);
         this.groups = strategy == ElectionStrategy.ASSIGNED
                 ? null
                 : new StoreGroups(store, state, election.mastership(), version::groups, groupTasks);
-        this.operations = new StoreCommandHandler(store, state, strategy == ElectionStrategy.ASSIGNED, PATIENCE);
+        this.commandHandler = new StoreCommandHandler(store, state, strategy == ElectionStrategy.ASSIGNED, COMMAND_WAIT);
         this.links = links;
         this.masterTasks = new MasterAdmission(election.mastership());
         new CrashTakeover(
@@ -153,7 +153,7 @@ final class SimulatedNode implements MastershipListener {
         }
     }
 
-    /** In which epoch this node is master of that part. */
+    /** Returns the epoch in which this node is master of the group's partition, or 0. */
     long heldEpoch(Partition partition) {
         return groups == null || process.isDead() ? 0 : groups.heldEpoch(partition);
     }
@@ -168,22 +168,22 @@ final class SimulatedNode implements MastershipListener {
         return epoch(partition) != 0 && !state.isRejected();
     }
 
-    /** What runs here for the masters of groups. */
+    /** Returns the partitions whose tasks run on this node. */
     Set<Partition> runsForGroups() {
         return groupTasks.running.keySet();
     }
 
     long heldEpoch() {
-        long held = mutation == Mutation.NO_LEASE ? told : election.mastership().heldEpoch();
+        long held = mutation == Mutation.NO_LEASE ? notifiedEpoch : election.mastership().heldEpoch();
         return process.isDead() ? 0 : held;
     }
 
-    /** The epoch whose tasks run here, or 0. */
+    /** Returns the epoch whose tasks run on this node, or 0. */
     long runs() {
-        return runs;
+        return runningEpoch;
     }
 
-    /** In true time. */
+    /** Returns the start time on the simulation's clock. */
     long startedNanos() {
         return startedNanos;
     }
@@ -206,10 +206,10 @@ final class SimulatedNode implements MastershipListener {
         process.kill();
         way.died();
         links.died(this);
-        runs = 0;
+        runningEpoch = 0;
     }
 
-    /** As at SIGTERM: first the mastership, then the membership, then the session. */
+    /** Stops gracefully, as on SIGTERM: first the mastership, then the membership, then the session. */
     void stop() {
         stopping = true;
         process.reach(() -> {
@@ -231,28 +231,26 @@ final class SimulatedNode implements MastershipListener {
         });
     }
 
-    /** Whether a task of the master begins here, sent by somebody who believes in this epoch. */
+    /** Returns whether this node would start a MASTER task that was sent for the given epoch. */
     boolean begins(long epoch) {
         long asked = mutation == Mutation.NO_EPOCH_CHECK ? heldEpoch() : epoch;
         return masterTasks.refusal(Partition.CLUSTER, asked, node.id()) == null;
     }
 
     void order(CommandKind kind, String nodeId) {
-        process.reach(() -> operations.submit(new Command(kind, nodeId, null, "simulation", null)));
+        process.reach(() -> commandHandler.submit(new Command(kind, nodeId, null, "simulation", null)));
     }
 
-    /**
-     * @param target a group, or a partition of one
-     */
+    /** @param target a group, or one partition of a group */
     void order(CommandKind kind, String nodeId, String target) {
         if (groups != null) {
-            process.reach(() -> new StoreGroupCommandHandler(groups, "simulated", PATIENCE)
+            process.reach(() -> new StoreGroupCommandHandler(groups, "simulated", COMMAND_WAIT)
                     .submit(new Command(kind, nodeId, null, "simulation", null), target));
         }
     }
 
-    void standAside(@Nullable String why) {
-        process.reach(() -> election.preferOtherNodes(why));
+    void standAside(@Nullable String reason) {
+        process.reach(() -> election.preferOtherNodes(reason));
     }
 
     @Override
@@ -262,88 +260,88 @@ final class SimulatedNode implements MastershipListener {
                 + way.store().problems().summary();
     }
 
-    // ---- what a master does
+    // ---- mastership listener
 
     @Override
     public void onGained(long epoch) {
-        teller.accept(node.id() + " gained " + epoch);
-        if (runs != 0) {
-            wrong.accept(node.id() + " gained epoch " + epoch + " while it had " + runs);
+        eventLog.accept(node.id() + " gained " + epoch);
+        if (runningEpoch != 0) {
+            violations.accept(node.id() + " gained epoch " + epoch + " while it had " + runningEpoch);
         }
         if (election.mastership().heldEpoch() != epoch) {
-            return; // Lost again in this moment, which it will hear.
+            return; // The mastership is already lost again, and onLost follows.
         }
-        runs = epoch;
-        told = epoch;
-        drains = false;
+        runningEpoch = epoch;
+        notifiedEpoch = epoch;
+        draining = false;
         masterTasks.open(epoch);
-        operations.onPromoted(epoch);
+        commandHandler.onPromoted(epoch);
     }
 
     @Override
     public void onLost(long epoch, String cause) {
-        teller.accept(node.id() + " lost " + epoch + ": " + cause);
+        eventLog.accept(node.id() + " lost " + epoch + ": " + cause);
         boolean forced = cause.startsWith("was deposed")
                 || cause.startsWith("lost its session")
                 || cause.startsWith("the lease expired")
                 || cause.endsWith("denies the lease renewal");
-        if (runs != 0 && !forced) {
-            wrong.accept(node.id() + " handed epoch " + epoch + " over while its tasks ran: " + cause);
+        if (runningEpoch != 0 && !forced) {
+            violations.accept(node.id() + " handed epoch " + epoch + " over while its tasks ran: " + cause);
         }
-        runs = 0;
-        told = 0;
-        drains = false;
+        runningEpoch = 0;
+        notifiedEpoch = 0;
+        draining = false;
         masterTasks.close();
-        operations.onDemoted();
+        commandHandler.onDemoted();
     }
 
     @Override
     public CompletableFuture<?> onHandOver(long epoch, String cause) {
-        teller.accept(node.id() + " hands over " + epoch + ": " + cause);
+        eventLog.accept(node.id() + " hands over " + epoch + ": " + cause);
         CompletableFuture<Void> ended = new CompletableFuture<>();
-        drains = true;
+        draining = true;
         masterTasks.close();
         if (mutation == Mutation.NO_WAIT_AT_HANDOVER) {
             return CompletableFuture.completedFuture(null);
         }
         process.schedule(simulation.between(Duration.ZERO, LONGEST_TASK), () -> {
-            if (drains && runs == epoch) {
-                runs = 0;
+            if (draining && runningEpoch == epoch) {
+                runningEpoch = 0;
             }
             ended.complete(null);
         });
         return ended;
     }
 
-    /** Tasks of groups, one in each partition all the time. */
+    /** Simulates one task that always runs in each owned partition. */
     private final class GroupTasks implements GroupListener {
 
-        private final BiConsumer<SimulatedNode, Map<Partition, Long>> leads;
+        private final BiConsumer<SimulatedNode, Map<Partition, Long>> onPartitionsGained;
 
-        /** What runs, each time another. */
+        /** The running task of each partition. Each task is a distinct object. */
         private final Map<Partition, Object> running = new HashMap<>();
 
-        GroupTasks(BiConsumer<SimulatedNode, Map<Partition, Long>> leads) {
-            this.leads = leads;
+        GroupTasks(BiConsumer<SimulatedNode, Map<Partition, Long>> onPartitionsGained) {
+            this.onPartitionsGained = onPartitionsGained;
         }
 
         @Override
         public void onGained(Map<Partition, Long> epochs) {
-            teller.accept(node.id() + " gained " + new TreeMap<>(byName(epochs)));
+            eventLog.accept(node.id() + " gained " + new TreeMap<>(byName(epochs)));
             epochs.forEach((partition, epoch) -> {
                 if (running.put(partition, new Object()) != null) {
-                    wrong.accept(node.id() + " gained " + partition + " while its tasks ran");
+                    violations.accept(node.id() + " gained " + partition + " while its tasks ran");
                 }
             });
-            leads.accept(SimulatedNode.this, epochs);
+            onPartitionsGained.accept(SimulatedNode.this, epochs);
         }
 
         @Override
         public void onLost(Map<Partition, Long> epochs, String cause) {
-            teller.accept(node.id() + " lost " + new TreeMap<>(byName(epochs)) + ": " + cause);
+            eventLog.accept(node.id() + " lost " + new TreeMap<>(byName(epochs)) + ": " + cause);
             epochs.keySet().forEach(partition -> {
                 if (running.remove(partition) != null && cause.equals("it was handed over")) {
-                    wrong.accept(node.id() + " handed " + partition + " over while its tasks ran");
+                    violations.accept(node.id() + " handed " + partition + " over while its tasks ran");
                 }
             });
         }
@@ -363,12 +361,12 @@ final class SimulatedNode implements MastershipListener {
             if (!isTaskLong()) {
                 return onHandOver(partition, epoch).thenApply(ended -> true);
             }
-            CompletableFuture<Boolean> inVain = new CompletableFuture<>();
-            process.schedule(LONGEST_TASK, () -> inVain.complete(false));
-            return inVain;
+            CompletableFuture<Boolean> postponed = new CompletableFuture<>();
+            process.schedule(LONGEST_TASK, () -> postponed.complete(false));
+            return postponed;
         }
 
-        /** One in ten is. */
+        /** Returns true for one call in ten. */
         private boolean isTaskLong() {
             return simulation.between(Duration.ZERO, LONGEST_TASK).compareTo(LONGEST_TASK.dividedBy(10)) < 0;
         }
@@ -383,9 +381,9 @@ final class SimulatedNode implements MastershipListener {
             if (mutation == Mutation.NO_WAIT_AT_HANDOVER) {
                 return CompletableFuture.completedFuture(null);
             }
-            Object runs = running.get(partition);
+            Object task = running.get(partition);
             process.schedule(simulation.between(Duration.ZERO, LONGEST_TASK), () -> {
-                running.remove(partition, runs);
+                running.remove(partition, task);
                 ended.complete(null);
             });
             return ended;

@@ -8,14 +8,14 @@ import java.time.ZoneOffset;
 import java.util.ArrayDeque;
 import java.util.Deque;
 
-/** A process with one thread and clocks of its own, which can be stopped and continued at any moment, or die. */
+/** A simulated process with one thread and its own clocks. The process can be paused, resumed or killed at any moment. */
 public final class SimulatedProcess implements Loop {
 
     private static final Duration LONGEST_TASK = Duration.ofMillis(2);
 
     private final Simulation simulation;
 
-    /** How fast its clocks run. Within what the lease allows for. */
+    /** The speed of the clocks, within the drift that the lease tolerates. */
     private final double rate;
 
     private final long monotonicZero;
@@ -32,15 +32,15 @@ public final class SimulatedProcess implements Loop {
         this.wallZero = Duration.ofHours(simulation.random.nextInt(48)).toNanos();
     }
 
-    /** Something reaches it: at once, when it is continued, or never. */
-    public void reach(Runnable what) {
+    /** Delivers an event: immediately, after a pause has ended, or never if the process is dead. */
+    public void reach(Runnable action) {
         if (dead) {
             return;
         }
         if (paused) {
-            held.add(what);
+            held.add(action);
         } else {
-            what.run();
+            action.run();
         }
     }
 
@@ -69,7 +69,7 @@ public final class SimulatedProcess implements Loop {
         return !dead && !paused;
     }
 
-    /** In the order in which they came, each after a moment. */
+    /** Runs tasks in submission order, each after a short random delay. */
     @Override
     public void execute(Runnable task) {
         long moment = (long) (simulation.random.nextDouble() * simulation.random.nextDouble() * LONGEST_TASK.toNanos());

@@ -10,13 +10,13 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.hatask.internal.coordination.StoreResponse.ResultCode;
 
-/** The records and the sessions of a simulated store, and who has to be told of what. */
+/** A simulated store with ZooKeeper's semantics: holds the records and the sessions, and notifies the clients of changes. */
 final class SimulatedServer implements SimulatedStore {
 
     private final Simulation simulation;
     private final Duration sessionTimeout;
     private final TreeMap<String, StoreRecord> records = new TreeMap<>();
-    private final Map<Long, Long> lastHeard = new HashMap<>();
+    private final Map<Long, Long> lastHeartbeats = new HashMap<>();
     private final List<SimulatedClient> clients = new ArrayList<>();
     private long nextSession = 1;
     private long revision;
@@ -49,26 +49,23 @@ final class SimulatedServer implements SimulatedStore {
         clients.remove(client);
     }
 
-    // ---- what happens to it
+    // ---- faults
 
-    /**
-     * @param empty whether all is lost
-     */
     @Override
     public void stop(boolean empty) {
         up = false;
         if (empty) {
             records.clear();
-            lastHeard.clear();
+            lastHeartbeats.clear();
         }
         List.copyOf(clients).forEach(SimulatedClient::cut);
     }
 
-    /** All sessions have their whole time again, as nobody knows when they were heard of last. */
+    /** Restarts the store and gives every session a full timeout, because a restarted server has no record of the last heartbeats. */
     @Override
     public void start() {
         up = true;
-        for (Long session : List.copyOf(lastHeard.keySet())) {
+        for (Long session : List.copyOf(lastHeartbeats.keySet())) {
             hear(session);
         }
     }
@@ -77,21 +74,21 @@ final class SimulatedServer implements SimulatedStore {
 
     long open() {
         long session = nextSession++;
-        lastHeard.put(session, simulation.now());
+        lastHeartbeats.put(session, simulation.now());
         expireLater(session);
         return session;
     }
 
     boolean isOpen(long session) {
-        return lastHeard.containsKey(session);
+        return lastHeartbeats.containsKey(session);
     }
 
     void hear(long session) {
-        lastHeard.computeIfPresent(session, (id, before) -> simulation.now());
+        lastHeartbeats.computeIfPresent(session, (id, before) -> simulation.now());
     }
 
     void close(long session) {
-        if (lastHeard.remove(session) != null) {
+        if (lastHeartbeats.remove(session) != null) {
             List<StoreRecord> owned = records.values().stream()
                     .filter(entry -> entry.owner() == session)
                     .toList();
@@ -102,11 +99,11 @@ final class SimulatedServer implements SimulatedStore {
     }
 
     private void expireLater(long session) {
-        Long heard = lastHeard.get(session);
-        if (heard == null) {
+        Long lastHeartbeat = lastHeartbeats.get(session);
+        if (lastHeartbeat == null) {
             return;
         }
-        long end = heard + sessionTimeout.toNanos();
+        long end = lastHeartbeat + sessionTimeout.toNanos();
         if (up && simulation.now() >= end) {
             close(session);
         } else {

@@ -2,7 +2,7 @@ package org.hatask.internal.coordination;
 
 import java.util.List;
 
-/** What simulated nodes coordinate by. */
+/** The coordination store of a simulation. */
 public interface SimulatedStore {
 
     SimulatedWay way(SimulatedProcess process);
@@ -10,13 +10,15 @@ public interface SimulatedStore {
     boolean isUp();
 
     /**
-     * @param empty whether all is lost
+     * Stops the store.
+     *
+     * @param empty whether the store also loses all data
      */
     void stop(boolean empty);
 
     void start();
 
-    // What a stranger does, at once.
+    // Direct access without delay, as by a foreign client.
 
     StoreResponse read(List<String> paths);
 

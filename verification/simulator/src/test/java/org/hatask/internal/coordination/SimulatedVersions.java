@@ -23,7 +23,7 @@ final class SimulatedVersions {
                     "price", NO_MASTER),
             Map.of("accounts", 12, "imports", 1, "reports", 1));
 
-    /** The second and the third version agree with {@link #FIRST}. The others conflict with it. */
+    /** The second and the third version agree with {@link #FIRST}. The other versions conflict with the first. */
     static final List<Placements> ALL = List.of(
             FIRST,
             with("export", "exports", "exports", 1),
@@ -73,7 +73,7 @@ final class SimulatedVersions {
                 .toList();
     }
 
-    /** Forgets the past, as a store does that has lost its records. */
+    /** Clears the recorded epochs, because the store has lost its records. */
     void forget() {
         used.clear();
     }

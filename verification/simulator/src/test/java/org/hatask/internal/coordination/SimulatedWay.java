@@ -1,23 +1,23 @@
 package org.hatask.internal.coordination;
 
-/** A process's way to a {@link SimulatedStore}, and what can happen to it. */
+/** A process's connection to a {@link SimulatedStore}, with methods that inject faults. */
 public interface SimulatedWay {
 
     Store store();
 
     void start();
 
-    /** Ends the session, as an orderly stop does. */
+    /** Closes the session, as a graceful shutdown does. */
     void close();
 
-    /** The process has died: whoever it was connected to sees that, but its session lives on. */
+    /** Reports that the process has died. The connection closes, but the session lives until its timeout. */
     void died();
 
-    /** The connection breaks and both ends notice. */
+    /** Breaks the connection. Both ends detect the break. */
     void cut();
 
     void setUnreachable(boolean now);
 
-    /** Nothing gets through. What was sent comes late, or never when one end gives the connection up before. */
+    /** Holds back all messages without an error. The messages arrive later, or never if one end closes the connection first. */
     void setSilent(boolean now);
 }

@@ -5,42 +5,42 @@ import java.util.Comparator;
 import java.util.PriorityQueue;
 import java.util.Random;
 
-/** The time of a simulated world, and all that is still to happen in it. From its seed follows everything. */
+/** The clock and the event queue of a simulation. The seed determines the whole run. */
 public final class Simulation {
 
     public final Random random;
-    private final PriorityQueue<Happening> happenings =
+    private final PriorityQueue<Happening> events =
             new PriorityQueue<>(Comparator.comparingLong(Happening::nanos).thenComparingLong(Happening::number));
     private long now;
     private long number;
 
-    private record Happening(long nanos, long number, Runnable what) {}
+    private record Happening(long nanos, long number, Runnable action) {}
 
     Simulation(long seed) {
         this.random = new Random(seed);
     }
 
-    /** True time, which no node knows. */
+    /** Returns the true time in nanoseconds. The nodes only see their own clocks. */
     public long now() {
         return now;
     }
 
-    public void at(long nanos, Runnable what) {
-        happenings.add(new Happening(Math.max(now, nanos), number++, what));
+    public void at(long nanos, Runnable action) {
+        events.add(new Happening(Math.max(now, nanos), number++, action));
     }
 
-    public void after(Duration delay, Runnable what) {
-        at(now + delay.toNanos(), what);
+    public void after(Duration delay, Runnable action) {
+        at(now + delay.toNanos(), action);
     }
 
-    /** The next thing happens. */
+    /** Advances the clock to the next event and runs that event. */
     void step() {
-        Happening next = happenings.remove();
+        Happening next = events.remove();
         now = next.nanos();
-        next.what().run();
+        next.action().run();
     }
 
-    /** Anything between the two. */
+    /** Returns a random duration between the two bounds. */
     public Duration between(Duration least, Duration most) {
         return least.plusNanos((long) (random.nextDouble() * most.minus(least).toNanos()));
     }

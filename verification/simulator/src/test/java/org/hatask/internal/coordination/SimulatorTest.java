@@ -21,18 +21,18 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.slf4j.LoggerFactory;
 
-/** Runs the coordination of whole clusters over a simulated store. With {@code -Dsimulator.seed} it begins with that one. */
+/** Runs the coordination of whole clusters on a simulated store. {@code -Dsimulator.seed} sets the first seed. */
 @Execution(ExecutionMode.CONCURRENT)
 class SimulatorTest {
 
-    /** Of the long test, with both stores together; the short one has a tenth. */
+    /** The number of steps in the long test, for both stores together. The short test runs a tenth. */
     private static final long STEPS = Long.getLong("simulator.steps", 1_000_000);
 
     private static final long FIRST_SEED = Long.getLong("simulator.seed", 1);
     private static final int ROUNDS = 4;
 
     enum Kind {
-        /** Who tells its clients of changes, as ZooKeeper does. */
+        /** A store that notifies its clients of changes, as ZooKeeper does. */
         TELLING(simulation -> new SimulatedServer(simulation, SimulatedCluster.SESSION)),
         DATABASE(simulation -> new SimulatedDatabase(simulation, SimulatedCluster.SESSION));
 
@@ -42,30 +42,30 @@ class SimulatorTest {
             this.store = store;
         }
 
-        SimulatedCluster cluster(long seed, Mutation mutation, Map<String, Integer> troubles) {
-            return new SimulatedCluster(seed, store, mutation, troubles);
+        SimulatedCluster cluster(long seed, Mutation mutation, Map<String, Integer> faultCounts) {
+            return new SimulatedCluster(seed, store, mutation, faultCounts);
         }
     }
 
-    /** What it says in a million steps nobody reads, and each line costs more than a step. */
+    /** Turned off, because a log line costs more than a simulation step. */
     private static final List<Logger> LOGS = Stream.of(
                     "org.hatask.internal.coordination", "org.hatask.internal.lifecycle", "org.hatask.internal.durable")
             .map(name -> (Logger) LoggerFactory.getLogger(name))
             .toList();
 
     @BeforeAll
-    static void silence() {
+    static void disableLogging() {
         LOGS.forEach(log -> log.setLevel(Level.OFF));
     }
 
     @AfterAll
-    static void speak() {
+    static void restoreLogging() {
         LOGS.forEach(log -> log.setLevel(null));
     }
 
     @ParameterizedTest
     @EnumSource
-    void aSeedTellsTheSameStoryEachTime(Kind kind) {
+    void theSameSeedGivesTheSameRun(Kind kind) {
         long steps = kind.cluster(FIRST_SEED, Mutation.NONE, new TreeMap<>()).live(1);
 
         assertThat(kind.cluster(FIRST_SEED, Mutation.NONE, new TreeMap<>()).live(1))
@@ -74,23 +74,23 @@ class SimulatorTest {
 
     @ParameterizedTest
     @EnumSource
-    void noPromiseIsBrokenInTheLifeOfClusters(Kind kind) {
-        live(kind, FIRST_SEED, STEPS / 20);
+    void noGuaranteeIsViolatedUnderRandomFaults(Kind kind) {
+        simulate(kind, FIRST_SEED, STEPS / 20);
     }
 
     @Proof
     @ParameterizedTest
     @EnumSource
-    void norInAMillionStepsOfIt(Kind kind) {
-        live(kind, FIRST_SEED + 100, STEPS / 2);
+    void noGuaranteeIsViolatedInAMillionSteps(Kind kind) {
+        simulate(kind, FIRST_SEED + 100, STEPS / 2);
     }
 
-    private static void live(Kind kind, long firstSeed, long atLeast) {
-        Map<String, Integer> troubles = new TreeMap<>();
+    private static void simulate(Kind kind, long firstSeed, long atLeast) {
+        Map<String, Integer> faultCounts = new TreeMap<>();
         long steps = 0;
         long seed = firstSeed;
         while (steps < atLeast) {
-            SimulatedCluster cluster = kind.cluster(seed, Mutation.NONE, troubles);
+            SimulatedCluster cluster = kind.cluster(seed, Mutation.NONE, faultCounts);
             steps += cluster.live(ROUNDS);
             assertThat(cluster.wrong())
                     .as("run it again with -Dsimulator.seed=%s", seed)
@@ -98,14 +98,14 @@ class SimulatorTest {
             seed++;
         }
         System.out.println("FIGURE simulator, " + kind + ": " + steps + " steps, " + (seed - firstSeed) + " clusters, "
-                + troubles);
+                + faultCounts);
     }
 
-    /** What the fault campaign finds in real processes. */
+    /** Checks that the simulator detects the same deliberate bugs as the fault campaign detects in real processes. */
     @Proof
     @ParameterizedTest
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
-    void aCoreThatIsBrokenIsFoundOut(Mutation mutation) {
+    void eachDeliberateBugIsDetected(Mutation mutation) {
         for (Kind kind : Kind.values()) {
             assertThat(LongStream.range(FIRST_SEED, FIRST_SEED + 100).anyMatch(seed -> {
                         SimulatedCluster cluster = kind.cluster(seed, mutation, new TreeMap<>());

@@ -9,7 +9,9 @@ import org.hatask.internal.jdbc.coordination.SimulatedDatabase;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** On a machine with far too much to do every answer takes long, and a master asks most. In simulated time. */
+/**
+ * Simulates an overloaded machine on which every response is slow. The master is affected most, because the master sends the most requests.
+ */
 class SlowDatabaseTest {
 
     private static final Duration SESSION = Duration.ofSeconds(3);

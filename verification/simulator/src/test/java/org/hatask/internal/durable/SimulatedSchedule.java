@@ -30,16 +30,16 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.scheduling.annotation.Scheduled;
 
 /**
- * A schedule of a simulated cluster that is due every second. Each planned time has one run, or one that makes up for it. With
- * {@code onNodeLoss = RERUN} a run is repeated until it succeeds or is parked. With {@code FAIL} no run is repeated, and runs never overlap.
- * The nodes have several versions. Leases, supervisors and records are the real ones; the threads of a node are simulated.
+ * A schedule of a simulated cluster that is due every second. Each planned time must get one run, or be covered by a catch-up run. With
+ * {@code onNodeLoss = RERUN} a run is repeated until the run succeeds or is parked. With {@code FAIL} no run is repeated, and runs never
+ * overlap. The nodes have several versions. Leases, supervisors and records are real, and the threads of a node are simulated.
  */
 public final class SimulatedSchedule {
 
     private static final Duration LEASE = Duration.ofSeconds(15);
     private static final Duration LONGEST_RUN = Duration.ofSeconds(12);
 
-    /** Until a node is known to be dead, its lease has ended, and the next run may have taken its time. */
+    /** Covers the detection of a dead node, the expiry of its lease, and the duration of the next run. */
     private static final Duration LONGEST_GAP = Duration.ofSeconds(40);
 
     /** Three versions of an application, which renamed the task twice. */
@@ -64,13 +64,13 @@ public final class SimulatedSchedule {
             List.of(Tasks.of(Jobs.class, "job"), Tasks.of(Jobs.class, "renamed"), Tasks.of(Jobs.class, "again"));
 
     private final Simulation simulation;
-    private final Consumer<String> wrong;
-    private final Consumer<String> teller;
+    private final Consumer<String> violations;
+    private final Consumer<String> eventLog;
     private final MemoryTaskStore store;
     private final NodeLoss onNodeLoss;
     private final List<Worker> workers = new ArrayList<>();
 
-    /** The first planned time to which no run has seen yet. */
+    /** The first planned time that no run has covered yet. */
     private @Nullable Instant expected;
 
     /** The planned time of the last run, until that run has succeeded. */
@@ -80,19 +80,19 @@ public final class SimulatedSchedule {
     private int started;
 
     /**
-     * @param wrong told of a promise that is broken
-     * @param teller told what happens
+     * @param violations receives the description of each violated rule
+     * @param eventLog receives the events for the failure message
      */
-    public SimulatedSchedule(Simulation simulation, Consumer<String> wrong, Consumer<String> teller) {
+    public SimulatedSchedule(Simulation simulation, Consumer<String> violations, Consumer<String> eventLog) {
         this.simulation = simulation;
-        this.wrong = wrong;
-        this.teller = teller;
+        this.violations = violations;
+        this.eventLog = eventLog;
         this.onNodeLoss = simulation.chance(0.5) ? NodeLoss.RERUN : NodeLoss.FAIL;
         InstantSource time = () -> Instant.EPOCH.plusNanos(simulation.now());
         this.store = new MemoryTaskStore(time.withZone(ZoneOffset.UTC), 1000);
     }
 
-    /** The node of this process takes part. */
+    /** Adds a worker for the node of this process. */
     public void start(SimulatedProcess process, ClusterState cluster) {
         workers.removeIf(worker -> worker.process.isDead());
         Worker worker = new Worker(process, cluster);
@@ -100,73 +100,73 @@ public final class SimulatedSchedule {
         worker.start();
     }
 
-    /** Nothing of the process reaches the store, or everything does again. */
+    /** Disconnects the process from the task store, or reconnects the process. */
     public void cutOff(SimulatedProcess process, boolean now) {
         workers.stream()
                 .filter(worker -> worker.process == process)
-                .forEach(worker -> worker.line.set(now ? NetworkState.DISCONNECTED : NetworkState.CONNECTED));
+                .forEach(worker -> worker.connection.set(now ? NetworkState.DISCONNECTED : NetworkState.CONNECTED));
     }
 
-    /** What is wrong after a time without troubles, or null. */
+    /** Checks that the schedule is running after a quiet period. Returns the problem, or null. */
     public @Nullable String lacks() {
         return expected == null || expected.isBefore(store.now().minus(LONGEST_GAP))
                 ? "the schedule has not run since " + expected + ", and it is " + store.now()
                 : null;
     }
 
-    private void begins(Worker worker, TaskRecord run) {
+    private void onRunStarted(Worker worker, TaskRecord run) {
         Instant planned = Recurrence.of(run).next();
-        teller.accept(worker + " runs what was planned for " + planned);
+        eventLog.accept(worker + " starts the run planned for " + planned);
         if (TaskRuns.runAttempt(run) > 1) {
             if (onNodeLoss == NodeLoss.FAIL || !planned.equals(unfinished)) {
-                wrong.accept(worker + " repeats the run for " + planned);
+                violations.accept(worker + " repeats the run for " + planned);
             }
             return;
         }
         long failed = Recurrence.of(run).totals().failed();
         if (unfinished != null && failed == failedRuns) {
-            wrong.accept("the run for " + unfinished + " neither succeeded nor counts as failed");
+            violations.accept("the run for " + unfinished + " neither succeeded nor counts as failed");
         }
         unfinished = planned;
         failedRuns = failed;
         if (expected != null && !planned.equals(expected)) {
-            wrong.accept(worker + " runs what was planned for " + planned + ", when it was the turn of " + expected);
+            violations.accept(worker + " starts the run planned for " + planned + ", but the next planned time was " + expected);
         }
         expected = TaskRuns.startedAt(run).truncatedTo(ChronoUnit.SECONDS).plusSeconds(1);
     }
 
-    /** What a node does about durable tasks. */
+    /** The durable task worker of one node. */
     private final class Worker {
 
         private final SimulatedProcess process;
         private final ClusterState cluster;
-        private final FlakyStore line = new FlakyStore(store);
+        private final FlakyStore connection = new FlakyStore(store);
         private final WorkerLease lease;
         private final TaskSupervisor supervisor;
         private final TaskDefinition job;
         private final DeclaredSchedules declared;
 
-        /** What is being executed, and since when. */
+        /** The running task. The next field is the task's start time. */
         private @Nullable TaskRecord run;
 
-        private long begunNanos;
+        private long startedNanos;
         private int ticks;
 
         Worker(SimulatedProcess process, ClusterState cluster) {
             this.process = process;
             this.cluster = cluster;
             Node self = cluster.view().self();
-            TaskStore its = line.store();
+            TaskStore workerStore = connection.store();
             lease = new WorkerLease(
-                    its,
+                    workerStore,
                     new TaskStoreMonitor(process.clock()),
                     self.incarnation(),
                     LEASE,
                     process::nanoTime,
-                    this::look);
-            supervisor = new TaskSupervisor(its, lease, process::nanoTime, event -> {}, () -> {});
+                    this::checkLease);
+            supervisor = new TaskSupervisor(workerStore, lease, process::nanoTime, event -> {}, () -> {});
             job = VERSIONS.get(started++ % VERSIONS.size());
-            declared = new SchedulingNode(its, cluster, event -> {}, job).declared;
+            declared = new SchedulingNode(workerStore, cluster, event -> {}, job).declared;
         }
 
         void start() {
@@ -178,30 +178,30 @@ public final class SimulatedSchedule {
             if (ticks++ % 3 == 0) {
                 lease.renew();
             }
-            look();
+            checkLease();
             try {
                 declared.reconcile();
                 supervisor.supervise();
-                take();
+                claim();
             } catch (StoreUnavailableException e) {
-                // The next time may do better.
+                // The next tick retries.
             }
             later(Duration.ofSeconds(1), this::tick);
         }
 
-        private void later(Duration delay, Runnable what) {
-            simulation.after(delay, () -> process.reach(what));
+        private void later(Duration delay, Runnable action) {
+            simulation.after(delay, () -> process.reach(action));
         }
 
-        /** As {@link TaskWorker} does. Whoever was paused in a run finds here that it is over. */
-        private void look() {
+        /** Stops a run whose lease has expired, for example after a pause, as {@link TaskWorker} does. */
+        private void checkLease() {
             TaskRecord held = run;
             if (held == null) {
                 return;
             }
-            Instant now = TaskRuns.startedAt(held).plusNanos(process.nanoTime() - begunNanos);
+            Instant now = TaskRuns.startedAt(held).plusNanos(process.nanoTime() - startedNanos);
             if (!lease.isHeldBy(held.lease().worker()) && TaskRuns.mayRunElsewhere(held, now.plusSeconds(1))) {
-                teller.accept(this + " stops its run");
+                eventLog.accept(this + " stops its run");
                 run = null;
                 // The lease may still be renewed under the same worker id, and then no supervisor releases the run.
                 write(held, false);
@@ -213,10 +213,10 @@ public final class SimulatedSchedule {
             workers.stream()
                     .filter(other -> other.process.isRunning() && other.run != null)
                     .filter(other -> TaskRuns.startedAt(other.run).isAfter(TaskRuns.startedAt(held)))
-                    .forEach(other -> wrong.accept("the run of " + this + " goes on beside that of " + other));
+                    .forEach(other -> violations.accept("the run of " + this + " goes on beside that of " + other));
         }
 
-        private void take() {
+        private void claim() {
             ClusterView view = cluster.view();
             String worker = lease.worker();
             if (run != null || worker == null || view.self().state() == NodeState.DRAINING) {
@@ -235,16 +235,16 @@ public final class SimulatedSchedule {
                     Duration.ofSeconds(1),
                     1,
                     false);
-            for (TaskRecord taken : line.store().claim(request)) {
-                begins(this, taken);
-                run = taken;
-                begunNanos = process.nanoTime();
+            for (TaskRecord claimed : connection.store().claim(request)) {
+                onRunStarted(this, claimed);
+                run = claimed;
+                startedNanos = process.nanoTime();
                 Duration most = simulation.chance(0.1) ? LONGEST_RUN : Duration.ofMillis(1500);
-                later(simulation.between(Duration.ZERO, most), () -> end(taken));
+                later(simulation.between(Duration.ZERO, most), () -> finish(claimed));
             }
         }
 
-        private void end(TaskRecord ended) {
+        private void finish(TaskRecord ended) {
             if (run == ended) {
                 run = null;
                 write(ended, true);
@@ -254,8 +254,8 @@ public final class SimulatedSchedule {
         private void write(TaskRecord ended, boolean succeeded) {
             try {
                 // As ChangeWriter does: other nodes may have changed the declarations during the run.
-                TaskStore its = line.store();
-                List<Boolean> written = its.replace(its.find(List.of(ended.id())).stream()
+                TaskStore workerStore = connection.store();
+                List<Boolean> written = workerStore.replace(workerStore.find(List.of(ended.id())).stream()
                         .filter(kept -> kept.isHeldBy(ended.lease().worker()) && kept.attempt() == ended.attempt())
                         .map(kept -> succeeded
                                 ? Transitions.markSucceeded(kept, store.now(), "null")

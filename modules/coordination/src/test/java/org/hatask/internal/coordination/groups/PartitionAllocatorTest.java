@@ -36,7 +36,7 @@ class PartitionAllocatorTest {
                 Set.of());
     }
 
-    /** All is done that can be done at once: who is to hand over does. */
+    /** Applies assignments and hand-overs until nothing changes, and returns the number of writes. */
     private int settle() {
         int writes = 0;
         while (true) {
@@ -104,21 +104,21 @@ class PartitionAllocatorTest {
     }
 
     @Test
-    void aMoveThatWaitsIsCalledOffWhenItsHeirIsDrained() {
+    void aPendingMoveIsCancelledWhenTheSuccessorIsDrained() {
         candidates.add(node("n1", 1));
         settle();
-        GroupCandidate heir = node("n2", 1);
-        now = new PartitionAllocator(now, List.of(candidates.get(0), heir), 0).next(NOON);
-        assertThat(now.leaders()).contains(heir.leader());
+        GroupCandidate successor = node("n2", 1);
+        now = new PartitionAllocator(now, List.of(candidates.get(0), successor), 0).next(NOON);
+        assertThat(now.leaders()).contains(successor.leader());
 
-        candidates.add(new GroupCandidate(heir.leader(), 1, false, true, false, heir.groups(), Set.of()));
+        candidates.add(new GroupCandidate(successor.leader(), 1, false, true, false, successor.groups(), Set.of()));
 
         assertThat(new PartitionAllocator(now, candidates, 0).next(NOON).leaders())
-                .doesNotContain(heir.leader());
+                .doesNotContain(successor.leader());
     }
 
     @Test
-    void whatADeadNodeLedIsSharedInOneWrite() {
+    void thePartitionsOfADeadNodeAreReassignedInOneWrite() {
         candidates.addAll(List.of(node("n1", 1), node("n2", 1), node("n3", 1)));
         settle();
         candidates.remove(0);
@@ -130,7 +130,7 @@ class PartitionAllocatorTest {
     }
 
     @Test
-    void whatIsWrittenIsReadAsItWasAndNonsenseIsNothing() {
+    void anAssignmentSurvivesTheRoundTripAndInvalidContentIsEmpty() {
         candidates.addAll(List.of(node("n1", 1), node("n2", 2)));
         settle();
         now = new PartitionAllocator(now, candidates, 0)

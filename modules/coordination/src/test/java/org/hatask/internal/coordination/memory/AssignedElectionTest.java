@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/** Where the operator alone decides who is master. */
+/** Tests the strategy in which only operators choose the master. */
 @Timeout(60)
 @Execution(ExecutionMode.CONCURRENT)
 class AssignedElectionTest {
@@ -112,7 +112,7 @@ class AssignedElectionTest {
         assertThat(action.result()).isEqualTo(CommandResult.DONE);
         assertThat(n2.isMaster()).isTrue();
         assertThat(n2.epoch()).isGreaterThanOrEqualTo(2);
-        // The old one comes back as what it is now.
+        // The former master returns as a worker.
         ElectionNode again = start("n1");
         awaitMembers(again, 2);
         await().during(Duration.ofMillis(600)).until(() -> n2.isMaster() && !again.isMaster());
@@ -133,7 +133,7 @@ class AssignedElectionTest {
     }
 
     @Test
-    void whoCannotFillItGivesItBackToWhomeverWasAppointedBefore() {
+    void aFailedPromotionRestoresThePreviousAppointment() {
         startBoth();
         n2.failing = "disk is full";
 
@@ -152,7 +152,7 @@ class AssignedElectionTest {
     }
 
     @Test
-    void theFirstNodeThatCannotFillItWaitsForAnOperatorInsteadOfTryingForEver() {
+    void aFirstNodeWhosePromotionFailsWaitsForAnOperator() {
         n1 = add("n1");
         n1.failing = "no licence";
 

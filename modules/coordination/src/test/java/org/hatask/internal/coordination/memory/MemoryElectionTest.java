@@ -30,7 +30,7 @@ class MemoryElectionTest extends MasterElectionConformanceTest<ElectionNode> {
 
     @Override
     protected String lossWithoutStore() {
-        return "lost its session|the lease expired"; // In memory they end in the same moment.
+        return "lost its session|the lease expired"; // In memory, both end at the same moment.
     }
 
     @Override

@@ -8,13 +8,13 @@ import org.hatask.internal.cluster.Node;
 import org.hatask.internal.coordination.ElectionNode;
 import org.hatask.internal.coordination.StoreWrite;
 
-/** Nodes that find each other in this process, so that nobody waits for the end of a session. */
+/** Test nodes on a shared {@link MemoryServer}, so that tests do not wait for session timeouts. */
 final class MemoryNodes implements AutoCloseable {
 
     private final MemoryServer server = new MemoryServer();
     private final Map<ElectionNode, MemoryStore> stores = new LinkedHashMap<>();
 
-    /** Not started. */
+    /** Creates a node without starting the node. */
     ElectionNode add(Node node, ElectionNode.Strategy strategy, boolean operated) {
         MemoryStore store = new MemoryStore("test", server);
         ElectionNode added = new ElectionNode(node, store, strategy, operated);
@@ -34,7 +34,7 @@ final class MemoryNodes implements AutoCloseable {
         stores.values().forEach(MemoryStore::reconnect);
     }
 
-    /** They come back to a server that has lost everything. */
+    /** Disconnects all nodes, deletes all records, and reconnects the nodes. */
     void empty() {
         cutAll();
         try (MemoryStore stranger = new MemoryStore("test", server)) {

@@ -31,7 +31,7 @@ class MemoryStoreTest extends StoreConformanceTest {
     }
 
     @Test
-    void whoIsCutOffHasNoSessionBeforeThatIsOver() throws Exception {
+    void aDisconnectedStoreHasNoSessionUntilReconnected() throws Exception {
         MemoryStore a = (MemoryStore) connect("a");
         Store b = connect("b");
         StoreSession former = session(a);

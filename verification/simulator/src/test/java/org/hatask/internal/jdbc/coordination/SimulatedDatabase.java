@@ -24,7 +24,7 @@ import org.hatask.internal.coordination.StoreWrite;
 import org.hatask.internal.jdbc.SqlCallback;
 import org.jspecify.annotations.Nullable;
 
-/** The tables in memory, and for each process a pool through which it reaches them late, or never. */
+/** A simulated database that keeps the coordination tables in memory. Each process has a connection pool with random delays and faults. */
 public final class SimulatedDatabase implements SimulatedStore, CoordinationTables {
 
     private static final Duration NEAR = Duration.ofMillis(1);
@@ -35,26 +35,26 @@ public final class SimulatedDatabase implements SimulatedStore, CoordinationTabl
     private final Duration sessionTimeout;
     private final Map<Long, Instant> expiries = new HashMap<>();
     private @Nullable StoreContents contents;
-    private Instant signedAt = Instant.EPOCH;
+    private Instant heartbeatAt = Instant.EPOCH;
     private boolean up = true;
     private boolean steady;
 
-    /** What was last made a text, and what came back: once for all who read it. */
+    /** The contents that were last serialized and the parsed result, which all readers share. */
     private @Nullable StoreContents written;
 
     private @Nullable StoreContents readBack;
 
-    /** What each way takes at least. */
-    private Duration least = Duration.ofNanos(50_000);
+    /** The minimum latency in each direction. */
+    private Duration minLatency = Duration.ofNanos(50_000);
 
     public SimulatedDatabase(Simulation simulation, Duration sessionTimeout) {
         this.simulation = simulation;
         this.sessionTimeout = sessionTimeout;
     }
 
-    /** From now on each question and each answer takes at least this time. */
+    /** Sets the minimum latency of each request and each response. */
     public void beSlow(Duration eachWay) {
-        least = eachWay;
+        minLatency = eachWay;
     }
 
     /** Turns off the random long delays. */
@@ -75,7 +75,7 @@ public final class SimulatedDatabase implements SimulatedStore, CoordinationTabl
                 ? Optional.empty()
                 : Optional.of(new VersionProbe(
                         current.revision(),
-                        signedAt,
+                        heartbeatAt,
                         now(),
                         expiries.keySet().stream().mapToLong(Long::longValue).sum(),
                         (int) expiries.values().stream()
@@ -121,7 +121,7 @@ public final class SimulatedDatabase implements SimulatedStore, CoordinationTabl
     public boolean heartbeat(long revision, long session) {
         boolean done = isAt(revision) && expiries.containsKey(session);
         if (done) {
-            signedAt = now();
+            heartbeatAt = now();
         }
         return done;
     }
@@ -146,7 +146,7 @@ public final class SimulatedDatabase implements SimulatedStore, CoordinationTabl
         expiries.remove(session);
     }
 
-    // ---- what happens to it, and what strangers do
+    // ---- faults and direct access
 
     @Override
     public boolean isUp() {
@@ -202,7 +202,7 @@ public final class SimulatedDatabase implements SimulatedStore, CoordinationTabl
         return new Pool(process);
     }
 
-    /** Of one process. Its requests wait for each other, as their thread does; one that was given up may arrive all the same. */
+    /** The connection pool of one process. Requests run one at a time. A request that has timed out may still reach the database. */
     private final class Pool implements SimulatedWay, SqlExecutor {
 
         private final SimulatedProcess process;
@@ -225,10 +225,10 @@ public final class SimulatedDatabase implements SimulatedStore, CoordinationTabl
 
         @Override
         public <T> CompletableFuture<T> execute(SqlCallback<CoordinationTables, T> callback) {
-            CompletableFuture<T> answer = new CompletableFuture<>();
-            waiting.add(() -> carryOut(callback, answer));
+            CompletableFuture<T> response = new CompletableFuture<>();
+            waiting.add(() -> run(callback, response));
             next();
-            return answer;
+            return response;
         }
 
         private void next() {
@@ -237,16 +237,16 @@ public final class SimulatedDatabase implements SimulatedStore, CoordinationTabl
             }
         }
 
-        private <T> void carryOut(SqlCallback<CoordinationTables, T> callback, CompletableFuture<T> answer) {
-            current = answer;
+        private <T> void run(SqlCallback<CoordinationTables, T> callback, CompletableFuture<T> response) {
+            current = response;
             if (unreachable || !up) {
-                simulation.after(NEAR, () -> process.reach(() -> fail(answer)));
+                simulation.after(NEAR, () -> process.reach(() -> fail(response)));
                 return;
             }
-            process.schedule(NETWORK_TIMEOUT, () -> fail(answer));
-            carry(() -> {
+            process.schedule(NETWORK_TIMEOUT, () -> fail(response));
+            deliver(() -> {
                 if (!up) {
-                    process.reach(() -> fail(answer));
+                    process.reach(() -> fail(response));
                     return;
                 }
                 T value;
@@ -255,31 +255,31 @@ public final class SimulatedDatabase implements SimulatedStore, CoordinationTabl
                 } catch (SQLException e) {
                     throw new AssertionError(e);
                 }
-                carry(() -> process.reach(() -> {
-                    if (current == answer) {
+                deliver(() -> process.reach(() -> {
+                    if (current == response) {
                         current = null;
-                        answer.complete(value);
+                        response.complete(value);
                         next();
                     }
                 }));
             });
         }
 
-        private void fail(CompletableFuture<?> answer) {
-            if (current == answer) {
+        private void fail(CompletableFuture<?> response) {
+            if (current == response) {
                 current = null;
-                answer.completeExceptionally(new SQLException("simulated"));
+                response.completeExceptionally(new SQLException("simulated"));
                 next();
             }
         }
 
-        private void carry(Runnable what) {
+        private void deliver(Runnable action) {
             Duration most = simulation.chance(0.02) ? FAR.multipliedBy(20) : simulation.chance(0.1) ? FAR : NEAR;
-            simulation.after(least.plus(simulation.between(Duration.ZERO, steady ? NEAR : most)), () -> {
+            simulation.after(minLatency.plus(simulation.between(Duration.ZERO, steady ? NEAR : most)), () -> {
                 if (silent) {
-                    delayed.add(what);
+                    delayed.add(action);
                 } else {
-                    what.run();
+                    action.run();
                 }
             });
         }
