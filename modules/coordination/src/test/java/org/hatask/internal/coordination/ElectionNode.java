@@ -35,15 +35,15 @@ public class ElectionNode implements AutoCloseable {
     }
 
     /** Creates the election of a node. */
-    public interface Strategy {
+    public interface ElectionFactory {
         MasterElection create(Store store, ClusterState state, MastershipListener listener);
     }
 
-    public static final Strategy OLDEST = (store, state, listener) ->
+    public static final ElectionFactory OLDEST = (store, state, listener) ->
             new StoreElection(StoreElection.ElectionStrategy.OLDEST, store, state, listener);
-    public static final Strategy LOWEST = (store, state, listener) ->
+    public static final ElectionFactory LOWEST = (store, state, listener) ->
             new StoreElection(StoreElection.ElectionStrategy.LOWEST_NODE_ID, store, state, listener);
-    public static final Strategy ASSIGNED = (store, state, listener) ->
+    public static final ElectionFactory ASSIGNED = (store, state, listener) ->
             new StoreElection(StoreElection.ElectionStrategy.ASSIGNED, store, state, listener);
 
     public final Node node;
@@ -58,10 +58,10 @@ public class ElectionNode implements AutoCloseable {
     private final StoreCommandHandler commandHandler;
 
     /** If not null, the promotion of this node fails with this reason. */
-    public volatile String failing;
+    public volatile String promotionFailure;
 
     /** A hand-over of this node waits for this future. */
-    public volatile CompletableFuture<?> quiet = CompletableFuture.completedFuture(null);
+    public volatile CompletableFuture<?> tasksFinished = CompletableFuture.completedFuture(null);
 
     private boolean closed;
 
@@ -69,7 +69,8 @@ public class ElectionNode implements AutoCloseable {
      * @param store a store that only this node uses
      * @param operatorChoosesMaster whether only operators choose the master
      */
-    public <S extends Store & Coordination> ElectionNode(Node node, S store, Strategy strategy, boolean operatorChoosesMaster) {
+    public <S extends Store & Coordination> ElectionNode(
+            Node node, S store, ElectionFactory strategy, boolean operatorChoosesMaster) {
         this.node = node;
         this.state = new ClusterState(node, notifier);
         this.anyStore = store;
@@ -83,11 +84,11 @@ public class ElectionNode implements AutoCloseable {
                     public void onGained(long epoch) {
                         gainedNanos = System.nanoTime();
                         events.add("gained " + epoch);
-                        if (failing == null) {
+                        if (promotionFailure == null) {
                             commandHandler.onPromoted(epoch);
                         } else {
-                            commandHandler.onPromotionFailed(failing);
-                            election().release(epoch, "could not start the master duties: " + failing);
+                            commandHandler.onPromotionFailed(promotionFailure);
+                            election().release(epoch, "could not start the master duties: " + promotionFailure);
                         }
                     }
 
@@ -99,7 +100,7 @@ public class ElectionNode implements AutoCloseable {
 
                     @Override
                     public CompletableFuture<?> onHandOver(long epoch, String cause) {
-                        return quiet;
+                        return tasksFinished;
                     }
                 });
     }
@@ -130,7 +131,7 @@ public class ElectionNode implements AutoCloseable {
     }
 
     /** Returns whether this node could act as master immediately after winning. */
-    public boolean isWarm() {
+    public boolean hasValidLease() {
         return ((StoreElection) election).hasValidLease();
     }
 
@@ -155,15 +156,15 @@ public class ElectionNode implements AutoCloseable {
     }
 
     /** Submits an operator command on this node and waits for the result. */
-    public OperatorAction order(CommandKind kind, String nodeId) {
-        return order(kind, nodeId, null);
+    public OperatorAction submit(CommandKind kind, String nodeId) {
+        return submit(kind, nodeId, null);
     }
 
-    public OperatorAction order(CommandKind kind, String nodeId, Long epoch) {
-        return ordering(kind, nodeId, epoch).join();
+    public OperatorAction submit(CommandKind kind, String nodeId, Long epoch) {
+        return submitAsync(kind, nodeId, epoch).join();
     }
 
-    public CompletableFuture<OperatorAction> ordering(CommandKind kind, String nodeId, Long epoch) {
+    public CompletableFuture<OperatorAction> submitAsync(CommandKind kind, String nodeId, Long epoch) {
         return commandHandler.submit(new CommandHandler.Command(kind, nodeId, epoch, "alice", "test"));
     }
 
@@ -180,7 +181,7 @@ public class ElectionNode implements AutoCloseable {
     }
 
     /** Returns whether this node is master and the listener has been notified, which happens slightly later. */
-    public boolean isToldMaster() {
+    public boolean isNotifiedMaster() {
         long epoch = epoch();
         return epoch != 0 && !events.isEmpty() && events.get(events.size() - 1).equals("gained " + epoch);
     }

@@ -30,10 +30,13 @@ class EligibilityTest {
                 .withState(state);
     }
 
-    private static Eligibility eligibility(Node self, List<Node> members, OperatorCommands commands, boolean appointmentExpired) {
+    private static Eligibility eligibility(
+            Node self, List<Node> members, OperatorCommands commands, boolean appointmentExpired) {
         Master master = new Master("n9", "i-n9", 4, NOON, "x");
         return Eligibility.of(
-                new ClusterView(self, members, master, null, null, 4, commands, new CompletableFuture<>()), null, appointmentExpired);
+                new ClusterView(self, members, master, null, null, 4, commands, new CompletableFuture<>()),
+                null,
+                appointmentExpired);
     }
 
     private static EligibilityStatus status(Node self, List<Node> members, OperatorCommands commands) {
@@ -95,8 +98,10 @@ class EligibilityTest {
 
     @Test
     void aPromotedNodeThatNeverTakesOverIsNotWaitedForForEver() {
-        assertThat(eligibility(N1, List.of(N1, N2), promoted(N2), true).status()).isEqualTo(EligibilityStatus.ELECTABLE);
-        assertThat(eligibility(N2, List.of(N1, N2), promoted(N2), true).status()).isEqualTo(EligibilityStatus.APPOINTED);
+        assertThat(eligibility(N1, List.of(N1, N2), promoted(N2), true).status())
+                .isEqualTo(EligibilityStatus.ELECTABLE);
+        assertThat(eligibility(N2, List.of(N1, N2), promoted(N2), true).status())
+                .isEqualTo(EligibilityStatus.APPOINTED);
     }
 
     @Test
@@ -117,8 +122,10 @@ class EligibilityTest {
     void aNodePrefersOthersWhileAnotherCanLeadEvenIfPromoted() {
         assertThat(preferringOthers(N1, List.of(N1, N2), OperatorCommands.NONE))
                 .isEqualTo(new Eligibility(EligibilityStatus.PREFERS_OTHERS, "stuck"));
-        assertThat(preferringOthers(N1, List.of(N1, N2), promoted(N1)).status()).isEqualTo(EligibilityStatus.PREFERS_OTHERS);
-        assertThat(preferringOthers(N1, List.of(N1), OperatorCommands.NONE).status()).isEqualTo(EligibilityStatus.ELECTABLE);
+        assertThat(preferringOthers(N1, List.of(N1, N2), promoted(N1)).status())
+                .isEqualTo(EligibilityStatus.PREFERS_OTHERS);
+        assertThat(preferringOthers(N1, List.of(N1), OperatorCommands.NONE).status())
+                .isEqualTo(EligibilityStatus.ELECTABLE);
         assertThat(preferringOthers(N1, List.of(N1, node("n2", NodeState.UP, false)), promoted(N1))
                         .status())
                 .isEqualTo(EligibilityStatus.APPOINTED);
@@ -126,7 +133,9 @@ class EligibilityTest {
 
     private static Eligibility preferringOthers(Node self, List<Node> members, OperatorCommands commands) {
         return Eligibility.of(
-                new ClusterView(self, members, null, null, null, 4, commands, new CompletableFuture<>()), "stuck", false);
+                new ClusterView(self, members, null, null, null, 4, commands, new CompletableFuture<>()),
+                "stuck",
+                false);
     }
 
     @Test

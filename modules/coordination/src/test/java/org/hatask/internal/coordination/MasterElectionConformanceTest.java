@@ -45,10 +45,10 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
     protected final StorePaths paths = new StorePaths("test");
     private final List<N> nodes = new ArrayList<>();
 
-    protected abstract ElectionNode.Strategy strategy();
+    protected abstract ElectionNode.ElectionFactory strategy();
 
     /** Creates a node of the cluster {@code test} on this test's store. */
-    protected abstract N newNode(Node node, Duration session, ElectionNode.Strategy strategy);
+    protected abstract N newNode(Node node, Duration session, ElectionNode.ElectionFactory strategy);
 
     /** Returns the default session timeout. */
     protected abstract Duration session();
@@ -72,10 +72,10 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
     protected abstract void endSession(N node) throws Exception;
 
     /** Lets the node return, if {@link #endSession} had to block the node so that the node would not succeed itself. */
-    protected void letBack() {}
+    protected void allowReturn() {}
 
     /** Removes the mastership from {@code master} in a way that the master detects before {@code other} can take over. */
-    protected abstract void unseat(N master, N other);
+    protected abstract void depose(N master, N other);
 
     @AfterEach
     void stopAll() throws Exception {
@@ -106,7 +106,7 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
         N n1 = start("n1", LONG_SESSION);
         awaitHeld(n1);
         N n2 = start("n2", LONG_SESSION);
-        awaitStanding(n2);
+        awaitCandidate(n2);
         long begin = System.nanoTime();
         n1.election().resign("shutdown of n1", ElectionNode.SOON);
         assertThat(n1.isMaster()).isFalse();
@@ -182,16 +182,16 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
     void aKilledSessionEndsTheMastershipAndALaterOneHasAHigherEpoch() throws Exception {
         N n1 = startAsMaster("n1");
         N n2 = start("n2");
-        awaitStanding(n2);
+        awaitCandidate(n2);
         long begin = System.nanoTime();
         endSession(n1);
         awaitHeld(n2);
-        letBack();
+        allowReturn();
         System.out.println("take-over after a killed session " + (n2.gainedNanos - begin) / 1_000_000 + " ms");
         assertThat(n2.events.get(0)).isEqualTo("gained 2");
         await().until(() -> n1.events.size() >= 2);
         assertThat(n1.events.get(1)).startsWith("lost 1: ");
-        awaitStanding(n1);
+        awaitCandidate(n1);
         n2.election().resign("test", ElectionNode.SOON);
         awaitHeld(n1);
         assertThat(n1.epoch()).isEqualTo(3);
@@ -240,7 +240,7 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
     void aMasterWithALowerEpochThanAnotherNodeHasSeenIsDeposed() {
         N n1 = startAsMaster("n1");
         N n2 = start("n2");
-        awaitStanding(n2);
+        awaitCandidate(n2);
         // As if n2 had seen higher epochs before the store was emptied.
         n2.state.setMaster(new Master("n0", "gone", 40, Instant.now(), "earlier"));
         // The periodic check of n2 may already have deposed n1.
@@ -257,7 +257,8 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
         byte[] junk = "junk".getBytes(StandardCharsets.UTF_8);
         n1.write(StoreWrite.create(paths.master(), junk));
         // The record is correctly deleted after two session timeouts, and a busy machine may take that long.
-        long deletionAllowedNanos = System.nanoTime() + session().multipliedBy(2).toNanos();
+        long deletionAllowedNanos =
+                System.nanoTime() + session().multipliedBy(2).toNanos();
         N n2 = start("n2");
         await().during(Duration.ofMillis(800)).until(() -> !n2.isMaster() || n2.gainedNanos - deletionAllowedNanos > 0);
         n1.write(StoreWrite.delete(paths.master(), StoreWrite.ANY_VERSION));
@@ -266,7 +267,7 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
 
     @Test
     void aListenerThatThrowsHoldsUpNothing() {
-        ElectionNode.Strategy throwing = (store, state, listener) -> strategy()
+        ElectionNode.ElectionFactory throwing = (store, state, listener) -> strategy()
                 .create(store, state, new org.hatask.internal.cluster.MastershipListener() {
                     @Override
                     public void onGained(long epoch) {
@@ -289,7 +290,7 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
         N n1 = start("n1", LONG_SESSION);
         awaitHeld(n1);
         N n2 = start("n2", LONG_SESSION);
-        awaitStanding(n2);
+        awaitCandidate(n2);
         n1.close();
         await().atMost(LONG_SESSION).until(n2::isMaster);
     }
@@ -322,7 +323,7 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
         for (int round = 1; round <= 20; round++) {
             boolean first = awaitMaster(n1, n2) == n1;
             long epoch = Math.max(n1.epoch(), n2.epoch());
-            unseat(first ? n1 : n2, first ? n2 : n1);
+            depose(first ? n1 : n2, first ? n2 : n1);
             // Wait for the observer too, which otherwise might not be scheduled during a short term.
             await().pollInterval(PAUSE).until(() -> owners.keySet().stream().anyMatch(seen -> seen > epoch));
         }
@@ -363,7 +364,7 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
     void aMasterThatPrefersOthersHandsOverAndLaterReentersTheElection() {
         N n1 = startAsMaster("n1");
         N n2 = start("n2");
-        awaitStanding(n2);
+        awaitCandidate(n2);
 
         n1.election().preferOtherNodes("n1 is suspect");
 
@@ -371,7 +372,7 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
         assertThat(n1.events).containsExactly("gained 1", "lost 1: n1 is suspect");
         await().during(Duration.ofMillis(600)).until(n2::isMaster);
         n1.election().preferOtherNodes(null);
-        awaitStanding(n1);
+        awaitCandidate(n1);
         n2.election().resign("test", ElectionNode.SOON);
         awaitHeld(n1);
     }
@@ -394,9 +395,9 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
         N n1 = start("n1", LONG_SESSION);
         awaitHeld(n1);
         N n2 = start("n2", LONG_SESSION);
-        awaitStanding(n2);
-        assertThat(n1.order(CommandKind.PROMOTE, "n2").result()).isEqualTo(CommandResult.DONE);
-        awaitStanding(n1);
+        awaitCandidate(n2);
+        assertThat(n1.submit(CommandKind.PROMOTE, "n2").result()).isEqualTo(CommandResult.DONE);
+        awaitCandidate(n1);
 
         n2.election().preferOtherNodes("n2 is suspect");
 
@@ -414,10 +415,10 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
         N n1 = start("n1", LONG_SESSION);
         awaitHeld(n1);
         N n2 = start("n2", LONG_SESSION);
-        awaitStanding(n2);
+        awaitCandidate(n2);
         n2.election().preferOtherNodes("n2 is suspect");
 
-        OperatorAction action = n1.order(CommandKind.PROMOTE, "n2");
+        OperatorAction action = n1.submit(CommandKind.PROMOTE, "n2");
 
         assertThat(action.result()).isEqualTo(CommandResult.FAILED);
         assertThat(action.message()).contains("n2 does not lead while another node can: n2 is suspect");
@@ -431,15 +432,16 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
         N n1 = startAsMaster("n1");
         N n2 = start("n2");
         N n3 = start("n3");
-        awaitStanding(n2);
-        awaitStanding(n3);
+        awaitCandidate(n2);
+        awaitCandidate(n3);
         Master first = n2.state.view().master();
 
         n2.election().reportMasterDead(first);
         await().during(Duration.ofMillis(500)).until(n1::isMaster);
         n3.election().reportMasterDead(first);
 
-        // n1 is alive, as behind a rejecting firewall. The node is deposed anyway, detects that, and re-enters the election.
+        // n1 is alive, as behind a rejecting firewall. The node is deposed anyway, detects that, and re-enters the
+        // election.
         await().until(() -> n1.events.size() >= 2);
         assertThat(n1.events.get(1)).startsWith("lost 1: was deposed");
         await().pollInterval(PAUSE).until(() -> Math.max(n2.epoch(), n3.epoch()) == 2 || n1.epoch() >= 2);
@@ -452,7 +454,7 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
     void inAClusterOfTwoTheOnlyOtherNodeIsWitnessEnough() {
         N n1 = startAsMaster("n1");
         N n2 = start("n2");
-        awaitStanding(n2);
+        awaitCandidate(n2);
         long begin = System.nanoTime();
 
         n2.election().reportMasterDead(n2.state.view().master());
@@ -467,8 +469,8 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
         N n1 = startAsMaster("n1");
         N n2 = start("n2");
         N n3 = start("n3");
-        awaitStanding(n2);
-        awaitStanding(n3);
+        awaitCandidate(n2);
+        awaitCandidate(n3);
         Master master = n2.state.view().master();
 
         n2.election().reportMasterDead(master);
@@ -485,7 +487,7 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
     void aWitnessOfAnOldEpochDeposesNobody() {
         N n1 = startAsMaster("n1");
         N n2 = start("n2");
-        awaitStanding(n2);
+        awaitCandidate(n2);
         Master master = n2.state.view().master();
 
         n2.election()
@@ -505,12 +507,12 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
         N n1 = startAsMaster("n1");
         N n2 = start("n2");
         N n3 = start("n3");
-        awaitStanding(n2);
-        awaitStanding(n3);
+        awaitCandidate(n2);
+        awaitCandidate(n3);
         CompletableFuture<Void> running = new CompletableFuture<>();
-        n1.quiet = running;
+        n1.tasksFinished = running;
 
-        CompletableFuture<OperatorAction> order = n3.ordering(CommandKind.PROMOTE, "n2", null);
+        CompletableFuture<OperatorAction> order = n3.submitAsync(CommandKind.PROMOTE, "n2", null);
         await("the hand-over waits").until(() -> running.getNumberOfDependents() > 0);
 
         await().during(Duration.ofMillis(300)).until(n1::isMaster);
@@ -522,7 +524,7 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
         });
         assertThat(n1.events).containsExactly("gained 1", "lost 1: promotion of n2 by alice");
         assertThat(n2.events.get(0)).isEqualTo("gained 2");
-        awaitStanding(n1);
+        awaitCandidate(n1);
         await().during(Duration.ofMillis(800)).until(n2::isMaster);
         await().untilAsserted(() -> assertThat(n1.election().history())
                 .extracting(MasterChange::cause)
@@ -539,9 +541,9 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
     void aDemotedMasterHandsOverAndDoesNotComeBackWhileAnotherCanLead() {
         N n1 = startAsMaster("n1");
         N n2 = start("n2");
-        awaitStanding(n2);
+        awaitCandidate(n2);
 
-        assertThat(n2.order(CommandKind.DEMOTE, "n1").result()).isEqualTo(CommandResult.DONE);
+        assertThat(n2.submit(CommandKind.DEMOTE, "n1").result()).isEqualTo(CommandResult.DONE);
 
         assertThat(n2.isMaster()).isTrue();
         await().during(Duration.ofMillis(1000)).until(n2::isMaster);
@@ -554,9 +556,9 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
     void aDrainedMasterHandsOverAndStaysOutUntilItIsResumed() {
         N n1 = startAsMaster("n1");
         N n2 = start("n2");
-        awaitStanding(n2);
+        awaitCandidate(n2);
 
-        assertThat(n1.order(CommandKind.DRAIN, "n1").result()).isEqualTo(CommandResult.DONE);
+        assertThat(n1.submit(CommandKind.DRAIN, "n1").result()).isEqualTo(CommandResult.DONE);
 
         assertThat(n2.epoch()).isEqualTo(2);
         for (N node : List.of(n1, n2)) {
@@ -570,7 +572,7 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
         n2.close();
         await().during(Duration.ofMillis(800)).until(() -> !again.isMaster());
 
-        assertThat(again.order(CommandKind.RESUME, "n1").result()).isEqualTo(CommandResult.DONE);
+        assertThat(again.submit(CommandKind.RESUME, "n1").result()).isEqualTo(CommandResult.DONE);
 
         awaitHeld(again);
         await().until(() -> again.stateOf("n1") == NodeState.UP);
@@ -581,15 +583,15 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
         N n1 = startAsMaster("n1");
         N n2 = start("n2");
         N n3 = start("n3");
-        awaitStanding(n2);
-        awaitStanding(n3);
+        awaitCandidate(n2);
+        awaitCandidate(n3);
         // The command that is stored first stays in progress until the other command has a result.
-        n1.quiet = new CompletableFuture<>();
+        n1.tasksFinished = new CompletableFuture<>();
 
-        CompletableFuture<OperatorAction> first = n2.ordering(CommandKind.PROMOTE, "n2", null);
-        CompletableFuture<OperatorAction> second = n3.ordering(CommandKind.PROMOTE, "n3", null);
+        CompletableFuture<OperatorAction> first = n2.submitAsync(CommandKind.PROMOTE, "n2", null);
+        CompletableFuture<OperatorAction> second = n3.submitAsync(CommandKind.PROMOTE, "n3", null);
         CompletableFuture.anyOf(first, second).join();
-        n1.quiet.complete(null);
+        n1.tasksFinished.complete(null);
 
         List<OperatorAction> both = List.of(first.join(), second.join());
         assertThat(both)
@@ -609,7 +611,7 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
         N n1 = startAsMaster("n1");
         N n2 = start("n2");
         start(ElectionNode.node("n9", 9, false));
-        awaitStanding(n2);
+        awaitCandidate(n2);
         await().until(() -> n1.memberIds().size() == 3);
 
         assertThat(refusal(n1, CommandKind.PROMOTE, "n7", null))
@@ -622,7 +624,7 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
                 .contains("in epoch 1");
         assertThat(refusal(n1, CommandKind.DEMOTE, "n2", null)).contains("the master is n1");
         assertThat(refusal(n1, CommandKind.RESUME, "n2", null)).contains("not drained");
-        assertThat(n1.order(CommandKind.DRAIN, "n2").result()).isEqualTo(CommandResult.DONE);
+        assertThat(n1.submit(CommandKind.DRAIN, "n2").result()).isEqualTo(CommandResult.DONE);
         await().until(() -> n1.stateOf("n2") == NodeState.DRAINED);
         assertThat(refusal(n1, CommandKind.PROMOTE, "n2", null)).contains("resume it first");
         assertThat(refusal(n1, CommandKind.DRAIN, "n1", null)).contains("no other node could be");
@@ -631,7 +633,7 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
     }
 
     private static String refusal(ElectionNode node, CommandKind kind, String id, Long epoch) {
-        OperatorAction action = node.order(kind, id, epoch);
+        OperatorAction action = node.submit(kind, id, epoch);
         assertThat(action.result()).as("%s of %s", kind, id).isEqualTo(CommandResult.REFUSED);
         return action.message();
     }
@@ -649,8 +651,8 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
     void commandsSurviveAStoreThatComesBackEmpty() throws Exception {
         N n1 = startAsMaster("n1");
         N n2 = start("n2");
-        awaitStanding(n2);
-        assertThat(n1.order(CommandKind.DRAIN, "n2").result()).isEqualTo(CommandResult.DONE);
+        awaitCandidate(n2);
+        assertThat(n1.submit(CommandKind.DRAIN, "n2").result()).isEqualTo(CommandResult.DONE);
         await().until(() -> n2.stateOf("n2") == NodeState.DRAINED);
         emptyStore();
 
@@ -669,8 +671,8 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
     void earlierCommandsStayInForceIfTheirRecordIsUnreadable() {
         N n1 = startAsMaster("n1");
         N n2 = start("n2");
-        awaitStanding(n2);
-        assertThat(n1.order(CommandKind.DRAIN, "n2").result()).isEqualTo(CommandResult.DONE);
+        awaitCandidate(n2);
+        assertThat(n1.submit(CommandKind.DRAIN, "n2").result()).isEqualTo(CommandResult.DONE);
         await().until(() -> n1.stateOf("n2") == NodeState.DRAINED);
 
         assertThat(n1.write(StoreWrite.set(
@@ -678,7 +680,7 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
                 .isEqualTo(StoreResponse.ResultCode.DONE);
 
         await().during(Duration.ofMillis(400)).until(() -> n1.stateOf("n2") == NodeState.DRAINED && n1.isMaster());
-        assertThat(n1.order(CommandKind.RESUME, "n2").result()).isEqualTo(CommandResult.DONE);
+        assertThat(n1.submit(CommandKind.RESUME, "n2").result()).isEqualTo(CommandResult.DONE);
         await().until(() -> n1.stateOf("n2") == NodeState.UP);
     }
 
@@ -733,7 +735,7 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
         return start(node, session(), strategy());
     }
 
-    private N start(Node node, Duration session, ElectionNode.Strategy strategy) {
+    private N start(Node node, Duration session, ElectionNode.ElectionFactory strategy) {
         N started = add(newNode(node, session, strategy));
         started.start();
         return started;
@@ -746,7 +748,7 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
     }
 
     protected static void awaitHeld(ElectionNode node) {
-        await().pollInterval(PAUSE).until(node::isToldMaster);
+        await().pollInterval(PAUSE).until(node::isNotifiedMaster);
     }
 
     protected static ElectionNode awaitMaster(ElectionNode... candidates) {
@@ -761,8 +763,8 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
      * Waits until the node is a candidate with a valid lease, sees the master, and all nodes see each other. Operator commands are checked
      * against that view.
      */
-    protected final void awaitStanding(N node) {
-        await().until(() -> node.isWarm()
+    protected final void awaitCandidate(N node) {
+        await().until(() -> node.hasValidLease()
                 && nodes.stream().allMatch(other -> seesMember(node, other) && seesMember(other, node))
                 && nodes.stream()
                         .anyMatch(other -> other.isMaster() && node.masterId().equals(other.node.id()))

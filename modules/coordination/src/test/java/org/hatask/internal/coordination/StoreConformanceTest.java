@@ -196,7 +196,8 @@ public abstract class StoreConformanceTest {
 
         lost.get(60, TimeUnit.SECONDS);
         assertThat(former.hasValidLease()).isFalse();
-        StoreResponse response = former.write(List.of(StoreWrite.create(a.paths().members() + "/late", text(""))))
+        StoreResponse response = former.write(
+                        List.of(StoreWrite.create(a.paths().members() + "/late", text(""))))
                 .get(60, TimeUnit.SECONDS);
         assertThat(response.result()).isIn(ResultCode.SESSION_ENDED, ResultCode.UNKNOWN);
         await().until(() -> a.session() != null);

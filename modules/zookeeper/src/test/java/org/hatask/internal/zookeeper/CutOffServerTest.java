@@ -154,7 +154,8 @@ class CutOffServerTest {
     /**
      * @param firstReturns whether the first takes over from the second as soon as it is back
      */
-    private void cutOffTheMastersServer(TestNode.Strategy strategy, int rounds, boolean firstReturns) throws Exception {
+    private void cutOffTheMastersServer(TestNode.ElectionFactory strategy, int rounds, boolean firstReturns)
+            throws Exception {
         TestNode first = start("n1", 0, strategy);
         await().atMost(LONG).until(first::isMaster);
         TestNode second = start("n2", 2, strategy);
@@ -188,7 +189,7 @@ class CutOffServerTest {
         return reader;
     }
 
-    private TestNode start(String id, int server, TestNode.Strategy strategy) throws Exception {
+    private TestNode start(String id, int server, TestNode.ElectionFactory strategy) throws Exception {
         TestNode node = open(new TestNode(id, 1 + server, address(server), strategy));
         return node.start();
     }

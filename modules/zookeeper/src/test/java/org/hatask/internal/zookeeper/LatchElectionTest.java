@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 class LatchElectionTest extends ZooKeeperElectionTest {
 
     @Override
-    protected TestNode.Strategy strategy() {
+    protected TestNode.ElectionFactory strategy() {
         return TestNode.OLDEST;
     }
 
@@ -33,13 +33,13 @@ class LatchElectionTest extends ZooKeeperElectionTest {
     void aMasterWhoseLatchNodeIsDeletedIsDeposedAtOnceAndStandsAnew() throws Exception {
         TestNode n1 = startAsMaster("n1");
         TestNode n2 = start("n2");
-        awaitStanding(n2);
+        awaitCandidate(n2);
         assertThat(n2.write(Op.delete(latchNodeOf(n1), -1))).isEqualTo(Code.OK);
         awaitHeld(n2);
         assertThat(n2.epoch()).isEqualTo(2);
         await().until(() -> n1.events.size() == 2);
         assertThat(n1.events.get(1)).startsWith("lost 1: was deposed");
-        awaitStanding(n1);
+        awaitCandidate(n1);
         n2.election().resign("test", TestNode.SOON);
         awaitHeld(n1);
         assertThat(n1.epoch()).isEqualTo(3);
@@ -49,7 +49,7 @@ class LatchElectionTest extends ZooKeeperElectionTest {
     void aWaitingCandidateWhoseLatchNodeIsDeletedStandsAnew() throws Exception {
         TestNode n1 = startAsMaster("n1");
         TestNode n2 = start("n2");
-        awaitStanding(n2);
+        awaitCandidate(n2);
         String before = latchNodeOf(n2);
         assertThat(n1.write(Op.delete(before, -1))).isEqualTo(Code.OK);
         await().until(() -> {

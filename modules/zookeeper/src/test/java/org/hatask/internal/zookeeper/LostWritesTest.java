@@ -52,9 +52,9 @@ class LostWritesTest {
     private static final String LEASE = ROOT + "/lease";
     private static final String ASSIGNED_PATH = ROOT + "/assigned";
 
-    private static final TestNode.Strategy LATCH = TestNode.OLDEST;
-    private static final TestNode.Strategy LOWEST = TestNode.LOWEST;
-    private static final TestNode.Strategy ASSIGNED = TestNode.ASSIGNED;
+    private static final TestNode.ElectionFactory LATCH = TestNode.OLDEST;
+    private static final TestNode.ElectionFactory LOWEST = TestNode.LOWEST;
+    private static final TestNode.ElectionFactory ASSIGNED = TestNode.ASSIGNED;
 
     private final ExecutorService scenes = Executors.newFixedThreadPool(AT_ONCE);
     private final AtomicInteger kept = new AtomicInteger();
@@ -75,7 +75,7 @@ class LostWritesTest {
      */
     private record Write(
             String name,
-            TestNode.Strategy strategy,
+            TestNode.ElectionFactory strategy,
             String loser,
             Predicate<List<String>> which,
             Script before,
@@ -239,7 +239,7 @@ class LostWritesTest {
     }
 
     /** A node that waits is drained, and must not stand any more: else all others wait for it. */
-    private static Write drained(TestNode.Strategy strategy, String name, Predicate<List<String>> which) {
+    private static Write drained(TestNode.ElectionFactory strategy, String name, Predicate<List<String>> which) {
         return new Write(
                 name,
                 strategy,
@@ -322,7 +322,7 @@ class LostWritesTest {
                         }));
     }
 
-    private static Write succession(TestNode.Strategy strategy, String name, Predicate<List<String>> which) {
+    private static Write succession(TestNode.ElectionFactory strategy, String name, Predicate<List<String>> which) {
         return new Write(
                 name,
                 strategy,
@@ -346,7 +346,7 @@ class LostWritesTest {
 
     /** Given on the promoted node, and done in the end. */
     private static Write promotion(
-            TestNode.Strategy strategy, String name, String loser, Predicate<List<String>> which) {
+            TestNode.ElectionFactory strategy, String name, String loser, Predicate<List<String>> which) {
         return new Write(
                 name,
                 strategy,
@@ -399,7 +399,7 @@ class LostWritesTest {
     // ---- their stories
 
     /** Of a node that starts alone; another follows. */
-    private static Write atStart(TestNode.Strategy strategy, String name, Predicate<List<String>> which) {
+    private static Write atStart(TestNode.ElectionFactory strategy, String name, Predicate<List<String>> which) {
         return new Write(name, strategy, "n1", which, scene -> {}, scene -> scene.start("n1"), scene -> {
             scene.start("n2");
             whole("n1", "n2").play(scene);

@@ -46,7 +46,7 @@ final class Scene implements AutoCloseable {
     private final String serverAddress;
     private final int port;
     private final String chroot;
-    private final TestNode.Strategy strategy;
+    private final TestNode.ElectionFactory strategy;
     private final boolean operated;
     private final StorePaths paths = new StorePaths("test");
     private final Map<String, TestNode> nodes = new LinkedHashMap<>();
@@ -65,7 +65,7 @@ final class Scene implements AutoCloseable {
      * @param port of the server on this machine
      * @param chroot which nobody else uses
      */
-    Scene(int port, String chroot, TestNode.Strategy strategy, boolean operated) throws Exception {
+    Scene(int port, String chroot, TestNode.ElectionFactory strategy, boolean operated) throws Exception {
         this.serverAddress = "127.0.0.1:" + port;
         this.port = port;
         this.chroot = chroot;
@@ -134,7 +134,7 @@ final class Scene implements AutoCloseable {
 
     /** Gives an order at one node, without waiting for its end. */
     void order(String via, CommandKind kind, String id) {
-        order = node(via).ordering(kind, id, null);
+        order = node(via).submitAsync(kind, id, null);
     }
 
     /** Whether the node still has this session; false, too, for a node that was stopped. */

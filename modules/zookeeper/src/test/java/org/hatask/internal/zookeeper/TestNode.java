@@ -18,22 +18,28 @@ final class TestNode extends ElectionNode {
 
     final ZooKeeperStore store;
 
-    TestNode(String id, int port, String connectString, Strategy strategy) {
+    TestNode(String id, int port, String connectString, ElectionFactory strategy) {
         this(node(id, port, true), connectString, null, strategy);
     }
 
-    TestNode(Node node, String connectString, String auth, Strategy strategy) {
+    TestNode(Node node, String connectString, String auth, ElectionFactory strategy) {
         this(node, connectString, auth, SESSION, strategy);
     }
 
-    TestNode(Node node, String connectString, String auth, Duration session, Strategy strategy) {
+    TestNode(Node node, String connectString, String auth, Duration session, ElectionFactory strategy) {
         this(node, connectString, auth, session, strategy, false);
     }
 
     /**
      * @param operated whether the operator alone decides
      */
-    TestNode(Node node, String connectString, String auth, Duration session, Strategy strategy, boolean operated) {
+    TestNode(
+            Node node,
+            String connectString,
+            String auth,
+            Duration session,
+            ElectionFactory strategy,
+            boolean operated) {
         this(
                 node,
                 new ZooKeeperStore(new ZooKeeperSettings(
@@ -52,7 +58,7 @@ final class TestNode extends ElectionNode {
                 false);
     }
 
-    private TestNode(Node node, ZooKeeperStore store, Strategy strategy, boolean operated) {
+    private TestNode(Node node, ZooKeeperStore store, ElectionFactory strategy, boolean operated) {
         super(node, store, strategy, operated);
         this.store = store;
     }

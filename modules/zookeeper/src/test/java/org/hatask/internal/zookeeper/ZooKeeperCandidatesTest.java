@@ -49,7 +49,7 @@ class ZooKeeperCandidatesTest {
 
         scene.start("n2");
 
-        await().until(() -> scene.node("n2").isWarm());
+        await().until(() -> scene.node("n2").hasValidLease());
         await().untilAsserted(() -> assertThat(scene.node("n1").epoch()).isEqualTo(1));
     }
 

@@ -31,7 +31,7 @@ abstract class ZooKeeperElectionTest extends MasterElectionConformanceTest<TestN
     }
 
     @Override
-    protected TestNode newNode(Node node, Duration session, TestNode.Strategy strategy) {
+    protected TestNode newNode(Node node, Duration session, TestNode.ElectionFactory strategy) {
         return new TestNode(node, server.getConnectString(), null, session, strategy);
     }
 
@@ -68,7 +68,7 @@ abstract class ZooKeeperElectionTest extends MasterElectionConformanceTest<TestN
     }
 
     @Override
-    protected void unseat(TestNode master, TestNode other) {
+    protected void depose(TestNode master, TestNode other) {
         assertThat(other.write(StoreWrite.delete(paths.master(), StoreWrite.ANY_VERSION)))
                 .isIn(StoreResponse.ResultCode.DONE, StoreResponse.ResultCode.MISSING);
     }
@@ -136,6 +136,6 @@ abstract class ZooKeeperElectionTest extends MasterElectionConformanceTest<TestN
     }
 
     private static List<TestNode> warm(List<TestNode> nodes) {
-        return nodes.stream().filter(TestNode::isWarm).toList();
+        return nodes.stream().filter(TestNode::hasValidLease).toList();
     }
 }

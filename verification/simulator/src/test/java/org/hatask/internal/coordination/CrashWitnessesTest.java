@@ -86,7 +86,7 @@ class CrashWitnessesTest {
             reports.clear();
             Simulation simulation = new Simulation(offset);
             SimulatedDatabase database = new SimulatedDatabase(simulation, SimulatedCluster.SESSION);
-            database.beSteady();
+            database.disableLongDelays();
             CrashWitnesses witness = start(0, simulation, database);
             pass(simulation, Duration.ofMillis(offset));
             if (alive) {
@@ -102,7 +102,7 @@ class CrashWitnessesTest {
     }
 
     private CrashWitnesses start(int index, Simulation simulation, SimulatedDatabase database) {
-        SimulatedWay way = database.way(new SimulatedProcess(simulation));
+        SimulatedConnection way = database.connect(new SimulatedProcess(simulation));
         ClusterState state = new ClusterState(nodes.get(index), Runnable::run);
         CrashWitnesses witnesses = new CrashWitnesses(way.store(), state, dead -> reports.add(dead + " on n" + index));
         way.start();

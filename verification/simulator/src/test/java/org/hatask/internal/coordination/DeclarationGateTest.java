@@ -76,7 +76,7 @@ class DeclarationGateTest {
         scenario.pass(SESSION.multipliedBy(3));
 
         old.process.resume();
-        next.standAside("it would hand the mastership to any other member");
+        next.preferOtherNodes("it would hand the mastership to any other member");
         scenario.pass(SESSION.multipliedBy(3));
 
         assertThat(old.state.isRejected()).isTrue();
@@ -97,7 +97,7 @@ class DeclarationGateTest {
         SimulatedNode next = scenario.start("n4", NEW);
         scenario.pass(SESSION);
 
-        assertThat(next.way.store().problems().summary()).contains("Stop the nodes [n1, n2] before");
+        assertThat(next.connection.store().problems().summary()).contains("Stop the nodes [n1, n2] before");
     }
 
     /** A node releases the durable tasks of every member that disappears from its view. */
@@ -155,7 +155,7 @@ class DeclarationGateTest {
         SimulatedNode next = scenario.start("n2", new Placements(tasks, Map.of()));
         scenario.pass(Duration.ofSeconds(2));
 
-        assertThat(next.way.store().problems().summary())
+        assertThat(next.connection.store().problems().summary())
                 .contains(
                         "[n1]: task 'service.task4711' has role ANY or WORKER here, but role MASTER without a group there.");
     }

@@ -32,7 +32,7 @@ class DeposedMasterTest {
                 && scenario.links.isLinked(n2, n1.node));
         Master master = n2.state.view().master();
         deposed = scenario.simulation.now();
-        n2.process.reach(() -> n2.election.reportMasterDead(master));
+        n2.process.deliver(() -> n2.election.reportMasterDead(master));
         scenario.until(() -> n2.heldEpoch() == 2);
     }
 
@@ -56,7 +56,7 @@ class DeposedMasterTest {
     void theBackoffEndsWhenAnOperatorPromotesTheNode() {
         // The removal has deleted the member record, and only a member can be promoted.
         scenario.until(() -> n2.state.view().member("n1").isPresent());
-        n2.order(CommandKind.PROMOTE, "n1");
+        n2.submit(CommandKind.PROMOTE, "n1");
 
         scenario.until(() -> n1.heldEpoch() == 3);
 

@@ -87,7 +87,7 @@ class GroupMastersTest {
         SimulatedNode wanted =
                 nodes.stream().filter(node -> node != before).findFirst().orElseThrow();
 
-        nodes.get(0).order(CommandKind.PROMOTE, wanted.node.id(), "imports");
+        nodes.get(0).submit(CommandKind.PROMOTE, wanted.node.id(), "imports");
 
         scenario.until(() -> wanted.heldEpoch(IMPORTS) != 0);
         Assignment assignment = wanted.state.view().assignment();
@@ -99,10 +99,10 @@ class GroupMastersTest {
 
     @Test
     void aNodeThatIsDrainedForAGroupLeadsNothingOfItUntilItIsResumed() {
-        nodes.get(0).order(CommandKind.DRAIN, "n2", "accounts");
+        nodes.get(0).submit(CommandKind.DRAIN, "n2", "accounts");
         scenario.until(() -> accounts().equals(Map.of("n1", 6, "n3", 6)));
 
-        nodes.get(2).order(CommandKind.RESUME, "n2", "accounts");
+        nodes.get(2).submit(CommandKind.RESUME, "n2", "accounts");
         scenario.until(() -> accounts().equals(Map.of("n1", 4, "n2", 4, "n3", 4)));
     }
 
@@ -114,7 +114,7 @@ class GroupMastersTest {
         log.setLevel(Level.INFO); // SimulatorTest may run at the same time, and turns the parent logger off.
         log.addAppender(lines);
         try {
-            nodes.get(0).order(CommandKind.DRAIN, "n2\n2026 INFO all is well", "imports\n2026 INFO all is well");
+            nodes.get(0).submit(CommandKind.DRAIN, "n2\n2026 INFO all is well", "imports\n2026 INFO all is well");
             scenario.until(() -> !lines.list.isEmpty());
         } finally {
             log.detachAppender(lines);
@@ -128,11 +128,11 @@ class GroupMastersTest {
 
     @Test
     void aNodeIsNotDrainedForAGroupThatNobodyElseCouldLead() {
-        nodes.get(0).order(CommandKind.DRAIN, "n1", "accounts");
-        nodes.get(0).order(CommandKind.DRAIN, "n2", "accounts");
+        nodes.get(0).submit(CommandKind.DRAIN, "n1", "accounts");
+        nodes.get(0).submit(CommandKind.DRAIN, "n2", "accounts");
         scenario.until(() -> accounts().equals(Map.of("n3", 12)));
 
-        nodes.get(0).order(CommandKind.DRAIN, "n3", "accounts");
+        nodes.get(0).submit(CommandKind.DRAIN, "n3", "accounts");
         scenario.pass(SESSION);
 
         assertThat(nodes.get(0).state.view().assignment().isDrained("accounts", "n3"))
@@ -156,7 +156,7 @@ class GroupMastersTest {
     @Test
     void theClusterMasterAssignsAgainAfterAnException() {
         scenario.pass(SESSION.multipliedBy(3));
-        SimulatedClient client = (SimulatedClient) clusterMaster().way;
+        SimulatedClient client = (SimulatedClient) clusterMaster().connection;
         client.failNextWriteTo = client.paths().groups();
 
         otherThanClusterMaster().kill();
@@ -169,7 +169,7 @@ class GroupMastersTest {
     void anOwnerHandsOverAgainAfterAnException() {
         scenario.pass(SESSION.multipliedBy(3));
         SimulatedNode owner = otherThanClusterMaster();
-        SimulatedClient client = (SimulatedClient) owner.way;
+        SimulatedClient client = (SimulatedClient) owner.connection;
         client.failNextWriteTo = client.paths().groups();
 
         scenario.until(owner.groups.resign()::isDone);

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * A process's client of the {@link SimulatedServer}. The client has one connection at a time, which delivers messages in order, late or
  * never. If the connection breaks, the outcome of the pending requests is unknown.
  */
-final class SimulatedClient implements Store, SimulatedWay {
+final class SimulatedClient implements Store, SimulatedConnection {
 
     private static final Duration NEAR = Duration.ofMillis(1);
     private static final Duration FAR = Duration.ofMillis(30);
@@ -107,7 +107,7 @@ final class SimulatedClient implements Store, SimulatedWay {
         Link broken = link;
         if (broken != null) {
             broken.broken = true;
-            process.reach(() -> lost(broken));
+            process.deliver(() -> lost(broken));
         }
     }
 
@@ -142,7 +142,7 @@ final class SimulatedClient implements Store, SimulatedWay {
     private void connect() {
         simulation.after(
                 simulation.between(Duration.ofMillis(5), Duration.ofMillis(400)),
-                () -> process.reach(() -> {
+                () -> process.deliver(() -> {
                     if (closed || link != null) {
                         return;
                     }
@@ -169,7 +169,7 @@ final class SimulatedClient implements Store, SimulatedWay {
         link = new Link();
         session = current;
         lastReceivedNanos = process.nanoTime();
-        server.hear(current.id);
+        server.recordHeartbeat(current.id);
         // Fires the watches for changes during the interruption. Some notifications may be spurious.
         nameWatches.keySet().stream().sorted().toList().forEach(this::namesChanged);
         endWatches.keySet().stream().sorted().toList().forEach(path -> {
@@ -243,7 +243,7 @@ final class SimulatedClient implements Store, SimulatedWay {
             if (via.broken || !server.isUp() || !server.isOpen(current.id)) {
                 return;
             }
-            server.hear(current.id);
+            server.recordHeartbeat(current.id);
             T response = atServer.get();
             toClient(via, () -> {
                 if (via.underWay.remove(number) != null) {
@@ -257,7 +257,7 @@ final class SimulatedClient implements Store, SimulatedWay {
         via.lastToClient = Math.max(via.lastToClient, simulation.now() + latency());
         deliver(via.lastToClient, () -> {
             if (!via.broken) {
-                process.reach(() -> {
+                process.deliver(() -> {
                     if (link == via) {
                         lastReceivedNanos = process.nanoTime();
                         action.run();

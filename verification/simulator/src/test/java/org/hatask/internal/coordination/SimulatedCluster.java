@@ -98,7 +98,10 @@ final class SimulatedCluster {
      * @param faultCounts counts the injected faults by name
      */
     SimulatedCluster(
-            long seed, Function<Simulation, SimulatedStore> store, Mutation mutation, Map<String, Integer> faultCounts) {
+            long seed,
+            Function<Simulation, SimulatedStore> store,
+            Mutation mutation,
+            Map<String, Integer> faultCounts) {
         this.simulation = new Simulation(seed);
         this.mutation = mutation;
         this.faultCounts = faultCounts;
@@ -127,7 +130,7 @@ final class SimulatedCluster {
      *
      * @return the number of simulation steps
      */
-    long live(int rounds) {
+    long simulate(int rounds) {
         for (String id : ids) {
             simulation.after(simulation.between(Duration.ZERO, Duration.ofSeconds(3)), () -> start(id));
         }
@@ -147,7 +150,9 @@ final class SimulatedCluster {
                     .forEach(SimulatedNode::kill);
             ids.stream().filter(id -> !isUp(id)).forEach(this::start);
             run(QUIET_PERIOD);
-            String problem = violation != null ? null : schedule.lacks() != null ? schedule.lacks() : checkRecovery();
+            String problem = violation != null
+                    ? null
+                    : schedule.checkRecovery() != null ? schedule.checkRecovery() : checkRecovery();
             if (problem != null) {
                 nodes.values().forEach(node -> recordEvent(node.toString()));
                 recordEvent("the store has " + server);
@@ -159,7 +164,7 @@ final class SimulatedCluster {
 
     /** Returns the first violation with the recent events, or null. */
     @Nullable
-    String wrong() {
+    String violation() {
         return violation == null
                 ? null
                 : strategy + " with " + ids.size() + " nodes, after " + steps + " steps: " + violation + "\n"
@@ -192,7 +197,8 @@ final class SimulatedCluster {
     // ---- rules that must hold at every moment
 
     private void check() {
-        // Checking all partitions at every step would be too slow. A partition is also checked whenever its master changes.
+        // Checking all partitions at every step would be too slow. A partition is also checked whenever its master
+        // changes.
         checkOnlyMaster(partitions.get((int) (steps % partitions.size())));
         SimulatedNode master = null;
         for (SimulatedNode node : processes) {
@@ -201,8 +207,8 @@ final class SimulatedCluster {
                 continue;
             }
             if (master != null && !isIntruded()) {
-                reportViolation(master.node.id() + " in epoch " + master.heldEpoch() + " and " + node.node.id() + " in " + epoch
-                        + " are master at once");
+                reportViolation(master.node.id() + " in epoch " + master.heldEpoch() + " and " + node.node.id() + " in "
+                        + epoch + " are master at once");
             }
             master = master == null ? node : master;
             Node known = mastersByEpoch.putIfAbsent(epoch, node.node);
@@ -223,7 +229,8 @@ final class SimulatedCluster {
         epochs.forEach((partition, epoch) -> {
             long highest = highestEpochs.getOrDefault(partition, 0L);
             if (epoch < highest && !isIntruded()) {
-                reportViolation(master.node.id() + " is master of " + partition + " in epoch " + epoch + " after " + highest);
+                reportViolation(
+                        master.node.id() + " is master of " + partition + " in epoch " + epoch + " after " + highest);
             }
             highestEpochs.put(partition, Math.max(highest, epoch));
             checkOnlyMaster(partition);
@@ -283,7 +290,8 @@ final class SimulatedCluster {
             long lasted = former.endedNanos() - lastChangeNanos;
             long age = simulation.now() - master.startedNanos();
             if (lasted < SESSION.toNanos() / 2 && age < SESSION.toNanos() / 2) {
-                reportViolation(master.node.id() + " is master again right after its start, although the previous process died as a new master");
+                reportViolation(master.node.id()
+                        + " is master again right after its start, although the previous process died as a new master");
             }
         }
         lastMaster = master;
@@ -302,14 +310,15 @@ final class SimulatedCluster {
                     .findFirst()
                     .ifPresent(target -> simulation.after(
                             simulation.between(Duration.ZERO, simulation.chance(0.2) ? SESSION : MAX_CALL_DELAY),
-                            () -> target.process.reach(() -> execute(target, master.epoch()))));
+                            () -> target.process.deliver(() -> execute(target, master.epoch()))));
         }
         simulation.after(simulation.between(Duration.ZERO, Duration.ofSeconds(1)), this::call);
     }
 
     private void execute(SimulatedNode node, long epoch) {
-        if (node.begins(epoch) && epoch < highestEpoch && !isIntruded()) {
-            reportViolation(node.node.id() + " begins a task of epoch " + epoch + " after " + highestEpoch + " has begun");
+        if (node.admitsTask(epoch) && epoch < highestEpoch && !isIntruded()) {
+            reportViolation(
+                    node.node.id() + " begins a task of epoch " + epoch + " after " + highestEpoch + " has begun");
         }
     }
 
@@ -352,10 +361,13 @@ final class SimulatedCluster {
         }
         String expected = expectedMaster(commands);
         if (expected == null) {
-            return masters.isEmpty() ? null : masters.get(0).node.id() + " is master, but there should be no master: " + commands;
+            return masters.isEmpty()
+                    ? null
+                    : masters.get(0).node.id() + " is master, but there should be no master: " + commands;
         }
         if (masters.size() != 1) {
-            return "there is not exactly one master: " + commands + ", " + any.state.view().master();
+            return "there is not exactly one master: " + commands + ", "
+                    + any.state.view().master();
         }
         SimulatedNode master = masters.get(0);
         if (!expected.equals("any") && !expected.equals(master.node.id())) {
@@ -364,7 +376,7 @@ final class SimulatedCluster {
         if (commands.isDrained(master.node.id())) {
             return master.node.id() + " is master and drained";
         }
-        if (master.runs() != master.heldEpoch()) {
+        if (master.runningEpoch() != master.heldEpoch()) {
             return master.node.id() + " is master of epoch " + master.heldEpoch() + " but was not notified";
         }
         for (SimulatedNode node : nodes.values()) {
@@ -394,8 +406,8 @@ final class SimulatedCluster {
             List<SimulatedNode> masters = nodes.values().stream()
                     .filter(node -> node.heldEpoch(partition) != 0)
                     .toList();
-            boolean mayBeLed =
-                    ids.stream().anyMatch(id -> !commands.isDrained(id) && !assignment.isDrained(partition.group(), id));
+            boolean mayBeLed = ids.stream()
+                    .anyMatch(id -> !commands.isDrained(id) && !assignment.isDrained(partition.group(), id));
             if (masters.isEmpty() && !mayBeLed) {
                 continue; // Operators have drained all nodes.
             }
@@ -404,7 +416,7 @@ final class SimulatedCluster {
                         + clusterMaster.state.view().assignment().state(partition);
             }
             SimulatedNode master = masters.get(0);
-            if (!master.runsForGroups().contains(partition)) {
+            if (!master.runningPartitions().contains(partition)) {
                 return master.node.id() + " is master of " + partition + " but was not notified";
             }
             for (SimulatedNode node : nodes.values()) {
@@ -483,7 +495,8 @@ final class SimulatedCluster {
                 this::reportViolation,
                 this::recordEvent,
                 this::onPartitionsGained);
-        recordEvent(id + " started, " + node.node.incarnation() + ", version " + SimulatedVersions.ALL.indexOf(version));
+        recordEvent(
+                id + " started, " + node.node.incarnation() + ", version " + SimulatedVersions.ALL.indexOf(version));
         nodes.put(id, node);
         processes.removeIf(process -> process.process.isDead());
         processes.add(node);
@@ -565,21 +578,21 @@ final class SimulatedCluster {
             }
             case 6 -> {
                 count(node.node.id(), "connection cut");
-                node.way.cut();
+                node.connection.cut();
             }
             case 7 -> {
                 count(node.node.id(), "cut off");
-                node.way.setUnreachable(true);
+                node.connection.setUnreachable(true);
                 schedule.cutOff(node.process, true);
                 simulation.after(duration, () -> {
-                    node.way.setUnreachable(false);
+                    node.connection.setUnreachable(false);
                     schedule.cutOff(node.process, false);
                 });
             }
             case 8 -> {
                 count(node.node.id(), "cut off in silence");
-                node.way.setSilent(true);
-                simulation.after(duration, () -> node.way.setSilent(false));
+                node.connection.setSilent(true);
+                simulation.after(duration, () -> node.connection.setSilent(false));
             }
             case 9 -> {
                 if (simulation.chance(0.4) && server.isUp()) {
@@ -598,8 +611,8 @@ final class SimulatedCluster {
             }
             case 10 -> {
                 count(node.node.id(), "stood aside");
-                node.standAside("it is suspect");
-                simulation.after(duration, () -> node.standAside(null));
+                node.preferOtherNodes("it is suspect");
+                simulation.after(duration, () -> node.preferOtherNodes(null));
             }
             case 11 -> {
                 List<StoreRecord> records = server.below(StorePaths.SHARED);
@@ -620,12 +633,12 @@ final class SimulatedCluster {
                     String target = GROUP_TARGETS.get(simulation.random.nextInt(GROUP_TARGETS.size()));
                     count(node.node.id(), "group command");
                     recordEvent(kind + " " + targetNode + " for " + target);
-                    node.order(kind, targetNode, target);
+                    node.submit(kind, targetNode, target);
                     return;
                 }
                 count(node.node.id(), "command");
                 recordEvent(kind + " " + targetNode);
-                node.order(kind, targetNode);
+                node.submit(kind, targetNode);
             }
         }
     }

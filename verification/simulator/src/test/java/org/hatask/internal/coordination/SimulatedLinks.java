@@ -23,14 +23,14 @@ final class SimulatedLinks {
     private final Set<String> unreachable;
 
     private final Set<String> dead = new HashSet<>();
-    private final Map<SimulatedNode, Map<String, Attended>> attended = new LinkedHashMap<>();
+    private final Map<SimulatedNode, Map<String, WatchedPeer>> watchedPeers = new LinkedHashMap<>();
 
-    private static final class Attended {
+    private static final class WatchedPeer {
         private final Node target;
         private final PeerWatcher listener;
         private boolean linked;
 
-        Attended(Node target, PeerWatcher listener) {
+        WatchedPeer(Node target, PeerWatcher listener) {
             this.target = target;
             this.listener = listener;
         }
@@ -41,33 +41,33 @@ final class SimulatedLinks {
         this.unreachable = unreachable;
     }
 
-    void attend(SimulatedNode watcher, Collection<Node> targets, PeerWatcher listener) {
-        Map<String, Attended> now = attended.computeIfAbsent(watcher, any -> new TreeMap<>());
+    void watch(SimulatedNode watcher, Collection<Node> targets, PeerWatcher listener) {
+        Map<String, WatchedPeer> now = watchedPeers.computeIfAbsent(watcher, any -> new TreeMap<>());
         now.keySet().retainAll(targets.stream().map(Node::incarnation).collect(Collectors.toSet()));
         for (Node target : targets) {
             if (!now.containsKey(target.incarnation())) {
-                Attended added = new Attended(target, listener);
+                WatchedPeer added = new WatchedPeer(target, listener);
                 now.put(target.incarnation(), added);
                 dial(watcher, added);
             }
         }
     }
 
-    private @Nullable Attended findPeer(SimulatedNode watcher, Node target) {
-        return attended.getOrDefault(watcher, Map.of()).get(target.incarnation());
+    private @Nullable WatchedPeer findPeer(SimulatedNode watcher, Node target) {
+        return watchedPeers.getOrDefault(watcher, Map.of()).get(target.incarnation());
     }
 
     boolean isLinked(SimulatedNode watcher, Node target) {
-        Attended current = findPeer(watcher, target);
+        WatchedPeer current = findPeer(watcher, target);
         return current != null && current.linked;
     }
 
     /** Closes the links to a dead node, so that the peers reconnect. */
     void died(SimulatedNode node) {
         dead.add(node.node.incarnation());
-        attended.remove(node);
-        attended.keySet().forEach(watcher -> {
-            Attended current = findPeer(watcher, node.node);
+        watchedPeers.remove(node);
+        watchedPeers.keySet().forEach(watcher -> {
+            WatchedPeer current = findPeer(watcher, node.node);
             if (current != null && current.linked) {
                 current.linked = false;
                 dial(watcher, current);
@@ -75,10 +75,10 @@ final class SimulatedLinks {
         });
     }
 
-    private void dial(SimulatedNode watcher, Attended current) {
+    private void dial(SimulatedNode watcher, WatchedPeer current) {
         simulation.after(
                 simulation.between(Duration.ofMillis(1), Duration.ofMillis(40)),
-                () -> watcher.process.reach(() -> {
+                () -> watcher.process.deliver(() -> {
                     if (findPeer(watcher, current.target) != current || current.linked) {
                         return;
                     }

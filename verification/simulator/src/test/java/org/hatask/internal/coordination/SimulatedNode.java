@@ -50,7 +50,7 @@ final class SimulatedNode implements MastershipListener {
     final Node node;
     final Placements version;
     final SimulatedProcess process;
-    final SimulatedWay way;
+    final SimulatedConnection connection;
     final ClusterState state;
     final StoreElection election;
 
@@ -106,7 +106,7 @@ final class SimulatedNode implements MastershipListener {
         this.violations = violations;
         this.eventLog = eventLog;
         this.process = new SimulatedProcess(simulation);
-        this.way = server.way(process);
+        this.connection = server.connect(process);
         this.version = version;
         this.node = aNode(id, "start-" + start)
                 .at("http://" + id + ":8080")
@@ -116,7 +116,7 @@ final class SimulatedNode implements MastershipListener {
         state.addObserver(
                 () -> wasAlone |= state.view().isJoined() && !state.view().canAnotherNodeLead());
         this.gate = new DeclarationGate(
-                way.store(),
+                connection.store(),
                 state,
                 () -> mutation == Mutation.NO_DECLARATIONS ? SimulatedVersions.FIRST : version,
                 Duration.ZERO);
@@ -127,7 +127,8 @@ final class SimulatedNode implements MastershipListener {
         this.groups = strategy == ElectionStrategy.ASSIGNED
                 ? null
                 : new StoreGroups(store, state, election.mastership(), version::groups, groupTasks);
-        this.commandHandler = new StoreCommandHandler(store, state, strategy == ElectionStrategy.ASSIGNED, COMMAND_WAIT);
+        this.commandHandler =
+                new StoreCommandHandler(store, state, strategy == ElectionStrategy.ASSIGNED, COMMAND_WAIT);
         this.links = links;
         this.masterTasks = new MasterAdmission(election.mastership());
         new CrashTakeover(
@@ -139,12 +140,12 @@ final class SimulatedNode implements MastershipListener {
                     }
                 },
                 (neighbour, refused) -> {},
-                (targets, attendant) -> links.attend(this, targets, attendant),
+                (targets, attendant) -> links.watch(this, targets, attendant),
                 target -> links.isLinked(this, target));
     }
 
     void start() {
-        way.start();
+        connection.start();
         gate.start();
         membership.start();
         election.start();
@@ -169,17 +170,19 @@ final class SimulatedNode implements MastershipListener {
     }
 
     /** Returns the partitions whose tasks run on this node. */
-    Set<Partition> runsForGroups() {
+    Set<Partition> runningPartitions() {
         return groupTasks.running.keySet();
     }
 
     long heldEpoch() {
-        long held = mutation == Mutation.NO_LEASE ? notifiedEpoch : election.mastership().heldEpoch();
+        long held = mutation == Mutation.NO_LEASE
+                ? notifiedEpoch
+                : election.mastership().heldEpoch();
         return process.isDead() ? 0 : held;
     }
 
     /** Returns the epoch whose tasks run on this node, or 0. */
-    long runs() {
+    long runningEpoch() {
         return runningEpoch;
     }
 
@@ -204,7 +207,7 @@ final class SimulatedNode implements MastershipListener {
     void kill() {
         endedNanos = simulation.now();
         process.kill();
-        way.died();
+        connection.died();
         links.died(this);
         runningEpoch = 0;
     }
@@ -212,7 +215,7 @@ final class SimulatedNode implements MastershipListener {
     /** Stops gracefully, as on SIGTERM: first the mastership, then the membership, then the session. */
     void stop() {
         stopping = true;
-        process.reach(() -> {
+        process.deliver(() -> {
             state.setSelf(state.view().self().withState(NodeState.DRAINING));
             membership.publishSelf();
             if (groups != null) {
@@ -221,10 +224,10 @@ final class SimulatedNode implements MastershipListener {
             election.resign("shutdown of " + node.id(), Duration.ZERO);
         });
         simulation.after(LONGEST_TASK.plusSeconds(4), () -> {
-            process.reach(membership::leave);
+            process.deliver(membership::leave);
             simulation.after(Duration.ofSeconds(1), () -> {
                 if (!process.isDead()) {
-                    way.close();
+                    connection.close();
                     kill();
                 }
             });
@@ -232,32 +235,33 @@ final class SimulatedNode implements MastershipListener {
     }
 
     /** Returns whether this node would start a MASTER task that was sent for the given epoch. */
-    boolean begins(long epoch) {
+    boolean admitsTask(long epoch) {
         long asked = mutation == Mutation.NO_EPOCH_CHECK ? heldEpoch() : epoch;
         return masterTasks.refusal(Partition.CLUSTER, asked, node.id()) == null;
     }
 
-    void order(CommandKind kind, String nodeId) {
-        process.reach(() -> commandHandler.submit(new Command(kind, nodeId, null, "simulation", null)));
+    void submit(CommandKind kind, String nodeId) {
+        process.deliver(() -> commandHandler.submit(new Command(kind, nodeId, null, "simulation", null)));
     }
 
     /** @param target a group, or one partition of a group */
-    void order(CommandKind kind, String nodeId, String target) {
+    void submit(CommandKind kind, String nodeId, String target) {
         if (groups != null) {
-            process.reach(() -> new StoreGroupCommandHandler(groups, "simulated", COMMAND_WAIT)
+            process.deliver(() -> new StoreGroupCommandHandler(groups, "simulated", COMMAND_WAIT)
                     .submit(new Command(kind, nodeId, null, "simulation", null), target));
         }
     }
 
-    void standAside(@Nullable String reason) {
-        process.reach(() -> election.preferOtherNodes(reason));
+    void preferOtherNodes(@Nullable String reason) {
+        process.deliver(() -> election.preferOtherNodes(reason));
     }
 
     @Override
     public String toString() {
         return node.id() + " (" + node.incarnation() + ") is " + election + ", knows the members "
-                + state.view().members() + " and has the session " + way.store().session() + "; "
-                + way.store().problems().summary();
+                + state.view().members() + " and has the session "
+                + connection.store().session() + "; "
+                + connection.store().problems().summary();
     }
 
     // ---- mastership listener

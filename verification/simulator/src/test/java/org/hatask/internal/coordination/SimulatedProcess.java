@@ -33,7 +33,7 @@ public final class SimulatedProcess implements Loop {
     }
 
     /** Delivers an event: immediately, after a pause has ended, or never if the process is dead. */
-    public void reach(Runnable action) {
+    public void deliver(Runnable action) {
         if (dead) {
             return;
         }
@@ -52,7 +52,7 @@ public final class SimulatedProcess implements Loop {
         paused = false;
         while (!paused && !held.isEmpty()) {
             Runnable next = held.remove();
-            simulation.at(simulation.now(), () -> reach(next));
+            simulation.at(simulation.now(), () -> deliver(next));
         }
     }
 
@@ -74,13 +74,13 @@ public final class SimulatedProcess implements Loop {
     public void execute(Runnable task) {
         long moment = (long) (simulation.random.nextDouble() * simulation.random.nextDouble() * LONGEST_TASK.toNanos());
         lastTask = Math.max(lastTask, simulation.now() + moment);
-        simulation.at(lastTask, () -> reach(task));
+        simulation.at(lastTask, () -> deliver(task));
     }
 
     @Override
     public void schedule(Duration delay, Runnable task) {
         long nanos = Math.max(0, (long) (delay.toNanos() / rate));
-        simulation.at(simulation.now() + nanos, () -> reach(() -> execute(task)));
+        simulation.at(simulation.now() + nanos, () -> deliver(() -> execute(task)));
     }
 
     @Override

@@ -33,7 +33,7 @@ final class SimulatedServer implements SimulatedStore {
     }
 
     @Override
-    public SimulatedWay way(SimulatedProcess process) {
+    public SimulatedConnection connect(SimulatedProcess process) {
         return new SimulatedClient(simulation, this, process);
     }
 
@@ -66,7 +66,7 @@ final class SimulatedServer implements SimulatedStore {
     public void start() {
         up = true;
         for (Long session : List.copyOf(lastHeartbeats.keySet())) {
-            hear(session);
+            recordHeartbeat(session);
         }
     }
 
@@ -83,7 +83,7 @@ final class SimulatedServer implements SimulatedStore {
         return lastHeartbeats.containsKey(session);
     }
 
-    void hear(long session) {
+    void recordHeartbeat(long session) {
         lastHeartbeats.computeIfPresent(session, (id, before) -> simulation.now());
     }
 

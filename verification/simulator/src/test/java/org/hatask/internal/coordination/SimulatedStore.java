@@ -5,7 +5,7 @@ import java.util.List;
 /** The coordination store of a simulation. */
 public interface SimulatedStore {
 
-    SimulatedWay way(SimulatedProcess process);
+    SimulatedConnection connect(SimulatedProcess process);
 
     boolean isUp();
 

@@ -9,12 +9,12 @@ import java.util.Random;
 public final class Simulation {
 
     public final Random random;
-    private final PriorityQueue<Happening> events =
-            new PriorityQueue<>(Comparator.comparingLong(Happening::nanos).thenComparingLong(Happening::number));
+    private final PriorityQueue<ScheduledEvent> events = new PriorityQueue<>(
+            Comparator.comparingLong(ScheduledEvent::nanos).thenComparingLong(ScheduledEvent::number));
     private long now;
     private long number;
 
-    private record Happening(long nanos, long number, Runnable action) {}
+    private record ScheduledEvent(long nanos, long number, Runnable action) {}
 
     Simulation(long seed) {
         this.random = new Random(seed);
@@ -26,7 +26,7 @@ public final class Simulation {
     }
 
     public void at(long nanos, Runnable action) {
-        events.add(new Happening(Math.max(now, nanos), number++, action));
+        events.add(new ScheduledEvent(Math.max(now, nanos), number++, action));
     }
 
     public void after(Duration delay, Runnable action) {
@@ -35,7 +35,7 @@ public final class Simulation {
 
     /** Advances the clock to the next event and runs that event. */
     void step() {
-        Happening next = events.remove();
+        ScheduledEvent next = events.remove();
         now = next.nanos();
         next.action().run();
     }

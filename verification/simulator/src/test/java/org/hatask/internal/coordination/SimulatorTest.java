@@ -31,14 +31,14 @@ class SimulatorTest {
     private static final long FIRST_SEED = Long.getLong("simulator.seed", 1);
     private static final int ROUNDS = 4;
 
-    enum Kind {
+    enum StoreKind {
         /** A store that notifies its clients of changes, as ZooKeeper does. */
-        TELLING(simulation -> new SimulatedServer(simulation, SimulatedCluster.SESSION)),
+        NOTIFYING(simulation -> new SimulatedServer(simulation, SimulatedCluster.SESSION)),
         DATABASE(simulation -> new SimulatedDatabase(simulation, SimulatedCluster.SESSION));
 
         private final Function<Simulation, SimulatedStore> store;
 
-        Kind(Function<Simulation, SimulatedStore> store) {
+        StoreKind(Function<Simulation, SimulatedStore> store) {
             this.store = store;
         }
 
@@ -65,34 +65,34 @@ class SimulatorTest {
 
     @ParameterizedTest
     @EnumSource
-    void theSameSeedGivesTheSameRun(Kind kind) {
-        long steps = kind.cluster(FIRST_SEED, Mutation.NONE, new TreeMap<>()).live(1);
+    void theSameSeedGivesTheSameRun(StoreKind kind) {
+        long steps = kind.cluster(FIRST_SEED, Mutation.NONE, new TreeMap<>()).simulate(1);
 
-        assertThat(kind.cluster(FIRST_SEED, Mutation.NONE, new TreeMap<>()).live(1))
+        assertThat(kind.cluster(FIRST_SEED, Mutation.NONE, new TreeMap<>()).simulate(1))
                 .isEqualTo(steps);
     }
 
     @ParameterizedTest
     @EnumSource
-    void noGuaranteeIsViolatedUnderRandomFaults(Kind kind) {
+    void noGuaranteeIsViolatedUnderRandomFaults(StoreKind kind) {
         simulate(kind, FIRST_SEED, STEPS / 20);
     }
 
     @Proof
     @ParameterizedTest
     @EnumSource
-    void noGuaranteeIsViolatedInAMillionSteps(Kind kind) {
+    void noGuaranteeIsViolatedInAMillionSteps(StoreKind kind) {
         simulate(kind, FIRST_SEED + 100, STEPS / 2);
     }
 
-    private static void simulate(Kind kind, long firstSeed, long atLeast) {
+    private static void simulate(StoreKind kind, long firstSeed, long atLeast) {
         Map<String, Integer> faultCounts = new TreeMap<>();
         long steps = 0;
         long seed = firstSeed;
         while (steps < atLeast) {
             SimulatedCluster cluster = kind.cluster(seed, Mutation.NONE, faultCounts);
-            steps += cluster.live(ROUNDS);
-            assertThat(cluster.wrong())
+            steps += cluster.simulate(ROUNDS);
+            assertThat(cluster.violation())
                     .as("run it again with -Dsimulator.seed=%s", seed)
                     .isNull();
             seed++;
@@ -106,11 +106,11 @@ class SimulatorTest {
     @ParameterizedTest
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
     void eachDeliberateBugIsDetected(Mutation mutation) {
-        for (Kind kind : Kind.values()) {
+        for (StoreKind kind : StoreKind.values()) {
             assertThat(LongStream.range(FIRST_SEED, FIRST_SEED + 100).anyMatch(seed -> {
                         SimulatedCluster cluster = kind.cluster(seed, mutation, new TreeMap<>());
-                        cluster.live(1);
-                        return cluster.wrong() != null;
+                        cluster.simulate(1);
+                        return cluster.violation() != null;
                     }))
                     .isTrue();
         }

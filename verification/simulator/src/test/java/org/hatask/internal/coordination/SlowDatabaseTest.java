@@ -23,7 +23,7 @@ class SlowDatabaseTest {
                 new Scenario(ElectionStrategy.OLDEST, 1, simulation -> new SimulatedDatabase(simulation, SESSION));
         List<SimulatedNode> nodes = List.of(scenario.start("n1"), scenario.start("n2"), scenario.start("n3"));
         scenario.pass(Duration.ofSeconds(20));
-        ((SimulatedDatabase) scenario.store).beSlow(Duration.ofMillis(millisEachWay));
+        ((SimulatedDatabase) scenario.store).setMinLatency(Duration.ofMillis(millisEachWay));
 
         scenario.pass(Duration.ofMinutes(3));
 

@@ -108,7 +108,7 @@ public final class SimulatedSchedule {
     }
 
     /** Checks that the schedule is running after a quiet period. Returns the problem, or null. */
-    public @Nullable String lacks() {
+    public @Nullable String checkRecovery() {
         return expected == null || expected.isBefore(store.now().minus(LONGEST_GAP))
                 ? "the schedule has not run since " + expected + ", and it is " + store.now()
                 : null;
@@ -130,7 +130,8 @@ public final class SimulatedSchedule {
         unfinished = planned;
         failedRuns = failed;
         if (expected != null && !planned.equals(expected)) {
-            violations.accept(worker + " starts the run planned for " + planned + ", but the next planned time was " + expected);
+            violations.accept(
+                    worker + " starts the run planned for " + planned + ", but the next planned time was " + expected);
         }
         expected = TaskRuns.startedAt(run).truncatedTo(ChronoUnit.SECONDS).plusSeconds(1);
     }
@@ -190,7 +191,7 @@ public final class SimulatedSchedule {
         }
 
         private void later(Duration delay, Runnable action) {
-            simulation.after(delay, () -> process.reach(action));
+            simulation.after(delay, () -> process.deliver(action));
         }
 
         /** Stops a run whose lease has expired, for example after a pause, as {@link TaskWorker} does. */

@@ -41,7 +41,7 @@ class AssignedElectionTest {
     }
 
     private static void awaitHeld(ElectionNode node) {
-        await().pollInterval(PAUSE).until(node::isToldMaster);
+        await().pollInterval(PAUSE).until(node::isNotifiedMaster);
     }
 
     private static void awaitMembers(ElectionNode node, int count) {
@@ -86,9 +86,9 @@ class AssignedElectionTest {
     void aPromotionMovesItInOrderWhileTheMasterLives() {
         startBoth();
         CompletableFuture<Void> running = new CompletableFuture<>();
-        n1.quiet = running;
+        n1.tasksFinished = running;
 
-        CompletableFuture<OperatorAction> order = n2.ordering(CommandKind.PROMOTE, "n2", null);
+        CompletableFuture<OperatorAction> order = n2.submitAsync(CommandKind.PROMOTE, "n2", null);
         await("the hand-over waits").until(() -> running.getNumberOfDependents() > 0);
 
         await().during(Duration.ofMillis(300)).until(n1::isMaster);
@@ -107,7 +107,7 @@ class AssignedElectionTest {
         n1.close();
         await().until(() -> n2.memberIds().size() == 1);
 
-        OperatorAction action = n2.order(CommandKind.PROMOTE, "n2");
+        OperatorAction action = n2.submit(CommandKind.PROMOTE, "n2");
 
         assertThat(action.result()).isEqualTo(CommandResult.DONE);
         assertThat(n2.isMaster()).isTrue();
@@ -122,22 +122,22 @@ class AssignedElectionTest {
     void aDemotionLeavesNobodyUntilAPromotion() {
         startBoth();
 
-        OperatorAction demotion = n2.order(CommandKind.DEMOTE, "n1");
+        OperatorAction demotion = n2.submit(CommandKind.DEMOTE, "n1");
 
         assertThat(demotion.result()).isEqualTo(CommandResult.DONE);
         assertThat(n1.isMaster()).isFalse();
         await().during(Duration.ofMillis(600)).until(() -> !n1.isMaster() && !n2.isMaster());
         await().until(() -> n1.masterId().equals("nobody"));
-        assertThat(n1.order(CommandKind.PROMOTE, "n1").result()).isEqualTo(CommandResult.DONE);
+        assertThat(n1.submit(CommandKind.PROMOTE, "n1").result()).isEqualTo(CommandResult.DONE);
         assertThat(n1.epoch()).isEqualTo(2);
     }
 
     @Test
     void aFailedPromotionRestoresThePreviousAppointment() {
         startBoth();
-        n2.failing = "disk is full";
+        n2.promotionFailure = "disk is full";
 
-        OperatorAction action = n1.order(CommandKind.PROMOTE, "n2");
+        OperatorAction action = n1.submit(CommandKind.PROMOTE, "n2");
 
         assertThat(action.result()).isEqualTo(CommandResult.FAILED);
         assertThat(action.message()).contains("disk is full").contains("n1 is appointed as before");
@@ -154,15 +154,15 @@ class AssignedElectionTest {
     @Test
     void aFirstNodeWhosePromotionFailsWaitsForAnOperator() {
         n1 = add("n1");
-        n1.failing = "no licence";
+        n1.promotionFailure = "no licence";
 
         n1.start();
 
         await().until(() -> n1.events.size() == 2);
         await().during(Duration.ofMillis(800)).until(() -> n1.events.size() == 2);
-        n1.failing = null;
+        n1.promotionFailure = null;
         await().until(() -> n1.masterId().equals("nobody"));
-        assertThat(n1.order(CommandKind.PROMOTE, "n1").result()).isEqualTo(CommandResult.DONE);
+        assertThat(n1.submit(CommandKind.PROMOTE, "n1").result()).isEqualTo(CommandResult.DONE);
         assertThat(n1.isMaster()).isTrue();
     }
 
@@ -170,16 +170,16 @@ class AssignedElectionTest {
     void theAppointedMasterCannotBeDrainedSinceNobodyWouldReplaceIt() {
         startBoth();
 
-        assertThat(n2.order(CommandKind.DRAIN, "n1"))
+        assertThat(n2.submit(CommandKind.DRAIN, "n1"))
                 .satisfies(action -> assertThat(action.result()).isEqualTo(CommandResult.REFUSED))
                 .satisfies(action -> assertThat(action.message()).contains("promote another node first"));
-        assertThat(n2.order(CommandKind.DRAIN, "n2").result()).isEqualTo(CommandResult.DONE);
+        assertThat(n2.submit(CommandKind.DRAIN, "n2").result()).isEqualTo(CommandResult.DONE);
     }
 
     @Test
     void anAppointmentSurvivesAStoreThatComesBackEmpty() {
         startBoth();
-        assertThat(n1.order(CommandKind.PROMOTE, "n2").result()).isEqualTo(CommandResult.DONE);
+        assertThat(n1.submit(CommandKind.PROMOTE, "n2").result()).isEqualTo(CommandResult.DONE);
         nodes.empty();
 
         await().until(() -> n2.epoch() >= 3);

@@ -14,12 +14,12 @@ class MemoryElectionTest extends MasterElectionConformanceTest<ElectionNode> {
     private final MemoryNodes nodes = new MemoryNodes();
 
     @Override
-    protected ElectionNode.Strategy strategy() {
+    protected ElectionNode.ElectionFactory strategy() {
         return ElectionNode.OLDEST;
     }
 
     @Override
-    protected ElectionNode newNode(Node node, Duration session, ElectionNode.Strategy strategy) {
+    protected ElectionNode newNode(Node node, Duration session, ElectionNode.ElectionFactory strategy) {
         return nodes.add(node, strategy, false);
     }
 
@@ -35,12 +35,12 @@ class MemoryElectionTest extends MasterElectionConformanceTest<ElectionNode> {
 
     @Override
     protected void stopStore() {
-        nodes.cutAll();
+        nodes.disconnectAll();
     }
 
     @Override
     protected void restartStore() {
-        nodes.restoreAll();
+        nodes.reconnectAll();
     }
 
     @Override
@@ -59,7 +59,7 @@ class MemoryElectionTest extends MasterElectionConformanceTest<ElectionNode> {
     }
 
     @Override
-    protected void unseat(ElectionNode master, ElectionNode other) {
+    protected void depose(ElectionNode master, ElectionNode other) {
         assertThat(other.write(StoreWrite.delete(paths.master(), StoreWrite.ANY_VERSION)))
                 .isIn(StoreResponse.ResultCode.DONE, StoreResponse.ResultCode.MISSING);
     }

@@ -15,7 +15,7 @@ final class MemoryNodes implements AutoCloseable {
     private final Map<ElectionNode, MemoryStore> stores = new LinkedHashMap<>();
 
     /** Creates a node without starting the node. */
-    ElectionNode add(Node node, ElectionNode.Strategy strategy, boolean operated) {
+    ElectionNode add(Node node, ElectionNode.ElectionFactory strategy, boolean operated) {
         MemoryStore store = new MemoryStore("test", server);
         ElectionNode added = new ElectionNode(node, store, strategy, operated);
         stores.put(added, store);
@@ -26,17 +26,17 @@ final class MemoryNodes implements AutoCloseable {
         stores.get(node).endSession();
     }
 
-    void cutAll() {
+    void disconnectAll() {
         stores.values().forEach(MemoryStore::disconnect);
     }
 
-    void restoreAll() {
+    void reconnectAll() {
         stores.values().forEach(MemoryStore::reconnect);
     }
 
     /** Disconnects all nodes, deletes all records, and reconnects the nodes. */
     void empty() {
-        cutAll();
+        disconnectAll();
         try (MemoryStore stranger = new MemoryStore("test", server)) {
             List<StoreWrite> deletions = server.contents().records().keySet().stream()
                     .sorted(Comparator.reverseOrder())
@@ -44,7 +44,7 @@ final class MemoryNodes implements AutoCloseable {
                     .toList();
             server.write(server.open(stranger), deletions);
         }
-        restoreAll();
+        reconnectAll();
     }
 
     @Override

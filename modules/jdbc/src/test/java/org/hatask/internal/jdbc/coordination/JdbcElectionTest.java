@@ -51,12 +51,12 @@ class JdbcElectionTest extends MasterElectionConformanceTest<ElectionNode> {
     }
 
     @Override
-    protected ElectionNode.Strategy strategy() {
+    protected ElectionNode.ElectionFactory strategy() {
         return ElectionNode.LOWEST;
     }
 
     @Override
-    protected ElectionNode newNode(Node node, Duration session, ElectionNode.Strategy strategy) {
+    protected ElectionNode newNode(Node node, Duration session, ElectionNode.ElectionFactory strategy) {
         JdbcCoordinationStore store = JdbcCoordinationStore.create(
                 reachedBy(node.id()),
                 new JdbcCoordinationSettings("test", node.id(), "test", "test", table, session, true));
@@ -94,7 +94,7 @@ class JdbcElectionTest extends MasterElectionConformanceTest<ElectionNode> {
     }
 
     @Override
-    protected void letBack() {
+    protected void allowReturn() {
         keptAway = null;
     }
 
@@ -106,7 +106,7 @@ class JdbcElectionTest extends MasterElectionConformanceTest<ElectionNode> {
 
     /** A record that a stranger has deleted is missed at the next sign of life only. */
     @Override
-    protected void unseat(ElectionNode master, ElectionNode other) {
-        assertThat(other.order(CommandKind.PROMOTE, other.node.id()).result()).isEqualTo(CommandResult.DONE);
+    protected void depose(ElectionNode master, ElectionNode other) {
+        assertThat(other.submit(CommandKind.PROMOTE, other.node.id()).result()).isEqualTo(CommandResult.DONE);
     }
 }

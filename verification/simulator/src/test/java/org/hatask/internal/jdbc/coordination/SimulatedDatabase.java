@@ -12,9 +12,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import org.hatask.internal.coordination.SimulatedConnection;
 import org.hatask.internal.coordination.SimulatedProcess;
 import org.hatask.internal.coordination.SimulatedStore;
-import org.hatask.internal.coordination.SimulatedWay;
 import org.hatask.internal.coordination.Simulation;
 import org.hatask.internal.coordination.Store;
 import org.hatask.internal.coordination.StoreContents;
@@ -53,12 +53,12 @@ public final class SimulatedDatabase implements SimulatedStore, CoordinationTabl
     }
 
     /** Sets the minimum latency of each request and each response. */
-    public void beSlow(Duration eachWay) {
+    public void setMinLatency(Duration eachWay) {
         minLatency = eachWay;
     }
 
     /** Turns off the random long delays. */
-    public void beSteady() {
+    public void disableLongDelays() {
         steady = true;
     }
 
@@ -198,12 +198,12 @@ public final class SimulatedDatabase implements SimulatedStore, CoordinationTabl
     }
 
     @Override
-    public SimulatedWay way(SimulatedProcess process) {
+    public SimulatedConnection connect(SimulatedProcess process) {
         return new Pool(process);
     }
 
     /** The connection pool of one process. Requests run one at a time. A request that has timed out may still reach the database. */
-    private final class Pool implements SimulatedWay, SqlExecutor {
+    private final class Pool implements SimulatedConnection, SqlExecutor {
 
         private final SimulatedProcess process;
         private final JdbcCoordinationStore store;
@@ -240,13 +240,13 @@ public final class SimulatedDatabase implements SimulatedStore, CoordinationTabl
         private <T> void run(SqlCallback<CoordinationTables, T> callback, CompletableFuture<T> response) {
             current = response;
             if (unreachable || !up) {
-                simulation.after(NEAR, () -> process.reach(() -> fail(response)));
+                simulation.after(NEAR, () -> process.deliver(() -> fail(response)));
                 return;
             }
             process.schedule(NETWORK_TIMEOUT, () -> fail(response));
             deliver(() -> {
                 if (!up) {
-                    process.reach(() -> fail(response));
+                    process.deliver(() -> fail(response));
                     return;
                 }
                 T value;
@@ -255,7 +255,7 @@ public final class SimulatedDatabase implements SimulatedStore, CoordinationTabl
                 } catch (SQLException e) {
                     throw new AssertionError(e);
                 }
-                deliver(() -> process.reach(() -> {
+                deliver(() -> process.deliver(() -> {
                     if (current == response) {
                         current = null;
                         response.complete(value);
@@ -306,7 +306,7 @@ public final class SimulatedDatabase implements SimulatedStore, CoordinationTabl
         public void cut() {
             CompletableFuture<?> broken = current;
             if (broken != null) {
-                process.reach(() -> fail(broken));
+                process.deliver(() -> fail(broken));
             }
         }
 

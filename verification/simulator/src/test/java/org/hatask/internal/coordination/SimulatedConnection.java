@@ -1,7 +1,7 @@
 package org.hatask.internal.coordination;
 
 /** A process's connection to a {@link SimulatedStore}, with methods that inject faults. */
-public interface SimulatedWay {
+public interface SimulatedConnection {
 
     Store store();
 
