@@ -1,5 +1,5 @@
 -- Every row belongs to one cluster (ha.cluster), so several applications can share these tables.
--- Tasks that go on, and those that have ended just now.
+-- Open tasks, and recently finished tasks that have not moved to the history yet.
 CREATE TABLE IF NOT EXISTS ha_task (
     cluster          VARCHAR NOT NULL,
     id               VARCHAR NOT NULL PRIMARY KEY,

@@ -1,6 +1,7 @@
 -- Every row belongs to one cluster (ha.cluster), so several applications can share these tables.
 -- For MySQL 8.0 or later and MariaDB 10.6 or later.
--- Tasks that go on, and those that have ended just now. Rows that are not due have no value in the index ha_task_ready.
+-- Open tasks, and recently finished tasks that have not moved to the history yet.
+-- Rows of tasks that are not waiting have a null ready_at in the index ha_task_ready.
 CREATE TABLE IF NOT EXISTS ha_task (
     cluster          VARCHAR(255) CHARACTER SET ascii COLLATE ascii_bin NOT NULL,
     id               VARCHAR(100) NOT NULL PRIMARY KEY,

@@ -1,6 +1,7 @@
 -- Every row belongs to one cluster (ha.cluster), so several applications can share these tables.
--- Tasks that go on, and those that have ended just now. The room that fillfactor leaves lets the start of a task be
--- written beside its old row, without touching an index. The table changes fast and stays small: it wants to be vacuumed often.
+-- Open tasks, and recently finished tasks that have not moved to the history yet.
+-- The low fillfactor keeps the new row version on the same page when a task starts, so that no index changes.
+-- The table is small and changes fast, so frequent vacuuming is needed.
 CREATE TABLE IF NOT EXISTS ha_task (
     cluster          TEXT COLLATE "C" NOT NULL,
     id               TEXT COLLATE "C" NOT NULL PRIMARY KEY,

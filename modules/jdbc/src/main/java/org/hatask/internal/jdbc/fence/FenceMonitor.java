@@ -68,7 +68,7 @@ final class FenceMonitor {
 
     /** One thread ticks while the other inspects. */
     private final ScheduledThreadPoolExecutor threads =
-            new GuardedScheduler(2, work -> EngineThreads.create("ha-fence-watch", work));
+            new GuardedScheduler(2, work -> EngineThreads.create("ha-fence-monitor", work));
 
     private boolean ticking;
     private boolean inspecting;

@@ -34,14 +34,14 @@ final class FormerFences {
 
     private final ConnectionSource source;
     private final String table;
-    private final FenceMonitor watch;
+    private final FenceMonitor monitor;
     private final Map<String, FenceFloors> raised = new ConcurrentHashMap<>();
     private final ReentrantLock raising = new ReentrantLock();
 
-    FormerFences(ConnectionSource source, String table, FenceMonitor watch) {
+    FormerFences(ConnectionSource source, String table, FenceMonitor monitor) {
         this.source = source;
         this.table = table;
-        this.watch = watch;
+        this.monitor = monitor;
     }
 
     /**
@@ -106,7 +106,7 @@ final class FormerFences {
     /** Raises one row. Also creates a missing row, which a frozen node could otherwise create with its old epoch. */
     private void raiseRow(DedicatedConnection own, String name, long floor, boolean durable) throws SQLException {
         FenceLock lock = new FenceLock(own.jdbc(), own.database(), table, name);
-        Waiter waiter = watch.enter(name, floor, durable);
+        Waiter waiter = monitor.enter(name, floor, durable);
         try {
             own.inTransaction(same -> {
                 lock.create(waiter, floor);

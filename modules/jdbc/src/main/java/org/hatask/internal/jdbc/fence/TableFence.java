@@ -49,7 +49,7 @@ public final class TableFence implements JdbcFence, InitializingBean {
     private final String table;
     private final String defaultName;
     private final @Nullable LongSupplier standaloneEpoch;
-    private final FenceMonitor watch;
+    private final FenceMonitor monitor;
     private final FormerFences formerFences;
 
     /**
@@ -103,8 +103,8 @@ public final class TableFence implements JdbcFence, InitializingBean {
         this.defaultName = requireName(defaultName);
         this.standaloneEpoch = standaloneEpoch;
         ConnectionSource source = new ConnectionSource(dataSource, "of the fence");
-        this.watch = new FenceMonitor(source, table, tick);
-        this.formerFences = new FormerFences(source, table, watch);
+        this.monitor = new FenceMonitor(source, table, tick);
+        this.formerFences = new FormerFences(source, table, monitor);
     }
 
     @Override
@@ -130,7 +130,7 @@ public final class TableFence implements JdbcFence, InitializingBean {
         requireTransaction(name);
         try {
             TaskContext.find().ifPresent(task -> raiseFormerFences(task, name, epoch));
-            Waiter waiter = watch.enter(
+            Waiter waiter = monitor.enter(
                     name, epoch, TaskContext.find().map(TaskContext::isDurable).orElse(false));
             try {
                 jdbc.execute((ConnectionCallback<@Nullable Void>) connection -> {
@@ -231,7 +231,7 @@ public final class TableFence implements JdbcFence, InitializingBean {
                     table,
                     e.getMessage());
         }
-        watch.prepare();
+        monitor.prepare();
     }
 
     private void createTable(Statement statement, Database found) {

@@ -33,7 +33,7 @@ final class ApplicationTransaction {
     private final JdbcStoreSettings settings;
 
     /** The location of the table that the nodes poll for tasks. Read on first use, always with the same result. */
-    private volatile @Nullable Location polled;
+    private volatile @Nullable Location polledLocation;
 
     ApplicationTransaction(DataSource dataSource, TaskStoreConnections connections, JdbcStoreSettings settings) {
         this.dataSource = withoutProxies(dataSource);
@@ -144,10 +144,11 @@ final class ApplicationTransaction {
      * key, because the key may have changed since the transaction got its connection.
      */
     private void requirePolled(String task, SqlSession session) throws SQLException {
-        Location expected = polled;
+        Location expected = polledLocation;
         if (expected == null) {
             expected = connections.runAutoCommit(this::locate);
-            polled = expected.schema() == null && connections.database() == Database.POSTGRESQL ? null : expected;
+            polledLocation =
+                    expected.schema() == null && connections.database() == Database.POSTGRESQL ? null : expected;
         }
         Location actual = locate(session);
         if (!actual.equals(expected)) {

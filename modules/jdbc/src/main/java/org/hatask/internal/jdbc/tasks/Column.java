@@ -132,22 +132,22 @@ record Column(String name, ColumnType kind, Function<TaskRecord, @Nullable Objec
     }
 
     /** Returns the parameters that write these columns of one task, and its {@code id} and {@code oldVersion}. */
-    static Map<String, Object> values(List<Column> columns, TaskRecord task, EncryptedColumns sealed) {
+    static Map<String, Object> values(List<Column> columns, TaskRecord task, EncryptedColumns encrypted) {
         Map<String, Object> values = new HashMap<>(Map.of("id", task.id(), "oldVersion", task.version()));
         for (Column column : columns) {
-            values.put(column.name, SqlSession.nullable(sealed.write(column, task), column.kind.sqlType));
+            values.put(column.name, SqlSession.nullable(encrypted.write(column, task), column.kind.sqlType));
         }
         return values;
     }
 
     /** Returns the parameters of {@link #values} for many tasks, as one PostgreSQL array each. */
-    static Map<String, Object> arrays(List<Column> columns, List<TaskRecord> tasks, EncryptedColumns sealed) {
+    static Map<String, Object> arrays(List<Column> columns, List<TaskRecord> tasks, EncryptedColumns encrypted) {
         Map<String, Object> arrays = new HashMap<>();
         arrays.put("id", tasks.stream().map(TaskRecord::id).toArray(String[]::new));
         arrays.put("oldVersion", tasks.stream().map(TaskRecord::version).toArray(Long[]::new));
         for (Column column : columns) {
             Object[] values =
-                    tasks.stream().map(task -> sealed.write(column, task)).toArray(column.kind.newArray);
+                    tasks.stream().map(task -> encrypted.write(column, task)).toArray(column.kind.newArray);
             // Half of the columns are usually empty, and unnest pads a short array with nulls.
             arrays.put(column.name, Stream.of(values).allMatch(Objects::isNull) ? Arrays.copyOf(values, 0) : values);
         }

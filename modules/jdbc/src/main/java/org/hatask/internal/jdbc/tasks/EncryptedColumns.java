@@ -141,8 +141,8 @@ final class EncryptedColumns {
         int split = hasSummary(column) ? stored.indexOf(SUMMARY_END) : -1;
         boolean summary = !whole && split >= 0;
         String associatedData = RowIdentity.of(row).associatedData(summary ? column + SUMMARY : column);
-        byte[] sealed = decode(summary ? stored.substring(0, split) : stored.substring(split + 1));
-        return sealer.open(keyId, associatedData, sealed)
+        byte[] encrypted = decode(summary ? stored.substring(0, split) : stored.substring(split + 1));
+        return sealer.open(keyId, associatedData, encrypted)
                 .map(value -> new String(value, StandardCharsets.UTF_8))
                 .orElseThrow(() -> new IllegalArgumentException(
                         "its column " + column + " was changed or copied without the encryption key"));

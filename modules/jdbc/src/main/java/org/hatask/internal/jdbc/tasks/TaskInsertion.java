@@ -52,7 +52,7 @@ final class TaskInsertion {
     private static final String ONE_KEY = "cluster = {cluster} AND task = :task# AND idempotency_key = :key#";
 
     private final List<TaskRecord> tasks;
-    private final EncryptedColumns sealed;
+    private final EncryptedColumns encrypted;
     private final Function<Collection<String>, List<TaskRecord>> findCommitted;
     private final Map<IdempotencyKey, TaskRecord> firstByKey = new TreeMap<>();
 
@@ -63,10 +63,10 @@ final class TaskInsertion {
      */
     TaskInsertion(
             List<TaskRecord> tasks,
-            EncryptedColumns sealed,
+            EncryptedColumns encrypted,
             Function<Collection<String>, List<TaskRecord>> findCommitted) {
         this.tasks = tasks;
-        this.sealed = sealed;
+        this.encrypted = encrypted;
         this.findCommitted = findCommitted;
         for (TaskRecord task : tasks) {
             IdempotencyKey.of(task).ifPresent(key -> firstByKey.putIfAbsent(key, task));
@@ -90,13 +90,13 @@ final class TaskInsertion {
             }
         }
         if (fresh.size() == 1) {
-            session.update(INSERT, Column.values(Column.ALL, fresh.get(0), sealed));
+            session.update(INSERT, Column.values(Column.ALL, fresh.get(0), encrypted));
         } else if (session.database() == Database.POSTGRESQL) {
             for (List<TaskRecord> batch : SqlSession.partition(fresh)) {
-                session.update(INSERT_ALL_IN_POSTGRESQL, Column.arrays(Column.ALL, batch, sealed));
+                session.update(INSERT_ALL_IN_POSTGRESQL, Column.arrays(Column.ALL, batch, encrypted));
             }
         } else {
-            session.batch(INSERT, fresh, task -> Column.values(Column.ALL, task, sealed));
+            session.batch(INSERT, fresh, task -> Column.values(Column.ALL, task, encrypted));
         }
         return stored;
     }
@@ -135,7 +135,8 @@ final class TaskInsertion {
     }
 
     private List<TaskRecord> find(SqlSession session, List<String> ids) throws SQLException {
-        List<TaskRecord> found = new TaskRows(session, sealed).find(ids, true).tasks();
+        List<TaskRecord> found =
+                new TaskRows(session, encrypted).find(ids, true).tasks();
         List<String> missing = new ArrayList<>(ids);
         found.forEach(task -> missing.remove(task.id()));
         found.addAll(findCommitted.apply(missing));

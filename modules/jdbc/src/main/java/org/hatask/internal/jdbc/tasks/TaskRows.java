@@ -47,7 +47,7 @@ final class TaskRows {
     private static final String FIND_SUMMARIES = FIND.replace("{columns}", "{summaryColumns}");
 
     private final SqlSession session;
-    private final EncryptedColumns sealed;
+    private final EncryptedColumns encrypted;
     private final List<TaskRecord> tasks = new ArrayList<>();
     private final List<CorruptRow> corrupt = new ArrayList<>();
 
@@ -60,9 +60,9 @@ final class TaskRows {
         }
     }
 
-    TaskRows(SqlSession session, EncryptedColumns sealed) {
+    TaskRows(SqlSession session, EncryptedColumns encrypted) {
         this.session = session;
-        this.sealed = sealed;
+        this.encrypted = encrypted;
     }
 
     /** Adds the rows of a statement that returns {@code {columns}, worker, node_id}. */
@@ -123,7 +123,7 @@ final class TaskRows {
 
     private boolean add(ResultSet row, boolean payloads) throws SQLException {
         // A row without an accepted key is not corrupt and is not quarantined. The key scan counts such rows.
-        if (row.getString("state").startsWith(QUARANTINED) || !sealed.accepts(row)) {
+        if (row.getString("state").startsWith(QUARANTINED) || !encrypted.accepts(row)) {
             return false;
         }
         try {
@@ -140,15 +140,15 @@ final class TaskRows {
         }
         TaskState state =
                 state(row.getString("state")).orElseThrow(() -> new IllegalArgumentException("its state is unknown"));
-        List<TaskAttempt> attempts = attempts(Objects.requireNonNull(sealed.read(row, "attempts", payloads)));
-        String failure = sealed.read(row, "failure", payloads);
-        String recurrence = sealed.read(row, "recurrence", payloads);
+        List<TaskAttempt> attempts = attempts(Objects.requireNonNull(encrypted.read(row, "attempts", payloads)));
+        String failure = encrypted.read(row, "failure", payloads);
+        String recurrence = encrypted.read(row, "recurrence", payloads);
         return new TaskRecord(
                 row.getString("id"),
                 version,
                 row.getString("task"),
                 row.getString("signature"),
-                Objects.requireNonNull(sealed.read(row, "arguments", payloads)),
+                Objects.requireNonNull(encrypted.read(row, "arguments", payloads)),
                 state,
                 Objects.requireNonNull(time(row, "submitted_at")),
                 row.getString("submitted_by"),
@@ -162,9 +162,9 @@ final class TaskRows {
                 lease(row),
                 row.getBoolean("cancel_requested"),
                 attempts,
-                sealed.read(row, "progress", payloads),
-                sealed.read(row, "checkpoint", payloads),
-                sealed.read(row, "result", payloads),
+                encrypted.read(row, "progress", payloads),
+                encrypted.read(row, "checkpoint", payloads),
+                encrypted.read(row, "result", payloads),
                 failure == null ? null : require(TaskJson.readFailure(failure), "its failure"),
                 time(row, "ended_at"),
                 time(row, "failed_at"),

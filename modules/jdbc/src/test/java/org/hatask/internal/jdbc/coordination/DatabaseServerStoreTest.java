@@ -14,7 +14,7 @@ import org.hatask.support.jdbc.DatabaseProxy;
 import org.hatask.support.jdbc.DatabaseServer;
 import org.junit.jupiter.api.Test;
 
-/** What else holds where the database is a process of its own. */
+/** Adds the coordination store tests that need a database server in a separate process. */
 abstract class DatabaseServerStoreTest extends JdbcStoreConformanceTest {
 
     final DatabaseServer server;

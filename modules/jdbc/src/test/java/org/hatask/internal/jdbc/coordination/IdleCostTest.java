@@ -31,7 +31,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.jdbc.core.JdbcTemplate;
 
-/** What a cluster that does nothing asks of its database. */
+/** Measures the database load that an idle cluster causes. */
 @Timeout(180)
 @NeedsDatabase(DatabaseKind.POSTGRESQL)
 @Proof
@@ -48,7 +48,7 @@ class IdleCostTest {
         this.server = server;
     }
 
-    /** One process. */
+    /** One node of the cluster. */
     private record Member(
             JdbcCoordinationStore store, ClusterState state, StoreMembership membership, StoreElection election) {
 

@@ -19,8 +19,8 @@ import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
 /**
- * What an election promises over a database. Each test has tables of its own. What differs from database to database
- * {@link JdbcStoreConformanceTest} shows.
+ * Tests the guarantees of an election that uses a database. Each test has its own tables. {@link
+ * JdbcStoreConformanceTest} covers the differences between the databases.
  */
 @Proof
 class JdbcElectionTest extends MasterElectionConformanceTest<ElectionNode> {
@@ -104,7 +104,7 @@ class JdbcElectionTest extends MasterElectionConformanceTest<ElectionNode> {
         jdbc.update("DELETE FROM " + table + "_session WHERE node_id = ?", node.node.id());
     }
 
-    /** A record that a stranger has deleted is missed at the next sign of life only. */
+    /** A node notices an externally deleted record only at its next heartbeat. */
     @Override
     protected void depose(ElectionNode master, ElectionNode other) {
         assertThat(other.submit(CommandKind.PROMOTE, other.node.id()).result()).isEqualTo(CommandResult.DONE);

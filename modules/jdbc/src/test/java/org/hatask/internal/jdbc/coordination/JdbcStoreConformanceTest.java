@@ -29,10 +29,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.springframework.jdbc.core.JdbcTemplate;
 
-/** What a store in a database promises beyond what every store does. */
+/** Tests the guarantees of the JDBC coordination store in addition to those of every coordination store. */
 abstract class JdbcStoreConformanceTest extends StoreConformanceTest {
 
-    /** Where its end is waited for. */
+    /** A session timeout for tests that wait for the expiry. */
     static final Duration SHORT_SESSION = Duration.ofSeconds(4);
 
     final String cluster = "c" + UUID.randomUUID();
@@ -41,7 +41,7 @@ abstract class JdbcStoreConformanceTest extends StoreConformanceTest {
 
     abstract Database database();
 
-    /** Of the database that the class has started. */
+    /** Returns a data source for the database that the subclass has started. */
     abstract DataSource dataSource();
 
     /** One connection must be enough. */
@@ -124,7 +124,7 @@ abstract class JdbcStoreConformanceTest extends StoreConformanceTest {
         JdbcCoordinationStore a = newStore("a", newPool(new InterceptedDataSource(dataSource(), () -> gate.get()
                 .join())));
         String own = a.paths().members() + "/a";
-        // In so short a session a statement has one second, which a busy machine may miss.
+        // With such a short session, the statement timeout is one second, which a busy machine may exceed.
         StoreSession session = await().until(a::session, current -> current != null && takes(current, own));
         CompletableFuture<Boolean> heldAtItsEnd = new CompletableFuture<>();
         session(b).watchDeletion(own, () -> heldAtItsEnd.complete(session.hasValidLease()));

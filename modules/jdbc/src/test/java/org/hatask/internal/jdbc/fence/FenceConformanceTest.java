@@ -37,11 +37,14 @@ import org.springframework.jdbc.datasource.init.ScriptUtils;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.support.TransactionTemplate;
 
-/** What the fence promises in every database, here a real one. */
+/** Tests the guarantees of the fence. Each subclass runs the tests against one real database. */
 @Timeout(120)
 abstract class FenceConformanceTest {
 
-    /** How long something must not happen that a broken lock would let happen at once. */
+    /**
+     * How long a test waits to confirm that a writer is blocked. With a broken lock, the writer would proceed
+     * immediately.
+     */
     private static final Duration MOMENT = Duration.ofMillis(300);
 
     private final ExecutorService threads = Executors.newCachedThreadPool();
@@ -50,7 +53,10 @@ abstract class FenceConformanceTest {
     private TransactionTemplate transaction;
     private TableFence fence;
 
-    /** Of the database that the class has started; waits for locks for longer than a busy machine makes it. */
+    /**
+     * Returns a data source for the database that the subclass has started. The lock timeout must be long enough for a
+     * busy machine.
+     */
     abstract DataSource dataSource();
 
     abstract Database database();
@@ -259,7 +265,7 @@ abstract class FenceConformanceTest {
         assertThat(entries()).containsExactly(5L, 5L, 5L, 5L);
     }
 
-    /** Where two wait, a database may give one of them up: its transaction is rolled back and may try again. */
+    /** If two writers wait, the database may abort one of them. That transaction is rolled back and can be retried. */
     @Test
     void whenTheFirstWriterRollsBackAtLeastOneOfThoseWaitingBehindItPasses() throws Exception {
         Writer first = new Writer(fence, 5).start();
@@ -357,7 +363,10 @@ abstract class FenceConformanceTest {
         }
     }
 
-    /** Or the database refuses the one that waited, which is as good: its transaction is rolled back and may try again. */
+    /**
+     * The database may also abort the waiting writer. That is equally safe, because the transaction is rolled back and
+     * can be retried.
+     */
     @ParameterizedTest
     @ValueSource(
             ints = {
@@ -392,7 +401,7 @@ abstract class FenceConformanceTest {
         assertThatExceptionOfType(StaleEpochException.class).isThrownBy(() -> write(fence, 1));
     }
 
-    /** What docs/fencing.md tells of this database. */
+    /** Returns the behavior that docs/fencing.md documents for this database. */
     abstract boolean refusesTheOneThatWaited(int isolation);
 
     @ParameterizedTest
@@ -450,10 +459,10 @@ abstract class FenceConformanceTest {
         assertThat(entries()).isEqualTo(readsLock(isolation) ? List.of(4L, 5L) : List.of(4L, 5L, 6L));
     }
 
-    /** What docs/fencing.md tells of this database: fresh, old or refused. */
+    /** Returns the result that docs/fencing.md documents for this database: fresh, old or refused. */
     abstract String afterAReadBefore(int isolation);
 
-    /** Until PostgreSQL or H2 says that somebody waits for a lock: who has not passed may just be slow. */
+    /** Waits until PostgreSQL or H2 reports a lock wait. A writer that has not passed yet could also just be slow. */
     private void awaitBlocked() {
         String blocked = database() == Database.H2
                 ? "information_schema.sessions WHERE blocker_id IS NOT NULL"
@@ -510,14 +519,17 @@ abstract class FenceConformanceTest {
         }
     }
 
-    /** In a transaction of its own, while this thread is in another. */
+    /** Writes in a separate transaction while this thread's transaction is open. */
     private void writeMeanwhile(long epoch) {
         TransactionTemplate other = new TransactionTemplate(new DataSourceTransactionManager(dataSource));
         Future<?> written = threads.submit(() -> other.executeWithoutResult(status -> writeInside(newNode(), epoch)));
         assertThat(written).succeedsWithin(Duration.ofSeconds(60));
     }
 
-    /** A transaction on a thread of its own that passes, reads, writes and then waits to be told how to end. */
+    /**
+     * A transaction on its own thread that passes the fence, reads, writes, and then waits until the test commits or
+     * rolls back.
+     */
     private final class Writer {
 
         private final TableFence node;

@@ -22,7 +22,7 @@ class H2FenceTest extends FenceConformanceTest {
         return isolation != Connection.TRANSACTION_READ_COMMITTED;
     }
 
-    /** The trap at repeatable read: a snapshot of the other tables that is older than the queue. */
+    /** At REPEATABLE READ, the snapshot of the other tables can be older than the wait for the fence. */
     @Override
     String afterAReadBefore(int isolation) {
         return switch (isolation) {

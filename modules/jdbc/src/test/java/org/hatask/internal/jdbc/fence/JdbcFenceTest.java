@@ -21,7 +21,7 @@ import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.transaction.support.TransactionTemplate;
 
-/** Whose epoch it is. */
+/** Tests which epoch and which fence name a call of {@code pass} uses. */
 class JdbcFenceTest {
 
     private final DataSource dataSource = new DriverManagerDataSource("jdbc:h2:mem:whose;DB_CLOSE_DELAY=-1", "sa", "");
@@ -66,7 +66,7 @@ class JdbcFenceTest {
                 .containsExactly("books", "books/accounts/17", "books/accounts/18");
     }
 
-    /** Its node may go on for all other keys. */
+    /** The node may remain the master of all other partitions. */
     @Test
     void whoWasMasterOfAKeyBeforeCannotWriteForItAnyMore() throws Exception {
         Context former = new Context(OptionalLong.of(1_000_001), true, "accounts/17");
@@ -155,7 +155,7 @@ class JdbcFenceTest {
         return TaskContext.callWith(context, () -> transaction.execute(status -> passed.pass()));
     }
 
-    /** As the engine would bind it. */
+    /** A task context like the one that the engine binds to the thread. */
     private record Context(OptionalLong epoch, boolean master, String partition) implements TaskContext {
 
         Context(OptionalLong epoch, boolean master) {

@@ -39,7 +39,7 @@ class MariaDbFenceTest extends FenceConformanceTest {
         return false;
     }
 
-    /** The trap at repeatable read: a snapshot that is older than the queue. */
+    /** At REPEATABLE READ, the snapshot can be older than the wait for the fence. */
     @Override
     String afterAReadBefore(int isolation) {
         return isolation == Connection.TRANSACTION_REPEATABLE_READ ? "old" : "fresh";

@@ -14,9 +14,9 @@ class DatabaseClockTest {
     private long asked;
     private long answerTakes;
     private long nanos = -5 * SECOND;
-    private final DatabaseClock clock = new DatabaseClock(this::ask, () -> nanos);
+    private final DatabaseClock clock = new DatabaseClock(this::readDatabaseTime, () -> nanos);
 
-    private long ask() {
+    private long readDatabaseTime() {
         asked++;
         long read = database;
         pass(answerTakes);
@@ -45,7 +45,7 @@ class DatabaseClockTest {
         DatabaseClock shared = new DatabaseClock(
                 () -> {
                     duringQuery.getAndSet(() -> {}).run();
-                    return ask();
+                    return readDatabaseTime();
                 },
                 () -> nanos);
         shared.now();

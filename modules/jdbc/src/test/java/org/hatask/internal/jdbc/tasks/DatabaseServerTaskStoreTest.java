@@ -25,7 +25,7 @@ import org.hatask.support.jdbc.DatabaseProxy;
 import org.hatask.support.jdbc.DatabaseServer;
 import org.junit.jupiter.api.Test;
 
-/** What else holds where the database is a process of its own. */
+/** Adds the task store tests that need a database server in a separate process. */
 abstract class DatabaseServerTaskStoreTest extends JdbcTaskStoreConformanceTest {
 
     final DatabaseServer server;
@@ -34,10 +34,10 @@ abstract class DatabaseServerTaskStoreTest extends JdbcTaskStoreConformanceTest 
         this.server = server;
     }
 
-    /** As it goes over the network. */
+    /** Returns the commit command as the driver sends it over the network. */
     abstract String commit();
 
-    /** What is in the request with which the server has changed the task. */
+    /** Returns text from the last network request of a task update. */
     String lastRequestOfAChange(TaskRecord task) {
         return commit();
     }
@@ -76,7 +76,10 @@ abstract class DatabaseServerTaskStoreTest extends JdbcTaskStoreConformanceTest 
         assertThat(find(task.id()).state()).isEqualTo(TaskState.CANCELLED);
     }
 
-    /** To a hasty store a busy machine is a server that hangs. */
+    /**
+     * Retries the lookup, because a store with short timeouts cannot distinguish a busy machine from an unresponsive
+     * server.
+     */
     private static void awaitFound(TaskStore hasty, TaskRecord task) {
         Awaitility.await().ignoreException(StoreUnavailableException.class).until(() -> hasty.find(List.of(task.id()))
                 .equals(List.of(task)));
@@ -113,7 +116,7 @@ abstract class DatabaseServerTaskStoreTest extends JdbcTaskStoreConformanceTest 
             JdbcTaskStore store = open(lossy, settings());
             assertThat(store.find(List.of(plain.id()))).isEmpty();
             for (TaskRecord task : List.of(plain, keyed)) {
-                // With a key it is a transaction.
+                // A submission with a key runs in a transaction.
                 CompletableFuture<Void> lost = relay.loseAnswerTo(task == plain ? plain.id() : commit());
                 assertThatExceptionOfType(StoreUnavailableException.class)
                         .isThrownBy(() -> store.submit(List.of(task)))

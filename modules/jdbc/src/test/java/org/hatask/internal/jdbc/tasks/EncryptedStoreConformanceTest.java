@@ -41,7 +41,10 @@ import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.transaction.support.TransactionTemplate;
 
-/** An encrypting store keeps the promises of every store, and resists readers and writers of its tables. */
+/**
+ * Checks that an encrypting store meets the guarantees of every store, and resists an attacker who reads or writes its
+ * tables.
+ */
 @ExtendWith(OutputCaptureExtension.class)
 abstract class EncryptedStoreConformanceTest extends BuiltInStoreConformanceTest {
 

@@ -105,7 +105,7 @@ class GroupCommitTest {
         assertThat(statements).hasSize(1);
     }
 
-    /** Returns when its thread waits. */
+    /** Submits on a new thread, and returns when that thread waits. */
     private Future<TaskRecord> submit(String id) {
         TaskRecord task =
                 TaskRecord.submitted(id, "task", "()", "[]", Instant.EPOCH, "n1", null, Duration.ZERO, null, 1);

@@ -59,7 +59,7 @@ import org.springframework.jdbc.datasource.init.ResourceDatabasePopulator;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
 
-/** What a store in a database promises beyond what every store does. */
+/** Tests the guarantees of the JDBC task store in addition to those of every task store. */
 @ExtendWith(OutputCaptureExtension.class)
 abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest {
 
@@ -82,7 +82,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
 
     abstract Database database();
 
-    /** Of the database that the class has started; its sessions are in a time zone far away. */
+    /** Returns a data source for the database that the subclass has started. Its sessions use a distant time zone. */
     abstract DataSource dataSource();
 
     static JdbcStoreSettings settings() {
@@ -130,7 +130,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
         return open(pool, settings());
     }
 
-    /** A new store asks the database; one that counts on is behind by as long as its answer took. */
+    /** Reads the time with a new store, which queries the database. An extrapolated time lags by one round trip. */
     @Override
     protected Instant exactTime() {
         return sameStore().now();
@@ -316,7 +316,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
         assertThat(done).isTrue();
     }
 
-    /** Others, which wait for a lock of this transaction, may have all the rest of the pool's connections. */
+    /** Other transactions that wait for a lock of this transaction may occupy all remaining connections of the pool. */
     @Test
     void aSubmissionInATransactionTakesNoSecondConnection() throws Exception {
         try (HikariDataSource small = newPool(dataSource())) {
@@ -324,7 +324,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
             JdbcTaskStore store = open(small, settings());
             store.afterPropertiesSet();
             Instant before = store.now();
-            Thread.sleep(1100); // Until what was read of the clock is too old to count on.
+            Thread.sleep(1100); // Continues until the cached reading of the database clock has expired.
             new TransactionTemplate(new DataSourceTransactionManager(small)).executeWithoutResult(status -> {
                 assertThat(store.now()).isBetween(before.plusMillis(1000), before.plusSeconds(30));
                 store.submit(
@@ -346,7 +346,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
         assertThat(newest.find(List.of(task.id()))).hasSize(1);
     }
 
-    /** Otherwise a long transaction of the application would keep the rows of its tasks from their workers. */
+    /** Otherwise a long application transaction would block the workers from the rows of its tasks. */
     @Test
     void whatElseIsDoneInATransactionIsNoPartOfIt() throws Exception {
         register("w.1");
@@ -357,7 +357,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
                     .containsExactly(true);
             TaskRecord leased = newest.find(List.of(task.id())).get(0);
             assertThat(leased.state()).isEqualTo(TaskState.LEASED);
-            // Another thread, so another transaction: it would wait here for ever.
+            // Another thread has its own transaction, which would wait here forever.
             List<Boolean> cancelled =
                     inOtherThread(() -> newest.replace(List.of(Transitions.cancel(leased, newest.now()))));
             assertThat(cancelled).containsExactly(true);
@@ -689,7 +689,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
         assertThat(newest.claim(request("w.1", ALL, 10))).hasSize(2);
     }
 
-    /** Least of all in small tables, which a database likes to search from end to end, stopping at every locked row. */
+    /** Small tables are the hard case, because a database tends to scan them fully and wait at every locked row. */
     @Test
     void nobodyWaitsForWhatIsNotItsOwn() {
         register("w.1");
@@ -805,7 +805,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
         assertThat(pending(newest)).hasSize(tasks - claimed.get());
     }
 
-    // Troubles
+    // Failures
 
     @Test
     void recordsThatCannotBeReadAreSetAsideAndTheOthersGoOn(CapturedOutput output) {
@@ -1069,7 +1069,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
         assertThat(open(pool, settings()).paused()).isEmpty();
     }
 
-    // Help
+    // Helpers
 
     List<String> ids(String table) {
         return jdbc.queryForList("SELECT id FROM " + table, String.class);

@@ -19,8 +19,9 @@ import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.init.ResourceDatabasePopulator;
 
 /**
- * How many tasks a second go through the store in PostgreSQL, alone, without engine and tasks. To be run by hand; arguments:
- * tasks, threads, {@code true} to have the database write through to the disk.
+ * Measures the throughput of the task store in PostgreSQL, without the engine and without task code. Run this class
+ * manually. The arguments are the number of tasks, the number of threads, and {@code true} to make the database flush
+ * commits to disk.
  */
 final class JdbcTaskStoreLoad {
 
@@ -52,7 +53,7 @@ final class JdbcTaskStoreLoad {
                     pool,
                     new JdbcStoreSettings("dataSource", "ha_task", "shop", 1024 * 1024, Duration.ofSeconds(30), false));
             JdbcTaskStoreLoad load = new JdbcTaskStoreLoad(store, jdbc, tasks, threads);
-            load.run(100); // for the compiler
+            load.run(100); // Warms up the JIT compiler.
             System.out.printf(
                     "%d tasks, %d threads, fsync %s%n",
                     tasks, threads, jdbc.queryForObject("SHOW fsync", String.class));

@@ -43,7 +43,7 @@ class MariaDbTaskStoreTest extends DatabaseServerTaskStoreTest {
         return server.dataSource("sessionVariables=time_zone='-09:30'");
     }
 
-    /** As at a failover: then what ends meanwhile is written afterwards. */
+    /** Simulates a failover. Results of tasks that finish during the failover are written afterwards. */
     @Test
     void aServerThatIsReadOnlyForNowDoesNotAnswer() {
         jdbc.execute("CREATE USER IF NOT EXISTS app");
@@ -84,7 +84,10 @@ class MariaDbTaskStoreTest extends DatabaseServerTaskStoreTest {
         }
     }
 
-    /** In bulks, the driver does not tell which changes hit a row; or it counts only rows that differ afterwards. */
+    /**
+     * In bulk mode, the driver does not report which updates matched a row. With another option, the driver counts only
+     * changed rows.
+     */
     @ParameterizedTest
     @ValueSource(
             strings = {

@@ -12,7 +12,7 @@ class MySqlTaskStoreTest extends MariaDbTaskStoreTest {
         super(server);
     }
 
-    /** As the documentation advises. */
+    /** Uses the settings that the documentation recommends. */
     @Override
     DataSource dataSource() {
         return server.dataSource("rewriteBatchedStatements=true&sessionVariables=time_zone='-09:30'");

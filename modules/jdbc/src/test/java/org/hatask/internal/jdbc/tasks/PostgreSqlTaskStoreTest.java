@@ -57,7 +57,7 @@ class PostgreSqlTaskStoreTest extends DatabaseServerTaskStoreTest {
 
     @Override
     DataSource dataSource() {
-        // Else the driver tries for ten seconds to cancel a statement at a server that hangs.
+        // Otherwise the driver tries for ten seconds to cancel a statement on an unresponsive server.
         return server.dataSource("options=-c%20TimeZone=Asia/Tokyo&cancelSignalTimeout=3");
     }
 
@@ -237,7 +237,10 @@ class PostgreSqlTaskStoreTest extends DatabaseServerTaskStoreTest {
         }
     }
 
-    /** Submits each of the group on a thread of its own while all who may write wait for a lock, so that they share a commit. */
+    /**
+     * Submits each task of the group on its own thread while all writers wait for a lock, so that the tasks share a
+     * commit.
+     */
     private void assertOnlyTheSharedCommitFails(TaskStore store, List<TaskRecord> group) {
         List<TaskRecord> early = IntStream.range(0, 4) // Twice GroupCommit.WRITERS
                 .mapToObj(i -> task("mail").build(newest))
@@ -313,7 +316,7 @@ class PostgreSqlTaskStoreTest extends DatabaseServerTaskStoreTest {
         });
     }
 
-    /** Also in a table of which the database knows nothing, or nothing that is still true. */
+    /** Also covers a table whose statistics are missing or outdated. */
     @Test
     void theFirstTasksAreFoundWithoutSortingAll() {
         newest.submit(IntStream.range(0, 3000)

@@ -38,8 +38,8 @@ import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
 /**
- * Overwrites one column of a stored task, and does with the row what a node does. The first byte of the input selects the column, and
- * the rest is its value. The row is processed or refused within the time limit.
+ * Overwrites one column of a stored task, and processes the row as a node does. The first byte of the input selects the
+ * column, and the rest is the value. The row must be processed or rejected within the time limit.
  */
 @Tag("fuzz")
 class RowFuzz {
@@ -160,7 +160,7 @@ class RowFuzz {
     private static void decode(String json, Function<byte[], Object> reader) {
         try {
             Object value = json == null ? null : reader.apply(json.getBytes(UTF_8));
-            // A task may return what it got.
+            // A task may return its argument.
             if (!Tasks.CODEC.isImmutable(value)) {
                 Tasks.CODEC.writeResult(TASK, value);
             }

@@ -29,7 +29,7 @@ class SqlErrorsTest {
         "40001, 1213",
         "XX000, 0",
         "42P01, 0", // a table is missing, in a migration perhaps
-        "42501, 0" // a right was taken away
+        "42501, 0" // a privilege was revoked
     })
     void whatMayBeOtherwiseInAMomentIsTriedAgain(String state, int code) {
         assertThat(errors.translate(new SQLException("no", state, code), Database.MYSQL))
@@ -46,7 +46,7 @@ class SqlErrorsTest {
                 .hasMessageContaining("Nothing was changed");
     }
 
-    /** As the drivers of MariaDB and MySQL say it, which do not send it. */
+    /** Uses the messages of the MariaDB and MySQL drivers, which do not send such a statement. */
     @ParameterizedTest
     @ValueSource(
             strings = {
