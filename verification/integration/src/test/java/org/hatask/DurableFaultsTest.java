@@ -197,7 +197,7 @@ class DurableFaultsTest {
         CompletableFuture<Void> released = new CompletableFuture<>();
         Set<String> hanging = ConcurrentHashMap.newKeySet();
         LINES.forEach((node, line) -> line.set(NetworkState.CONNECTED, method -> {
-            if (Set.of("outdated", "prune", "tidy", "waiting").contains(method)) {
+            if (Set.of("outdated", "prune", "runMaintenance", "waiting").contains(method)) {
                 hanging.add(node + " " + method);
                 released.join();
             }

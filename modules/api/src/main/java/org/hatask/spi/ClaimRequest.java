@@ -39,7 +39,7 @@ public record ClaimRequest(
     }
 
     /** Returns whether the worker may claim the task, which must be due. */
-    public boolean wants(TaskRecord task, Instant now) {
+    public boolean matches(TaskRecord task, Instant now) {
         Claimable wanted = tasks.get(task.task());
         boolean mine = holder.nodeId().equals(task.lastNode());
         return wanted != null
@@ -52,10 +52,10 @@ public record ClaimRequest(
     /**
      * Returns the task as claimed by the worker, with the same version. It is RUNNING if {@link #startsWithClaim} holds, and otherwise LEASED.
      *
-     * @param task a task that the request {@link #wants}
+     * @param task a task that the request {@link #matches}
      * @throws IllegalStateException unless the task is PENDING or in RETRY_WAIT
      */
-    public TaskRecord give(TaskRecord task, Instant now) {
+    public TaskRecord claim(TaskRecord task, Instant now) {
         TaskRecord leased = task.leasedTo(holder);
         Claimable wanted = wanted(task);
         return startsWithClaim(wanted) ? leased.started(now, wanted.epoch(), wanted.onNodeLoss()) : leased;
@@ -73,8 +73,8 @@ public record ClaimRequest(
         return Objects.requireNonNull(tasks.get(task.task()));
     }
 
-    /** Returns the attempt that {@link #give} adds to a new task, for a store that claims tasks without reading them first. */
+    /** Returns the attempt that {@link #claim} adds to a new task, for a store that claims tasks without reading them first. */
     public TaskAttempt firstAttempt(Claimable wanted, Instant now) {
-        return TaskAttempt.begun(1, holder.nodeId(), wanted.epoch(), now, wanted.onNodeLoss());
+        return TaskAttempt.started(1, holder.nodeId(), wanted.epoch(), now, wanted.onNodeLoss());
     }
 }

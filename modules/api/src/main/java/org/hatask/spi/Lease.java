@@ -9,7 +9,7 @@ package org.hatask.spi;
 public record Lease(String worker, String nodeId) {
 
     public Lease {
-        worker = Values.oneLine(worker);
-        nodeId = Values.oneLine(nodeId);
+        worker = StoredValues.oneLine(worker);
+        nodeId = StoredValues.oneLine(nodeId);
     }
 }

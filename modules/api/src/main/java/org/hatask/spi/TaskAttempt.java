@@ -47,15 +47,15 @@ public record TaskAttempt(
     }
 
     public TaskAttempt {
-        nodeId = Values.oneLine(nodeId);
-        error = error == null ? null : Values.oneLine(error);
+        nodeId = StoredValues.oneLine(nodeId);
+        error = error == null ? null : StoredValues.oneLine(error);
         Objects.requireNonNull(onNodeLoss);
-        startedAt = Values.time(startedAt);
-        endedAt = endedAt == null ? null : Values.time(endedAt);
+        startedAt = StoredValues.time(startedAt);
+        endedAt = endedAt == null ? null : StoredValues.time(endedAt);
     }
 
     /** Creates an attempt that has just started. */
-    public static TaskAttempt begun(int number, String nodeId, long epoch, Instant now, NodeLoss onNodeLoss) {
+    public static TaskAttempt started(int number, String nodeId, long epoch, Instant now, NodeLoss onNodeLoss) {
         return new TaskAttempt(number, nodeId, epoch, now, null, null, null, onNodeLoss, false);
     }
 
@@ -65,7 +65,7 @@ public record TaskAttempt(
     }
 
     /** Returns whether the attempt was interrupted or lost, and so has no outcome of its own. */
-    public boolean wasCutShort() {
+    public boolean wasInterruptedOrLost() {
         return end == End.INTERRUPTED || end == End.LOST;
     }
 }

@@ -34,6 +34,6 @@ public record TaskFailure(
 
     public TaskFailure {
         Objects.requireNonNull(kind);
-        message = Values.oneLine(message, MAX_MESSAGE);
+        message = StoredValues.oneLine(message, MAX_MESSAGE);
     }
 }

@@ -31,7 +31,7 @@ public record TaskQuery(
     }
 
     /** Returns whether the task belongs in the list. A dormant schedule does not, because it is no pending work. */
-    public boolean wants(TaskRecord candidate) {
+    public boolean matches(TaskRecord candidate) {
         return !(candidate.hasDormantSignature() && candidate.waitsForItsNextRun())
                 && (task == null || task.equals(candidate.task()))
                 && (states.isEmpty() || states.contains(candidate.state()))
@@ -46,10 +46,10 @@ public record TaskQuery(
      */
     public record Position(Instant submittedAt, String id) {
 
-        private static final String BETWEEN = "~";
+        private static final String SEPARATOR = "~";
 
         public Position {
-            submittedAt = Values.time(submittedAt);
+            submittedAt = StoredValues.time(submittedAt);
         }
 
         /** Returns the position of a record. */
@@ -68,7 +68,7 @@ public record TaskQuery(
          * @throws IllegalArgumentException if the text has another form
          */
         public static Position parse(String text) {
-            int end = text.indexOf(BETWEEN);
+            int end = text.indexOf(SEPARATOR);
             if (end > 0 && end < text.length() - 1) {
                 try {
                     return new Position(
@@ -78,7 +78,7 @@ public record TaskQuery(
                 }
             }
             throw new IllegalArgumentException(
-                    "'after' must be what 'next' of the page before said, such as 1700000000000" + BETWEEN
+                    "'after' must be what 'next' of the page before said, such as 1700000000000" + SEPARATOR
                             + "3f9a-d1: milliseconds and the id of a task. Leave it out for the first page.");
         }
 
@@ -91,7 +91,7 @@ public record TaskQuery(
         /** Returns the position in the form {@code <millis>~<id>}, for a URL. */
         @Override
         public String toString() {
-            return submittedAt.toEpochMilli() + BETWEEN + id;
+            return submittedAt.toEpochMilli() + SEPARATOR + id;
         }
     }
 }

@@ -88,19 +88,19 @@ public record TaskRecord(
      */
     public TaskRecord {
         attempts = List.copyOf(attempts);
-        submittedAt = Values.time(submittedAt);
-        dueAt = Values.time(dueAt);
-        expiresAt = expiresAt == null ? null : Values.time(expiresAt);
-        endedAt = endedAt == null ? null : Values.time(endedAt);
-        failedAt = failedAt == null ? null : Values.time(failedAt);
+        submittedAt = StoredValues.time(submittedAt);
+        dueAt = StoredValues.time(dueAt);
+        expiresAt = expiresAt == null ? null : StoredValues.time(expiresAt);
+        endedAt = endedAt == null ? null : StoredValues.time(endedAt);
+        failedAt = failedAt == null ? null : StoredValues.time(failedAt);
         Objects.requireNonNull(arguments);
         // These texts come from a store and reach the log. Identifiers must stay exact, so they are rejected instead of
         // cleaned.
         check(
-                Values.isOneLine(id) && Values.isOneLine(task) && Values.isOneLine(signature),
+                StoredValues.isOneLine(id) && StoredValues.isOneLine(task) && StoredValues.isOneLine(signature),
                 "its id, name or signature contains a control character");
-        submittedBy = Values.oneLine(submittedBy);
-        progress = progress == null ? null : Values.oneLine(progress);
+        submittedBy = StoredValues.oneLine(submittedBy);
+        progress = progress == null ? null : StoredValues.oneLine(progress);
         check(state.isHeld() == (lease != null), "its state does not go with its worker");
         check(state != TaskState.RUNNING || !attempts.isEmpty(), "it runs in no attempt");
         check(state.isFinal() == (endedAt != null), "its state does not go with the time of its end");
@@ -198,7 +198,7 @@ public record TaskRecord(
      */
     public @Nullable Instant latestStart() {
         TaskAttempt last = lastAttempt();
-        return last != null && last.wasCutShort() ? null : expiresAt;
+        return last != null && last.wasInterruptedOrLost() ? null : expiresAt;
     }
 
     /** Returns whether this is a schedule that keeps its state but does not run, because no node declares it under this name. */
@@ -207,7 +207,7 @@ public record TaskRecord(
     }
 
     /**
-     * Returns the task as claimed by a worker, in the state LEASED. A store calls this through {@link ClaimRequest#give}.
+     * Returns the task as claimed by a worker, in the state LEASED. A store calls this through {@link ClaimRequest#claim}.
      *
      * @throws IllegalStateException unless the task is PENDING or in RETRY_WAIT
      */
@@ -217,14 +217,14 @@ public record TaskRecord(
     }
 
     /**
-     * Returns the task in the state RUNNING, with a new attempt. A store calls this through {@link ClaimRequest#give}.
+     * Returns the task in the state RUNNING, with a new attempt. A store calls this through {@link ClaimRequest#claim}.
      *
      * @throws IllegalStateException unless the task is LEASED
      */
     public TaskRecord started(Instant now, long epoch, NodeLoss onNodeLoss) {
         require(TaskState.LEASED);
         List<TaskAttempt> all = new ArrayList<>(attempts);
-        all.add(TaskAttempt.begun(attempt() + 1, Objects.requireNonNull(lease).nodeId(), epoch, now, onNodeLoss));
+        all.add(TaskAttempt.started(attempt() + 1, Objects.requireNonNull(lease).nodeId(), epoch, now, onNodeLoss));
         if (all.size() > MAX_ATTEMPTS_KEPT) {
             all.remove(1);
         }

@@ -111,7 +111,7 @@ public interface TaskStore extends AutoCloseable {
 
     /**
      * Claims tasks for a worker, earliest due time first. A task qualifies if it {@linkplain TaskRecord#isDue is due}, its name is not paused
-     * and the request {@linkplain ClaimRequest#wants wants} it. The store replaces each task atomically with {@link ClaimRequest#give}, or
+     * and the request {@linkplain ClaimRequest#matches wants} it. The store replaces each task atomically with {@link ClaimRequest#claim}, or
      * with {@link TaskRecord#leasedTo} if it cannot record the start in the same write.
      *
      * @return the claimed tasks with their new versions, RUNNING or LEASED; empty if the worker is not registered
@@ -144,7 +144,7 @@ public interface TaskStore extends AutoCloseable {
      */
     List<WaitingTasks> waiting();
 
-    /** Returns one page of {@linkplain TaskRecord#summary summaries} that the query {@linkplain TaskQuery#wants wants}, the last submitted first. */
+    /** Returns one page of {@linkplain TaskRecord#summary summaries} that the query {@linkplain TaskQuery#matches wants}, the last submitted first. */
     List<TaskRecord> list(TaskQuery query);
 
     /** Returns the {@linkplain TaskRecord#summary summaries} of the tasks that have a recurrence, the last submitted first. */
@@ -165,7 +165,7 @@ public interface TaskStore extends AutoCloseable {
      *
      * @return whether more may be left to do
      */
-    default boolean tidy() {
+    default boolean runMaintenance() {
         return false;
     }
 

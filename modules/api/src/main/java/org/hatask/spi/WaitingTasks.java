@@ -16,8 +16,8 @@ public record WaitingTasks(String task, String signature, long count) {
 
     /** Cleans name and signature, which a store reads without reading the whole record. */
     public WaitingTasks {
-        task = Values.oneLine(task);
-        signature = Values.oneLine(signature);
+        task = StoredValues.oneLine(task);
+        signature = StoredValues.oneLine(signature);
     }
 
     /** Counts the waiting tasks among these, for a store that has them in memory. */

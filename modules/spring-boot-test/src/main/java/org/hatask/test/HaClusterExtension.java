@@ -39,7 +39,7 @@ final class HaClusterExtension implements ParameterResolver, BeforeEachCallback,
     @Override
     public void beforeEach(ExtensionContext context) {
         for (Object test : context.getRequiredTestInstances().getAllInstances()) {
-            IgnoredAnnotations.refuse(test.getClass(), context.getRequiredTestMethod());
+            UnsupportedAnnotations.reject(test.getClass(), context.getRequiredTestMethod());
         }
     }
 

@@ -41,7 +41,7 @@ import org.springframework.test.context.TestContextAnnotationUtils;
  */
 public final class HaTestCluster {
 
-    static final Duration PATIENCE = Duration.ofSeconds(30);
+    static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     private final Class<?> test;
     private final HaClusterTest settings;
@@ -55,7 +55,7 @@ public final class HaTestCluster {
     /** By cluster name. */
     private final Map<String, TaskStore> memoryStores = new ConcurrentHashMap<>();
 
-    private final Runs runs = new Runs();
+    private final RunRecorder runs = new RunRecorder();
 
     /** Replaced when one is added: threads of the test may be reading it. */
     private volatile Map<String, HaTestNode> nodes = new LinkedHashMap<>();
@@ -89,31 +89,31 @@ public final class HaTestCluster {
         Collections.reverse(lastFirst);
         for (HaTestNode node : lastFirst) {
             node.start(List.of());
-            until("a node leads", () -> leader() != null);
+            awaitUntil("a node leads", () -> findMaster() != null);
         }
-        awaitAgreement();
-        awaitKnownLeader();
+        awaitAgreementOnMembers();
+        awaitAgreementOnMaster();
     }
 
-    private void awaitKnownLeader() {
-        until("all nodes know who leads", this::allKnowTheLeader);
+    private void awaitAgreementOnMaster() {
+        awaitUntil("all nodes know who leads", this::agreeOnMaster);
     }
 
-    private boolean allKnowTheLeader() {
-        return there().stream().allMatch(node -> node.bean(HaCluster.class)
+    private boolean agreeOnMaster() {
+        return activeNodes().stream().allMatch(node -> node.bean(HaCluster.class)
                 .master()
                 .filter(master -> node(master.id()).isMaster())
                 .isPresent());
     }
 
-    private List<HaTestNode> there() {
+    private List<HaTestNode> activeNodes() {
         return nodes.values().stream()
-                .filter(node -> node.isThere() && isOwn(node))
+                .filter(node -> node.isActive() && isInTestCluster(node))
                 .toList();
     }
 
     /** Returns false for a node of another application, which has another {@code ha.cluster}. */
-    private boolean isOwn(HaTestNode node) {
+    private boolean isInTestCluster(HaTestNode node) {
         return name.equals(node.clusterName());
     }
 
@@ -136,7 +136,7 @@ public final class HaTestCluster {
         TaskObserver observer = runs.observer(node.id(), process);
         ConfigurableApplicationContext started = NodeBootstrapper.start(
                 test, settings, properties, (context, configuration) -> share(context, tasks, observer));
-        runs.learn(started.getBean(ClusterState.class).view().self());
+        runs.registerTaskNames(started.getBean(ClusterState.class).view().self());
         process.complete(new NodeProcess(node.id(), started, tasks));
         return process.join();
     }
@@ -154,7 +154,7 @@ public final class HaTestCluster {
             TaskStore store = memoryStores.computeIfAbsent(
                     environment.getRequiredProperty("ha.cluster"),
                     cluster -> new MemoryTaskStore(clock, Integer.MAX_VALUE));
-            beans.registerSingleton("haTaskStore", tasks.to(store));
+            beans.registerSingleton("haTaskStore", tasks.wrap(store));
         }
         // When all conditions have been looked at: where somebody observes tasks, they are not measured.
         context.addBeanFactoryPostProcessor(complete -> complete.registerSingleton("haTestRuns", observer));
@@ -165,7 +165,7 @@ public final class HaTestCluster {
         return "jdbc".equalsIgnoreCase(environment.getProperty("ha.task-store.type", byDefault));
     }
 
-    Runs runs() {
+    RunRecorder runs() {
         return runs;
     }
 
@@ -180,15 +180,15 @@ public final class HaTestCluster {
 
     /** The node that leads. Waits while there is an election. */
     public HaTestNode master() {
-        until("a node leads", () -> leader() != null);
-        HaTestNode found = leader();
+        awaitUntil("a node leads", () -> findMaster() != null);
+        HaTestNode found = findMaster();
         return found != null ? found : master();
     }
 
     /** All but the {@link #master()} that run and are neither paused nor cut off: {@code n1} first, those that were added last. */
     public List<HaTestNode> workers() {
         HaTestNode master = master();
-        return there().stream().filter(node -> node != master).toList();
+        return activeNodes().stream().filter(node -> node != master).toList();
     }
 
     /**
@@ -211,9 +211,9 @@ public final class HaTestCluster {
         return node;
     }
 
-    private @Nullable HaTestNode leader() {
+    private @Nullable HaTestNode findMaster() {
         return nodes.values().stream()
-                .filter(node -> node.isMaster() && isOwn(node))
+                .filter(node -> node.isMaster() && isInTestCluster(node))
                 .findFirst()
                 .orElse(null);
     }
@@ -231,10 +231,10 @@ public final class HaTestCluster {
      * method that ignores the interrupt can still commit.
      */
     public void kill(String id) {
-        NodeProcess process = node(id).running();
+        NodeProcess process = node(id).requireProcess();
         process.kill();
         process.awaitHalted();
-        awaitAgreement();
+        awaitAgreementOnMembers();
     }
 
     /**
@@ -254,20 +254,20 @@ public final class HaTestCluster {
      * machine that stands still, for longer than its session lasts. A method that it executes goes on all the same.
      */
     public void pause(String id) {
-        node(id).running().pause();
-        awaitAgreement();
+        node(id).requireProcess().pause();
+        awaitAgreementOnMembers();
     }
 
     /** The node is cut off from all others and from the store of durable tasks, and knows it. */
     public void cut(String id) {
-        node(id).running().cut();
-        awaitAgreement();
+        node(id).requireProcess().cut();
+        awaitAgreementOnMembers();
     }
 
     /** Resumes a node that was paused or cut off. Returns when it is a member again, or is refused for its declarations. */
     public void resume(String id) {
-        node(id).running().resume();
-        awaitAgreement();
+        node(id).requireProcess().resume();
+        awaitAgreementOnMembers();
     }
 
     /**
@@ -275,8 +275,8 @@ public final class HaTestCluster {
      * {@code spring.lifecycle.timeout-per-shutdown-phase} makes that happen sooner.
      */
     public void stop(String id) {
-        node(id).running().stop();
-        awaitAgreement();
+        node(id).requireProcess().stop();
+        awaitAgreementOnMembers();
     }
 
     /**
@@ -287,7 +287,7 @@ public final class HaTestCluster {
      * @throws IllegalStateException if the node does not run or is paused
      */
     public CompletableFuture<Void> beginStop(String id) {
-        return node(id).running().beginStop().thenRun(this::awaitAgreement);
+        return node(id).requireProcess().beginStop().thenRun(this::awaitAgreementOnMembers);
     }
 
     /**
@@ -301,20 +301,20 @@ public final class HaTestCluster {
             stop(id);
         }
         node.start(List.of(properties));
-        awaitAgreement();
-        until("all nodes know who leads, if one does", () -> leader() == null || allKnowTheLeader());
+        awaitAgreementOnMembers();
+        awaitUntil("all nodes know who leads, if one does", () -> findMaster() == null || agreeOnMaster());
     }
 
     /** Makes the node master, as an operator does. Returns when it leads. */
     public void promote(String id) {
-        if (node(id).running().isAway()) {
+        if (node(id).requireProcess().isIsolated()) {
             throw new IllegalStateException("Node " + id + " is paused or cut off: resume it first");
         }
         node(id).bean(CommandHandler.class)
                 .submit(new CommandHandler.Command(OperatorAction.CommandKind.PROMOTE, id, null, "test", null))
                 .join();
-        until(id + " leads", node(id)::isMaster);
-        awaitKnownLeader();
+        awaitUntil(id + " leads", node(id)::isMaster);
+        awaitAgreementOnMaster();
     }
 
     /**
@@ -331,14 +331,14 @@ public final class HaTestCluster {
      * @throws IllegalArgumentException if no node has had such a task
      */
     public List<Run> runsOf(String task) {
-        return runs.of(task);
+        return runs.runsOf(task);
     }
 
     /** All that can reach each other know each other, and nobody else. */
-    private void awaitAgreement() {
-        until("all nodes know who is there", () -> {
+    private void awaitAgreementOnMembers() {
+        awaitUntil("all nodes know who is there", () -> {
             Map<String, List<HaTestNode>> byCluster = nodes.values().stream()
-                    .filter(HaTestNode::isThere)
+                    .filter(HaTestNode::isActive)
                     .collect(Collectors.groupingBy(HaTestNode::clusterName));
             return byCluster.values().stream().allMatch(HaTestCluster::agreeOnMembers);
         });
@@ -352,9 +352,9 @@ public final class HaTestCluster {
                 .equals(ids));
     }
 
-    static void until(String what, BooleanSupplier condition) {
+    static void awaitUntil(String what, BooleanSupplier condition) {
         await(what)
-                .atMost(PATIENCE)
+                .atMost(TIMEOUT)
                 .pollDelay(Duration.ZERO)
                 .pollInterval(Duration.ofMillis(5))
                 .ignoreException(IllegalStateException.class) // A node ends just now.

@@ -12,7 +12,7 @@ import org.springframework.context.ApplicationContext;
 public final class HaTestNode {
 
     /** How long a test waits at the most until somebody has begun what it has called. */
-    private static final int BEGIN_SECONDS = 10;
+    private static final int START_TIMEOUT_SECONDS = 10;
 
     private final String id;
     private final HaTestCluster cluster;
@@ -53,13 +53,13 @@ public final class HaTestNode {
      * @return what comes of it; fails with what the work throws, or when this node is killed before
      */
     public <B, R> CompletableFuture<@Nullable R> call(Class<B> bean, Work<B, R> work) {
-        NodeProcess current = running();
+        NodeProcess current = requireProcess();
         B target = current.context().getBean(bean);
-        CompletableFuture<@Nullable R> result = current.call();
+        CompletableFuture<@Nullable R> result = current.newCall();
         CompletableFuture<Void> begun = new CompletableFuture<>();
         Thread caller = new Thread(
                 () -> {
-                    cluster.runs().awaitBegin(begun);
+                    cluster.runs().notifyOnStart(begun);
                     try {
                         result.complete(work.with(target));
                     } catch (Throwable e) {
@@ -71,7 +71,7 @@ public final class HaTestNode {
         caller.start();
         CompletableFuture.anyOf(begun, result)
                 .exceptionally(error -> null)
-                .completeOnTimeout(null, BEGIN_SECONDS, TimeUnit.SECONDS)
+                .completeOnTimeout(null, START_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                 .join();
         return result;
     }
@@ -86,12 +86,12 @@ public final class HaTestNode {
 
     /** A bean of this node. */
     public <B> B bean(Class<B> type) {
-        return running().context().getBean(type);
+        return requireProcess().context().getBean(type);
     }
 
     /** The application as it runs on this node. */
     public ApplicationContext context() {
-        return running().context();
+        return requireProcess().context();
     }
 
     /** Whether it leads, by its own knowledge. */
@@ -106,11 +106,11 @@ public final class HaTestNode {
     }
 
     /** Returns whether the node runs, is reachable, and is not kept out of the cluster because of its declarations. */
-    boolean isThere() {
+    boolean isActive() {
         NodeProcess current = process;
         return current != null
                 && !current.isDead()
-                && !current.isAway()
+                && !current.isIsolated()
                 && !current.context().getBean(ClusterState.class).isRejected();
     }
 
@@ -120,7 +120,7 @@ public final class HaTestNode {
         return current == null ? "" : current.clusterName();
     }
 
-    NodeProcess running() {
+    NodeProcess requireProcess() {
         NodeProcess current = process;
         if (current == null || current.isDead()) {
             throw new IllegalStateException("Node " + id + " does not run: cluster.restart(\"" + id + "\") starts it");

@@ -13,22 +13,22 @@ import org.hatask.internal.jdbc.tasks.JdbcTaskStore;
 final class MovableClock extends Clock {
 
     private final List<JdbcTaskStore> stores = new ArrayList<>();
-    private volatile Duration ahead = Duration.ZERO;
+    private volatile Duration offset = Duration.ZERO;
 
     synchronized void move(Duration further) {
-        ahead = ahead.plus(further);
-        stores.forEach(store -> store.setClockOffset(ahead));
+        offset = offset.plus(further);
+        stores.forEach(store -> store.setClockOffset(offset));
     }
 
     /** Applies the offset, now and after each move, to a store that reads the clock of its database. */
     synchronized void attach(JdbcTaskStore store) {
         stores.add(store);
-        store.setClockOffset(ahead);
+        store.setClockOffset(offset);
     }
 
     @Override
     public Instant instant() {
-        return Instant.now().plus(ahead);
+        return Instant.now().plus(offset);
     }
 
     @Override

@@ -35,7 +35,7 @@ final class NodeProcess {
     private final CompletableFuture<Void> closed = new CompletableFuture<>();
 
     private volatile boolean dead;
-    private volatile boolean away;
+    private volatile boolean isolated;
 
     /** Completes when it goes on after a pause. */
     private volatile CompletableFuture<Void> paused = CompletableFuture.completedFuture(null);
@@ -63,13 +63,13 @@ final class NodeProcess {
 
     /** A schedule that is stored after the clock was moved begins at the new time, and has missed nothing. */
     void awaitSchedules() {
-        HaTestCluster.until(
+        HaTestCluster.awaitUntil(
                 "node " + id + " has stored its schedules",
                 () -> dead || context.getBean(TaskManager.class).hasStoredSchedules());
     }
 
     /** Fails when this process dies before it is completed. */
-    <T extends @Nullable Object> CompletableFuture<T> call() {
+    <T extends @Nullable Object> CompletableFuture<T> newCall() {
         CompletableFuture<T> call = new CompletableFuture<>();
         calls.add(call);
         call.whenComplete((value, error) -> calls.remove(call));
@@ -84,12 +84,12 @@ final class NodeProcess {
     }
 
     /** Whether it is cut off from the others, and knows it or not. */
-    boolean isAway() {
-        return away;
+    boolean isIsolated() {
+        return isolated;
     }
 
     void cut() {
-        away = true;
+        isolated = true;
         tasks.setCut(true);
         port.cut();
         store.disconnect();
@@ -97,22 +97,22 @@ final class NodeProcess {
 
     /** The threads that hear of others stand still first, so that it does not know what it misses. */
     void pause() {
-        requireAwake();
+        requireNotPaused();
         CompletableFuture<Void> over = new CompletableFuture<>();
         paused = over;
         context.getBean(Supervisor.class).stop(); // Otherwise it would take a long pause for a stalled loop.
-        hold(store.loop(), over);
-        hold(port.reader(), over);
+        block(store.loop(), over);
+        block(port.reader(), over);
         cut();
     }
 
-    private void requireAwake() {
+    private void requireNotPaused() {
         if (!paused.isDone()) {
             throw new IllegalStateException("Node " + id + " is paused: resume or kill it first");
         }
     }
 
-    private static void hold(Executor thread, CompletableFuture<Void> over) {
+    private static void block(Executor thread, CompletableFuture<Void> over) {
         CompletableFuture<Void> stands = new CompletableFuture<>();
         thread.execute(() -> {
             stands.complete(null);
@@ -122,7 +122,7 @@ final class NodeProcess {
     }
 
     void resume() {
-        away = false;
+        isolated = false;
         tasks.setCut(false);
         store.reconnect();
         port.restore();
@@ -133,21 +133,21 @@ final class NodeProcess {
 
     /** Leaves in order. */
     void stop() {
-        requireAwake();
+        requireNotPaused();
         context.stop();
         kill();
     }
 
     /** Starts an orderly stop on another thread, and returns when the node drains. */
     CompletableFuture<Void> beginStop() {
-        requireAwake();
+        requireNotPaused();
         ClusterState cluster = context.getBean(ClusterState.class);
         CompletableFuture<Void> stopped = CompletableFuture.runAsync(this::stop, stop -> {
             Thread thread = new Thread(stop, "stop of " + id);
             thread.setDaemon(true);
             thread.start();
         });
-        HaTestCluster.until(
+        HaTestCluster.awaitUntil(
                 "node " + id + " drains",
                 () -> stopped.isDone() || cluster.view().self().state() == NodeState.DRAINING);
         return stopped;
@@ -216,11 +216,11 @@ final class NodeProcess {
 
     /** After {@link #kill}: until its tasks are interrupted and its database is out of reach. */
     void awaitHalted() {
-        HaTestCluster.until("node " + id + " has closed the connections to its database", halted::isDone);
+        HaTestCluster.awaitUntil("node " + id + " has closed the connections to its database", halted::isDone);
     }
 
     /** After {@link #kill}. */
     void awaitClosed() {
-        HaTestCluster.until("the context of node " + id + " is closed, with all its @PreDestroy", closed::isDone);
+        HaTestCluster.awaitUntil("the context of node " + id + " is closed, with all its @PreDestroy", closed::isDone);
     }
 }

@@ -40,11 +40,11 @@ final class TaskStoreConnection implements BeanPostProcessor {
         if (bean instanceof JdbcTaskStore store) {
             clock.attach(store);
         }
-        return bean instanceof TaskStore store ? to(store) : bean;
+        return bean instanceof TaskStore store ? wrap(store) : bean;
     }
 
     /** Returns the store as the node sees it. */
-    TaskStore to(TaskStore store) {
+    TaskStore wrap(TaskStore store) {
         Class<?>[] types = store instanceof ReservedConnections
                 ? new Class<?>[] {TaskStore.class, ReservedConnections.class}
                 : new Class<?>[] {TaskStore.class};
@@ -71,7 +71,7 @@ final class TaskStoreConnection implements BeanPostProcessor {
     private @Nullable Object invoke(TaskStore store, Method method, @Nullable Object @Nullable [] arguments)
             throws Throwable {
         if (method.getDeclaringClass() == ReservedConnections.class) {
-            return to(((ReservedConnections) store).reserved());
+            return wrap(((ReservedConnections) store).reserved());
         }
         if (method.getName().equals("isShared")) {
             return true; // The nodes of a test share even a memory store.

@@ -241,7 +241,7 @@ public abstract class TaskStoreConformanceTest {
             assertThat(view.store.find("mail", "ü€😀 k")).contains(first);
         }
         TaskRecord cancelled = change(cancel(first, store.now()));
-        store.tidy();
+        store.runMaintenance();
         assertThat(store.find("mail", "ü€😀 k")).contains(cancelled);
         assertThat(store.prune(store.now().plusSeconds(3600), 10)).isEqualTo(1);
         assertThat(store.find("mail", "ü€😀 k")).isEmpty();
@@ -780,7 +780,7 @@ public abstract class TaskStoreConformanceTest {
                 parked(submit(task("bill").build(store)).leasedTo(new Lease("w.1", "n1")), start, "bad arguments"));
         TaskRecord last = change(expired(submit(task("zip").build(store)), start));
         change(cancel(submit(task("mail").build(store)), start));
-        store.tidy();
+        store.runMaintenance();
 
         assertThat(store.failedRuns(2))
                 .extracting(FailedRun::id)

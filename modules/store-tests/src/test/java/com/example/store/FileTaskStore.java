@@ -198,12 +198,12 @@ final class FileTaskStore implements TaskStore {
                 return List.of();
             }
             List<TaskRecord> due = data.where(task -> task.isDue(now)
-                            && request.wants(task, now)
+                            && request.matches(task, now)
                             && !data.paused().contains(task.task()))
                     .sorted(Comparator.comparing(TaskRecord::dueAt))
                     .limit(request.atMost())
                     .toList();
-            return due.stream().map(task -> data.put(request.give(task, now))).toList();
+            return due.stream().map(task -> data.put(request.claim(task, now))).toList();
         });
     }
 
@@ -240,7 +240,7 @@ final class FileTaskStore implements TaskStore {
 
     @Override
     public List<TaskRecord> list(TaskQuery query) {
-        return newest(query::wants, query.atMost());
+        return newest(query::matches, query.atMost());
     }
 
     @Override

@@ -166,8 +166,8 @@ class DeploymentsTest {
         CompletableFuture<Void> stopped = cluster.beginStop("n2");
         proceed.countDown();
 
-        assertThat(booked).succeedsWithin(HaTestCluster.PATIENCE).isEqualTo("posted");
-        assertThat(stopped).succeedsWithin(HaTestCluster.PATIENCE);
+        assertThat(booked).succeedsWithin(HaTestCluster.TIMEOUT).isEqualTo("posted");
+        assertThat(stopped).succeedsWithin(HaTestCluster.TIMEOUT);
         assertThat(cluster.master().id()).isEqualTo("n1");
     }
 

@@ -41,7 +41,7 @@ class IgnoredAnnotationsTest {
     }
 
     private static void check(Class<?> test) throws NoSuchMethodException {
-        IgnoredAnnotations.refuse(test, test.getMethod("test"));
+        UnsupportedAnnotations.reject(test, test.getMethod("test"));
     }
 
     @Test

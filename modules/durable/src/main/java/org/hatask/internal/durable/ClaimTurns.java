@@ -20,7 +20,7 @@ public final class ClaimTurns {
      * Returns the time from which the worker may claim the task. A hash of the task id orders the nodes, so each node is first for an equal
      * share of the tasks. The other nodes follow one by one, in case the earlier nodes have no free slot.
      *
-     * @param task a task that {@linkplain ClaimRequest#wants matches} the request
+     * @param task a task that {@linkplain ClaimRequest#matches matches} the request
      */
     public static Instant earliestClaimTime(ClaimRequest request, TaskRecord task) {
         Set<String> others =

@@ -44,7 +44,7 @@ final class Housekeeper {
                 new MaintenanceJob(
                         Duration.ofMinutes(1),
                         () -> store.prune(store.now().minus(retention), PRUNED_PER_ROUND) == PRUNED_PER_ROUND),
-                new MaintenanceJob(Duration.ofMinutes(1), store::tidy),
+                new MaintenanceJob(Duration.ofMinutes(1), store::runMaintenance),
                 new MaintenanceJob(Duration.ZERO, store::checkKeys));
     }
 

@@ -181,7 +181,7 @@ public final class MemoryTaskStore implements TaskStore {
         List<TaskRecord> chosen = index.claimable(request, paused, now);
         List<TaskRecord> claimed = new ArrayList<>();
         for (TaskRecord task : chosen) {
-            TaskRecord changed = request.give(task, now);
+            TaskRecord changed = request.claim(task, now);
             replace(changed);
             claimed.add(changed.withVersion(changed.version() + 1));
         }

@@ -242,7 +242,7 @@ public final class Schedules {
                 // No node was there to continue the interrupted run, so none could start this run either.
                 return startable;
             }
-            continues = attempt.wasCutShort();
+            continues = attempt.wasInterruptedOrLost();
             if (end != null && end.isAfter(planned)) {
                 if (attempt.end() == TaskAttempt.End.LOST) {
                     return planned;

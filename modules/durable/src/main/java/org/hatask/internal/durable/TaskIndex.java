@@ -127,7 +127,7 @@ final class TaskIndex {
     }
 
     List<TaskRecord> claimable(ClaimRequest request, Set<String> paused, Instant now) {
-        Predicate<TaskRecord> claimable = task -> task.isDue(now) && request.wants(task, now);
+        Predicate<TaskRecord> claimable = task -> task.isDue(now) && request.matches(task, now);
         NavigableMap<Position, TaskRecord> found = new TreeMap<>(BY_TIME);
         request.tasks().forEach((name, wanted) -> {
             NavigableMap<Position, TaskRecord> queue = waitingByDueTime.get(new QueueKey(name, wanted.signature()));
@@ -173,7 +173,7 @@ final class TaskIndex {
                 groups(group -> (query.task() == null || query.task().equals(group.task()))
                                 && (query.states().isEmpty() || query.states().contains(group.state())))
                         .map(tasks -> after == null ? tasks : tasks.headMap(after, false)),
-                query::wants,
+                query::matches,
                 query.atMost());
     }
 

@@ -51,7 +51,7 @@ public final class Transitions {
             // The state matters, because the JDBC store derives from the state whether the time to live applies.
             boolean isRetry = task.failures() > 0
                     && !draft.attempts.isEmpty()
-                    && !draft.attempts.get(draft.attempts.size() - 1).wasCutShort();
+                    && !draft.attempts.get(draft.attempts.size() - 1).wasInterruptedOrLost();
             TaskState waiting = isRetry ? TaskState.RETRY_WAIT : TaskState.PENDING;
             draft.endClaim(task.cancelRequested() ? TaskState.CANCELLED : waiting, dueAgain);
         });

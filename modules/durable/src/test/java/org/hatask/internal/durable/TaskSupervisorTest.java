@@ -311,18 +311,18 @@ class TaskSupervisorTest {
 
         runHousekeepingAfter(Duration.ofSeconds(59));
         assertThat(store.find(List.of("young", "old"))).hasSize(2);
-        verify(store, never()).tidy();
+        verify(store, never()).runMaintenance();
 
         runHousekeepingAfter(Duration.ofSeconds(60));
         assertThat(store.find(List.of("young", "old"))).containsExactly(task("young"));
-        verify(store).tidy();
+        verify(store).runMaintenance();
 
         end(RETENTION.plusHours(1), List.of("old"));
         runHousekeepingAfter(Duration.ofSeconds(119));
         assertThat(store.find(List.of("young", "old"))).hasSize(2);
         runHousekeepingAfter(Duration.ofSeconds(120));
         assertThat(store.find(List.of("young", "old"))).containsExactly(task("young"));
-        verify(store, times(2)).tidy();
+        verify(store, times(2)).runMaintenance();
     }
 
     @Test

@@ -147,9 +147,9 @@ final class ClientPort extends NIOServerCnxnFactory {
         private void checkConnectRequest() {
             byte[] password = password(incomingBuffer, REQUEST_SESSION_ID);
             long sessionId = incomingBuffer.getLong(REQUEST_SESSION_ID);
-            if (login.isOfNode(password)) {
+            if (login.isNodePassword(password)) {
                 admit(this);
-            } else if (sessionId == 0 ? !allowsGuestSession() : !login.isOfGuest(password, sessionId)) {
+            } else if (sessionId == 0 ? !allowsGuestSession() : !login.isGuestPassword(password, sessionId)) {
                 throw new IllegalArgumentException("Refused a client that has no proof of the cluster's key");
             }
             incomingBuffer = withProof(incomingBuffer, REQUEST_SESSION_ID, new byte[0]);

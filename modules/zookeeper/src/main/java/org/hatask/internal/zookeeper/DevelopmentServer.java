@@ -31,7 +31,7 @@ public final class DevelopmentServer extends HostedServer {
      * Locks held or tried by this process. Closing any channel of a file frees all locks that the process has on it, so a
      * second context must not even open the file.
      */
-    private static final Set<Path> HELD_HERE = ConcurrentHashMap.newKeySet();
+    private static final Set<Path> RESERVED_IN_PROCESS = ConcurrentHashMap.newKeySet();
 
     private final int port;
     private final Path dataDir;
@@ -41,7 +41,7 @@ public final class DevelopmentServer extends HostedServer {
 
     private @Nullable FileChannel channel;
     private @Nullable String reported;
-    private boolean holdsPlace;
+    private boolean reservedInProcess;
 
     /**
      * @param port where it listens, not 0: the other nodes must find it
@@ -79,11 +79,11 @@ public final class DevelopmentServer extends HostedServer {
     @Override
     @Nullable
     EmbeddedZooKeeper tryToStart() {
-        if (!HELD_HERE.add(lockFile)) {
+        if (!RESERVED_IN_PROCESS.add(lockFile)) {
             report("is hosted by another application context of this process");
             return null;
         }
-        holdsPlace = true;
+        reservedInProcess = true;
         try {
             Files.createDirectories(dataDir);
             FileChannel opened = FileChannel.open(lockFile, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
@@ -93,7 +93,7 @@ public final class DevelopmentServer extends HostedServer {
             }
             report("is hosted by another process");
         } catch (Exception e) {
-            report("cannot be hosted here, trying again: " + EmbeddedZooKeeper.reason(e));
+            report("cannot be hosted here, trying again: " + EmbeddedZooKeeper.describeRootCause(e));
         }
         return null;
     }
@@ -142,9 +142,9 @@ public final class DevelopmentServer extends HostedServer {
                 log.debug("closing the lock of {} failed", dataDir, e);
             }
         }
-        if (holdsPlace) {
-            holdsPlace = false;
-            HELD_HERE.remove(lockFile);
+        if (reservedInProcess) {
+            reservedInProcess = false;
+            RESERVED_IN_PROCESS.remove(lockFile);
         }
     }
 }

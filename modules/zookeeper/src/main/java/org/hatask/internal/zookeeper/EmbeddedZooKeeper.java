@@ -163,7 +163,7 @@ final class EmbeddedZooKeeper implements AutoCloseable {
     }
 
     /** Returns the root cause. */
-    static String reason(Throwable e) {
+    static String describeRootCause(Throwable e) {
         Throwable root = e;
         while (root.getCause() != null && root.getCause() != root) {
             root = root.getCause();

@@ -104,7 +104,7 @@ public final class EnsemblePeer extends HostedServer {
                     dataDir);
             return server;
         } catch (Exception e) {
-            String problem = EmbeddedZooKeeper.reason(e);
+            String problem = EmbeddedZooKeeper.describeRootCause(e);
             if (!problem.equals(reported)) {
                 reported = problem;
                 log.warn("peer {} at {} cannot start, trying again: {}", peer.number(), clientAddress, problem);

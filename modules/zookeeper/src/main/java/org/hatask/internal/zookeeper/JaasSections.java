@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class JaasSections extends Configuration {
 
-    private static final Map<String, AppConfigurationEntry> OURS = new ConcurrentHashMap<>();
+    private static final Map<String, AppConfigurationEntry> SECTIONS = new ConcurrentHashMap<>();
 
     /** What the application has set, or null where it has left it to Java. */
     private final @Nullable Configuration application;
@@ -23,7 +23,7 @@ final class JaasSections extends Configuration {
     }
 
     static synchronized void add(String name, AppConfigurationEntry entry) {
-        OURS.put(name, entry);
+        SECTIONS.put(name, entry);
         Configuration current = current();
         if (!(current instanceof JaasSections)) {
             Configuration.setConfiguration(new JaasSections(current));
@@ -40,7 +40,7 @@ final class JaasSections extends Configuration {
 
     @Override
     public AppConfigurationEntry @Nullable [] getAppConfigurationEntry(String name) {
-        AppConfigurationEntry own = OURS.get(name);
+        AppConfigurationEntry own = SECTIONS.get(name);
         if (own != null) {
             return new AppConfigurationEntry[] {own};
         }

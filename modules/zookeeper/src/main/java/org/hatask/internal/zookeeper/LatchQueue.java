@@ -25,8 +25,8 @@ final class LatchQueue implements CandidateQueue {
     private final ZooKeeperStore store;
     private final String candidateId;
     private final Runnable changed;
-    private final StrayCandidates strays;
-    private final PlaceInQueue place;
+    private final StrayCandidateCleaner strays;
+    private final QueuePosition position;
     private @Nullable LeaderLatch latch;
     private long enteredNanos;
 
@@ -34,8 +34,8 @@ final class LatchQueue implements CandidateQueue {
         this.store = store;
         this.candidateId = candidateId(state.view().self());
         this.changed = changed;
-        this.strays = new StrayCandidates(store, state);
-        this.place = new PlaceInQueue(store, state);
+        this.strays = new StrayCandidateCleaner(store, state);
+        this.position = new QueuePosition(store, state);
     }
 
     /** What stands in the latch's node of that member. */
@@ -94,7 +94,7 @@ final class LatchQueue implements CandidateQueue {
 
     @Override
     public boolean isInFront() {
-        return place.isInFront();
+        return position.isInFront();
     }
 
     @Override
@@ -118,7 +118,7 @@ final class LatchQueue implements CandidateQueue {
             return;
         }
         strays.check();
-        place.check(path());
+        position.check(path());
         if (path() != null) {
             store.problems().clear(PROBLEM);
         } else if (store.loop().nanoTime() - enteredNanos

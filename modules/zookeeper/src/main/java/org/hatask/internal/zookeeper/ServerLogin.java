@@ -90,11 +90,11 @@ public final class ServerLogin {
         return proof(GUEST + sessionId);
     }
 
-    boolean isOfNode(byte[] password) {
+    boolean isNodePassword(byte[] password) {
         return hasProof(password, NODE);
     }
 
-    boolean isOfGuest(byte[] password, long sessionId) {
+    boolean isGuestPassword(byte[] password, long sessionId) {
         return hasProof(password, GUEST + sessionId);
     }
 

@@ -27,14 +27,14 @@ final class SessionLease {
     private final long lengthNanos;
 
     /** Acknowledged writes that are newer than the proved one and not proved themselves yet. */
-    private final List<Write> candidates = new ArrayList<>();
+    private final List<AcknowledgedWrite> candidates = new ArrayList<>();
 
     private boolean acknowledgedAny;
     private long newestSend;
-    private boolean proved;
-    private long provedSend;
+    private boolean confirmed;
+    private long confirmedSend;
 
-    private record Write(long sent, long acked) {}
+    private record AcknowledgedWrite(long sent, long acked) {}
 
     SessionLease(LongSupplier nanoTime, Duration tick, Duration sessionTimeout) {
         this.nanoTime = nanoTime;
@@ -47,32 +47,32 @@ final class SessionLease {
      *
      * @return whether the end moved on
      */
-    synchronized boolean acknowledged(long sentNanos, long ackedNanos) {
+    synchronized boolean recordAcknowledgement(long sentNanos, long ackedNanos) {
         if (!acknowledgedAny || sentNanos - newestSend > 0) {
             newestSend = sentNanos;
             acknowledgedAny = true;
         }
         if (candidates.size() < MAX_CANDIDATES) {
-            candidates.add(new Write(sentNanos, ackedNanos));
+            candidates.add(new AcknowledgedWrite(sentNanos, ackedNanos));
         }
         boolean moved = false;
-        for (Write write : candidates) {
+        for (AcknowledgedWrite write : candidates) {
             boolean isProved = newestSend - write.acked >= tickNanos;
-            if (isProved && (!proved || write.sent - provedSend > 0)) {
-                proved = true;
-                provedSend = write.sent;
+            if (isProved && (!confirmed || write.sent - confirmedSend > 0)) {
+                confirmed = true;
+                confirmedSend = write.sent;
                 moved = true;
             }
         }
-        if (proved) {
-            candidates.removeIf(write -> write.sent - provedSend <= 0);
+        if (confirmed) {
+            candidates.removeIf(write -> write.sent - confirmedSend <= 0);
         }
         return moved;
     }
 
     /** How long it still certainly lives; zero when that is over or was never proved. */
     synchronized Duration remaining() {
-        long left = proved ? provedSend + lengthNanos - nanoTime.getAsLong() : 0;
+        long left = confirmed ? confirmedSend + lengthNanos - nanoTime.getAsLong() : 0;
         return left > 0 ? Duration.ofNanos(left) : Duration.ZERO;
     }
 }

@@ -53,7 +53,7 @@ public final class ZooKeeperStore implements Store, Coordination, Supervised {
     private final SingleThreadLoop callbacks = new SingleThreadLoop("ha-zookeeper-callback");
     private final CoordinationProblems problems;
     private final List<Supervised> clients = new CopyOnWriteArrayList<>();
-    private final Connection connection;
+    private final ZooKeeperConnection connection;
 
     private Connectivity state = Connectivity.CONNECTING;
     private Instant since;
@@ -61,7 +61,7 @@ public final class ZooKeeperStore implements Store, Coordination, Supervised {
     private boolean closed;
 
     /** For whoever keeps something else there, if anybody does. */
-    private @Nullable CuratorFramework other;
+    private @Nullable CuratorFramework taskStoreClient;
 
     public ZooKeeperStore(ZooKeeperSettings settings) {
         this.settings = settings;
@@ -69,7 +69,7 @@ public final class ZooKeeperStore implements Store, Coordination, Supervised {
         this.paths = new StorePaths(settings.cluster());
         this.acl = settings.auth() == null ? ZooDefs.Ids.OPEN_ACL_UNSAFE : ZooDefs.Ids.CREATOR_ALL_ACL;
         this.problems = new CoordinationProblems(settings.cluster(), System::nanoTime);
-        this.connection = new Connection(newClient(), settings.tickTime(), this::acl);
+        this.connection = new ZooKeeperConnection(newClient(), settings.tickTime(), this::acl);
         loop.execute(ZooKeeperStore::loadTls);
         connection.addListener(new Store.SessionListener() {
             @Override
@@ -83,7 +83,7 @@ public final class ZooKeeperStore implements Store, Coordination, Supervised {
                 stateChanged();
             }
         });
-        OpenNodes openNodes = new OpenNodes(this);
+        OpenAclDetector openNodes = new OpenAclDetector(this);
         connection.addListener(openNodes);
     }
 
@@ -125,10 +125,10 @@ public final class ZooKeeperStore implements Store, Coordination, Supervised {
                 });
         String own = settings.ownServer();
         HostLookup lookup = new HostLookup(settings.cluster(), problems);
-        ClientSupervision supervision = new ClientSupervision(
+        ClientSupervisor supervision = new ClientSupervisor(
                 (servers, sessionTimeout) -> own == null
                         ? lookup.servers(servers)
-                        : OwnServerFirst.of(own, lookup.servers(servers), sessionTimeout),
+                        : LocalFirstHostProvider.of(own, lookup.servers(servers), sessionTimeout),
                 settings.login());
         builder.zookeeperFactory(supervision);
         String auth = settings.auth();
@@ -161,12 +161,12 @@ public final class ZooKeeperStore implements Store, Coordination, Supervised {
     public void start() {
         synchronized (this) {
             started = true;
-            if (other != null) {
-                other.start();
+            if (taskStoreClient != null) {
+                taskStoreClient.start();
             }
         }
         connection.client().start();
-        remindLater();
+        scheduleOutageReminder();
     }
 
     ZooKeeperSettings settings() {
@@ -207,7 +207,7 @@ public final class ZooKeeperStore implements Store, Coordination, Supervised {
     }
 
     @Override
-    public @Nullable Session session() {
+    public @Nullable ZooKeeperSession session() {
         return connection.session();
     }
 
@@ -218,7 +218,7 @@ public final class ZooKeeperStore implements Store, Coordination, Supervised {
 
     @Override
     public LocalCopy localCopy(String path, boolean below, Runnable filled, Runnable changed) {
-        return new CachedCopy(connection.client(), path, below, loop, filled, changed);
+        return new CuratorLocalCopy(connection.client(), path, below, loop, filled, changed);
     }
 
     @Override
@@ -249,10 +249,10 @@ public final class ZooKeeperStore implements Store, Coordination, Supervised {
 
     /** For whoever keeps something of the cluster in ZooKeeper, too: a client of its own, from the first call on. */
     public synchronized ZooKeeperAccess access() {
-        CuratorFramework client = other;
+        CuratorFramework client = taskStoreClient;
         if (client == null) {
             client = newClient();
-            other = client;
+            taskStoreClient = client;
             if (started) {
                 client.start();
             }
@@ -264,7 +264,7 @@ public final class ZooKeeperStore implements Store, Coordination, Supervised {
 
     @Override
     public synchronized CoordinationStatus status() {
-        Session session = connection.session();
+        ZooKeeperSession session = connection.session();
         Duration timeout = session == null ? settings.sessionTimeout() : session.timeout();
         return new CoordinationStatus(state, since, settings.connectString(), timeout, problems.summary());
     }
@@ -313,7 +313,7 @@ public final class ZooKeeperStore implements Store, Coordination, Supervised {
         }
     }
 
-    private void remindLater() {
+    private void scheduleOutageReminder() {
         loop.schedule(REMINDER, () -> {
             CoordinationStatus status = status();
             if (status.state() != Connectivity.CONNECTED) {
@@ -323,7 +323,7 @@ public final class ZooKeeperStore implements Store, Coordination, Supervised {
                         settings.connectString(),
                         status.since());
             }
-            remindLater();
+            scheduleOutageReminder();
         });
     }
 
@@ -333,7 +333,7 @@ public final class ZooKeeperStore implements Store, Coordination, Supervised {
         CuratorFramework second;
         synchronized (this) {
             closed = true;
-            second = other;
+            second = taskStoreClient;
         }
         loop.close();
         if (second != null) {

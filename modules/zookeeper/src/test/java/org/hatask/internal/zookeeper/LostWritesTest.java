@@ -61,7 +61,7 @@ class LostWritesTest {
     private TestingServer server;
 
     private interface Script {
-        void play(Scene scene) throws Exception;
+        void play(ZooKeeperFixture scene) throws Exception;
     }
 
     /**
@@ -127,7 +127,8 @@ class LostWritesTest {
     }
 
     private String play(Write write, Lost lost, boolean expired, String chroot) {
-        try (Scene scene = new Scene(server.getPort(), chroot, write.strategy(), write.strategy() == ASSIGNED)) {
+        try (ZooKeeperFixture scene =
+                new ZooKeeperFixture(server.getPort(), chroot, write.strategy(), write.strategy() == ASSIGNED)) {
             write.before().play(scene);
             ZooKeeperProxy way = scene.way(write.loser());
             CompletableFuture<SessionCredentials> lostSession = way.lose(lost, write.which(), expired);
@@ -206,7 +207,7 @@ class LostWritesTest {
                         whole("n1")));
     }
 
-    private static void changeStateOfN2(Scene scene) {
+    private static void changeStateOfN2(ZooKeeperFixture scene) {
         TestNode n2 = scene.node("n2");
         n2.state.setSelf(n2.node.withState(NodeState.DRAINING));
         n2.membership.publishSelf();
@@ -296,7 +297,7 @@ class LostWritesTest {
                                 && writes.size() == 2,
                         scene -> scene.startWhole("n1", "n2"),
                         scene -> {
-                            Session session = scene.node("n1").store.session();
+                            ZooKeeperSession session = scene.node("n1").store.session();
                             for (String child : scene.stranger().getChildren(ROOT + "/election", false)) {
                                 String path = ROOT + "/election/" + child;
                                 if (scene.stranger().exists(path, false).getEphemeralOwner() == session.id()) {

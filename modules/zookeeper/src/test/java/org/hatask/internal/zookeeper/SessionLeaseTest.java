@@ -120,7 +120,7 @@ class SessionLeaseTest {
     }
 
     private boolean acked(long sentMillis, long ackedMillis) {
-        return lease.acknowledged(nanos(sentMillis), nanos(ackedMillis));
+        return lease.recordAcknowledgement(nanos(sentMillis), nanos(ackedMillis));
     }
 
     private void at(long millis) {

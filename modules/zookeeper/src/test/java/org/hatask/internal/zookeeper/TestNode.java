@@ -75,7 +75,7 @@ final class TestNode extends ElectionNode {
 
     /** Does it through this node's connection for reading. */
     Code write(Op... operations) {
-        Session session = store.session();
+        ZooKeeperSession session = store.session();
         return session == null
                 ? Code.CONNECTIONLOSS
                 : session.multi(List.of(operations)).join().code();

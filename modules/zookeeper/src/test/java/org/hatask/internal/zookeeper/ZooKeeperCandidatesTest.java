@@ -21,12 +21,12 @@ import org.junit.jupiter.api.Timeout;
 class ZooKeeperCandidatesTest {
 
     private TestingServer server;
-    private Scene scene;
+    private ZooKeeperFixture scene;
 
     @BeforeEach
     void start() throws Exception {
         server = TestZooKeeper.start((int) TestNode.TICK.toMillis());
-        scene = new Scene(server.getPort(), "/candidates", TestNode.LOWEST, false);
+        scene = new ZooKeeperFixture(server.getPort(), "/candidates", TestNode.LOWEST, false);
     }
 
     @AfterEach

@@ -204,7 +204,7 @@ final class JdbcClaim {
                     found.stream().collect(Collectors.groupingBy(ClaimCandidate::task, Collectors.counting()));
             remaining.removeIf(queue -> sizes.getOrDefault(queue.task(), 0L) < window.size(request.atMost()));
         }
-        List<TaskRecord> claimed = locked.map(task -> request.give(task, now)).tasks();
+        List<TaskRecord> claimed = locked.map(task -> request.claim(task, now)).tasks();
         session.batch(
                 TaskUpdates.UPDATE,
                 claimed,

@@ -41,7 +41,7 @@ import org.springframework.beans.factory.InitializingBean;
  * if that uses the same data source. Everything else runs in short transactions on the store's own connections.
  *
  * <p>Thread-safe. Nodes claim tasks concurrently, and skip the rows that other nodes have locked. The table of open tasks stays small,
- * because {@link #tidy} moves finished tasks to a history table. All times are from the database's clock, in milliseconds since 1970,
+ * because {@link #runMaintenance} moves finished tasks to a history table. All times are from the database's clock, in milliseconds since 1970,
  * and do not depend on a time zone.
  */
 public final class JdbcTaskStore implements TaskStore, ReservedConnections, InitializingBean {
@@ -370,7 +370,7 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Init
     }
 
     @Override
-    public boolean tidy() {
+    public boolean runMaintenance() {
         return history.moveFinished();
     }
 

@@ -267,7 +267,7 @@ final class TaskQueries {
 
     List<TaskRecord> list(TaskQuery query) {
         List<String> names = query.task() == null ? names() : List.of(query.task());
-        return list(names, StateRange.of(query.states()), query::wants, query.after(), query.atMost());
+        return list(names, StateRange.of(query.states()), query::matches, query.after(), query.atMost());
     }
 
     List<TaskRecord> schedules(int atMost) {

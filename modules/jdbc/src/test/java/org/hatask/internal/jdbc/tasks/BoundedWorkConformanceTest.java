@@ -103,7 +103,7 @@ abstract class BoundedWorkConformanceTest {
                         "attempts",
                         "'"
                                 + TaskJson.writeAttempts(
-                                        List.of(TaskAttempt.begun(1, "n2", 0, Instant.EPOCH, NodeLoss.RERUN)))
+                                        List.of(TaskAttempt.started(1, "n2", 0, Instant.EPOCH, NodeLoss.RERUN)))
                                 + "'"));
         measure("preparation", 1000, store -> {
             store.register("w.1", Duration.ofHours(1));
@@ -151,7 +151,7 @@ abstract class BoundedWorkConformanceTest {
         measure("expiry", 500, store -> assertThat(store.outdated(8)).hasSize(8));
         measure("startup", 1000, store -> ((JdbcTaskStore) store).afterPropertiesSet());
         measure("failures", 500, store -> assertThat(store.failedRuns(20)).hasSize(20));
-        measure("tidy", 100, TaskStore::tidy);
+        measure("tidy", 100, TaskStore::runMaintenance);
         measure("prune", 500, store -> assertThat(store.prune(store.now(), 50)).isEqualTo(50));
         softly.assertAll();
     }

@@ -128,7 +128,7 @@ abstract class EncryptedStoreConformanceTest extends BuiltInStoreConformanceTest
                 Transitions.markFailed(running.get(1), now, failure, null),
                 Transitions.withProgress(running.get(2), "at " + SECRET, "\"" + SECRET + "\""));
         assertThat(to.replace(changed)).containsOnly(true);
-        to.tidy();
+        to.runMaintenance();
         Recurrence monthly = Recurrence.create(
                 List.of(Timing.atRate(Duration.ofDays(30))), ZoneOffset.UTC, Misfire.RUN_ONCE, ARGUMENTS, now, null);
         List<TaskRecord> all = new ArrayList<>(to.submit(List.of(
@@ -218,7 +218,7 @@ abstract class EncryptedStoreConformanceTest extends BuiltInStoreConformanceTest
         TaskRecord downgraded = submitSecret(store);
         set("checkpoint", "\"planted\"", downgraded);
         set("update_key", null, downgraded);
-        TaskAttempt attempt = TaskAttempt.begun(1, "n2", 0, store.now(), NodeLoss.RERUN)
+        TaskAttempt attempt = TaskAttempt.started(1, "n2", 0, store.now(), NodeLoss.RERUN)
                 .ended(store.now(), TaskAttempt.End.FAILED, "planted");
         set("attempts", TaskJson.writeAttempts(List.of(attempt)), submitSecret(store));
         set("progress", "planted", submitSecret(store));
@@ -235,7 +235,7 @@ abstract class EncryptedStoreConformanceTest extends BuiltInStoreConformanceTest
     @Test
     void waitingForAChangedResultFails() {
         TaskRecord task = change(Transitions.cancel(submitSecret(store), store.now()));
-        store.tidy();
+        store.runMaintenance();
         jdbc.update("UPDATE ha_task_history SET result = 'planted'");
         EngineInternals.Results results = new EngineInternals.Results(store);
 

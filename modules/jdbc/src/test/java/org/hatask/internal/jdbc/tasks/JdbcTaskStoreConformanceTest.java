@@ -176,7 +176,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
         store.replace(claimed.stream()
                 .map(task -> Transitions.markSucceeded(task, store.now(), "1"))
                 .toList());
-        store.tidy();
+        store.runMaintenance();
         assertThat(store.prune(store.now().plusSeconds(60), size)).isEqualTo(size);
     }
 
@@ -253,7 +253,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
         List<TaskRecord> claimed = other.claim(request("w.2", ALL, 10));
         assertThat(claimed).extracting(TaskRecord::id).containsExactly(sameKey.id());
         other.replace(List.of(Transitions.cancel(Transitions.release(claimed.get(0), other.now()), other.now())));
-        other.tidy();
+        other.runMaintenance();
         Instant later = other.now().plusSeconds(60);
         assertThat(other.prune(later, 10)).isOne();
         other.expire(later);
@@ -486,7 +486,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
                             .map(task -> Transitions.markSucceeded(task, store.now(), "1"))
                             .toList()))
                     .containsExactly(true, true, true);
-            store.tidy();
+            store.runMaintenance();
             assertThat(newest.counts().byState()).containsEntry(TaskState.SUCCEEDED, 3L);
             TransactionTemplate inStrict = new TransactionTemplate(new DataSourceTransactionManager(strict));
             inStrict.executeWithoutResult(status -> {
@@ -547,7 +547,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
         TaskRecord open = submit(task("mail").key("open").build(newest));
         TaskRecord done =
                 change(Transitions.cancel(submit(task("mail").key("done").build(newest)), newest.now()));
-        newest.tidy();
+        newest.runMaintenance();
         assertThat(ids("ha_task")).containsExactly(open.id());
         assertThat(ids("ha_task_history")).containsExactly(done.id());
         assertThat(newest.find(List.of(open.id(), done.id()))).containsExactlyInAnyOrder(open, done);
@@ -578,7 +578,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
                         .map(task -> Transitions.cancel(task, newest.now()))
                         .toList()))
                 .doesNotContain(false);
-        newest.tidy();
+        newest.runMaintenance();
         assertThat(ids("ha_task")).hasSize(3);
         assertThat(ids("ha_task_history")).hasSize(1200);
         List<String> listed = new ArrayList<>();
@@ -614,7 +614,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
                 .started(newest.now(), 0, NodeLoss.RERUN));
         TaskRecord failed = change(Transitions.markFailed(
                 running, newest.now(), new TaskFailure(TaskFailure.Kind.THREW, "no", null), null));
-        newest.tidy();
+        newest.runMaintenance();
         assertThat(ids("ha_task_history")).containsExactly(failed.id());
         TaskRecord retried = change(Transitions.retry(failed, newest.now()));
         assertThat(ids("ha_task_history")).isEmpty();
@@ -631,7 +631,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
         try {
             Future<?> tidying = threads.submit(() -> {
                 while (!over.get()) {
-                    newest.tidy();
+                    newest.runMaintenance();
                 }
             });
             for (int i = 0; i < rounds; i++) {
@@ -707,7 +707,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
                                 .map(task -> Transitions.markSucceeded(task, newest.now(), "1"))
                                 .toList()))
                         .containsOnly(true);
-                newest.tidy();
+                newest.runMaintenance();
                 assertThat(ids("ha_task_history")).hasSize(3);
                 List<TaskRecord> open = others.stream()
                         .filter(task ->
@@ -773,7 +773,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
                 completed.addAndGet(done.size());
                 store.renew(me.worker(), LEASE);
                 store.expire(store.now().plusSeconds(60));
-                store.tidy();
+                store.runMaintenance();
             }
             return 0;
         });
@@ -817,7 +817,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
                         .build(newest))
                 .toList());
         TaskRecord ended = change(Transitions.cancel(tasks.get(7), newest.now()));
-        newest.tidy();
+        newest.runMaintenance();
         corrupt("ha_task", "attempts = '[{'", tasks.get(0));
         corrupt("ha_task", "failure = '{\"kind\":\"NONSENSE\"}'", tasks.get(1));
         corrupt("ha_task", "state = 'FROZEN'", tasks.get(2));
@@ -930,7 +930,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
         newest.replace(newest.outdated(200).stream()
                 .map(task -> Transitions.markExpired(task, now))
                 .toList());
-        newest.tidy();
+        newest.runMaintenance();
         assertThat(newest.prune(now.minusSeconds(60), 200)).isPositive();
         assertThat(newest.list(new TaskQuery(null, Set.of(), null, 200)))
                 .extracting(TaskRecord::id)
@@ -942,7 +942,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
     @ValueSource(booleans = {false, true})
     void aRowWhoseIdIsInTheHistoryIsQuarantinedAndTheOthersFinish(boolean alreadyEnded) {
         TaskRecord old = change(Transitions.cancel(submit(task("mail").build(newest)), newest.now()));
-        newest.tidy();
+        newest.runMaintenance();
         TaskRecord planted = submit(task("mail").build(newest));
         TaskRecord honest = submit(task("mail").build(newest));
         corrupt("ha_task_history", "version = 1, id = '" + planted.id() + "'", old);
@@ -956,7 +956,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
                             Transitions.cancel(planted, newest.now()), Transitions.cancel(honest, newest.now()))))
                     .endsWith(true);
         }
-        newest.tidy();
+        newest.runMaintenance();
 
         assertThat(jdbc.queryForObject("SELECT state FROM ha_task", String.class))
                 .startsWith("UNREADABLE:");

@@ -79,7 +79,7 @@ final class JdbcTaskStoreLoad {
         double completed = StoreLoad.perSecond(
                 tasks, () -> StoreLoad.runInThreads(threads, number -> () -> work("w." + batch + "." + number, batch)));
         double moved = StoreLoad.perSecond(tasks, () -> {
-            while (store.tidy()) {
+            while (store.runMaintenance()) {
                 // Each call moves one batch.
             }
         });

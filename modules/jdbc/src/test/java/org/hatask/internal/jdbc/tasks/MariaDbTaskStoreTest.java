@@ -79,7 +79,7 @@ class MariaDbTaskStoreTest extends DatabaseServerTaskStoreTest {
                     .toList();
 
             assertThat(store.replace(ended)).containsExactly(true, true);
-            store.tidy();
+            store.runMaintenance();
             assertThat(ids("ha_task_history")).hasSize(2);
         }
     }

@@ -88,7 +88,7 @@ class PgBouncerTest {
                     .map(task -> Transitions.markSucceeded(task, store.now(), "1"))
                     .toList();
             assertThat(store.replace(ended)).doesNotContain(false);
-            store.tidy();
+            store.runMaintenance();
             return completed.addAndGet(ended.size()) == TASKS;
         });
     }

@@ -7,12 +7,12 @@ import java.time.Duration;
  *
  * @param recordBytes size of a record without its attempts
  * @param open tasks that are not final
- * @param ended final tasks; the oldest beyond are forgotten
+ * @param finished final tasks; the oldest beyond are forgotten
  * @param perSecond submissions of a node in a second, on average
- * @param atOnce submissions of a node at once
- * @param patience for how long ZooKeeper is waited for
+ * @param burst submissions of a node at once
+ * @param timeout for how long ZooKeeper is waited for
  */
-record StoreLimits(int recordBytes, int open, int ended, int perSecond, int atOnce, Duration patience) {
+record StoreLimits(int recordBytes, int open, int finished, int perSecond, int burst, Duration timeout) {
 
     static final StoreLimits DEFAULT = new StoreLimits(8 * 1024, 10_000, 10_000, 100, 1_000, Duration.ofSeconds(5));
 

@@ -20,7 +20,7 @@ import org.apache.zookeeper.KeeperException.Code;
 import org.apache.zookeeper.Op;
 import org.hatask.TaskStoreException;
 import org.hatask.internal.durable.TaskJson;
-import org.hatask.internal.zookeeper.Reply;
+import org.hatask.internal.zookeeper.MultiResult;
 import org.hatask.internal.zookeeper.ZooKeeperAccess;
 import org.hatask.spi.ClaimRequest;
 import org.hatask.spi.FailedRun;
@@ -39,24 +39,24 @@ import org.slf4j.LoggerFactory;
  * docs/durable-tasks-zookeeper.md}. Reads come from memory, which one watch keeps true; every write is compared and set in
  * ZooKeeper.
  *
- * <p>Workers take what is due from that memory, each first what a hash says is its own, see {@link Claim}.
+ * <p>Workers take what is due from that memory, each first what a hash says is its own, see {@link ClaimOperation}.
  */
 public final class ZooKeeperTaskStore implements TaskStore {
 
     private static final Logger log = LoggerFactory.getLogger(ZooKeeperTaskStore.class);
 
     private static final long MAX_CLOCK_AGE_NANOS = TimeUnit.SECONDS.toNanos(60);
-    private static final String OTHER_STORE = "Choose ha.task-store.type=jdbc for more.";
+    private static final String USE_JDBC = "Choose ha.task-store.type=jdbc for more.";
 
     private final ZooKeeperAccess access;
-    private final Layout layout;
+    private final ZnodeLayout layout;
     private final SealedRecords records;
     private final StoreLimits limits;
     private final LongSupplier nanoTime;
-    private final StoreClock clock;
-    private final SubmissionRate rate;
-    private final TaskMirror mirror = new TaskMirror();
-    private final MirrorKeeper keeper;
+    private final ZooKeeperClock clock;
+    private final SubmissionRateLimiter rate;
+    private final TaskCache cache = new TaskCache();
+    private final CacheSynchronizer synchronizer;
 
     /** @param clusterKeys with the first one records are encrypted, with each they are read; not empty */
     public ZooKeeperTaskStore(ZooKeeperAccess access, List<byte[]> clusterKeys) {
@@ -66,22 +66,22 @@ public final class ZooKeeperTaskStore implements TaskStore {
     /** @param nanoTime by which leases and rates are judged */
     ZooKeeperTaskStore(ZooKeeperAccess access, List<byte[]> clusterKeys, StoreLimits limits, LongSupplier nanoTime) {
         this.access = access;
-        this.layout = new Layout(access.root());
+        this.layout = new ZnodeLayout(access.root());
         this.records = new SealedRecords(clusterKeys, access.root());
         this.limits = limits;
         this.nanoTime = nanoTime;
-        this.clock = new StoreClock(System::nanoTime);
-        this.rate = new SubmissionRate(limits.perSecond(), limits.atOnce(), nanoTime);
-        this.keeper = new MirrorKeeper(access, layout, records, mirror, clock, nanoTime);
-        keeper.start();
+        this.clock = new ZooKeeperClock(System::nanoTime);
+        this.rate = new SubmissionRateLimiter(limits.perSecond(), limits.burst(), nanoTime);
+        this.synchronizer = new CacheSynchronizer(access, layout, records, cache, clock, nanoTime);
+        synchronizer.start();
     }
 
     @Override
     public Instant now() {
         if (!clock.isKnown()) {
-            awaitTruth("ask the time");
+            awaitSynced("ask the time");
         } else if (clock.ageNanos() > MAX_CLOCK_AGE_NANOS) {
-            keeper.write(List.of(Op.setData(layout.clock(), new byte[0], -1)), () -> {});
+            synchronizer.write(List.of(Op.setData(layout.clock(), new byte[0], -1)), () -> {});
         }
         return clock.now();
     }
@@ -112,9 +112,9 @@ public final class ZooKeeperTaskStore implements TaskStore {
         if (tasks.isEmpty()) {
             return List.of();
         }
-        Deadline deadline = new Deadline("record " + named(tasks));
-        deadline.awaitTruth();
-        requireRoom(tasks);
+        OperationDeadline deadline = new OperationDeadline("record " + describe(tasks));
+        deadline.awaitSynced();
+        checkLimits(tasks);
         Map<String, TaskRecord> byKey = new HashMap<>();
         List<TaskRecord> fresh = new ArrayList<>();
         for (TaskRecord task : tasks) {
@@ -124,16 +124,16 @@ public final class ZooKeeperTaskStore implements TaskStore {
             }
         }
         Map<String, TaskRecord> kept = new HashMap<>();
-        new Creation(layout, records, access, keeper, mirror, deadline).submit(fresh, kept);
+        new SubmitOperation(layout, records, access, synchronizer, cache, deadline).submit(fresh, kept);
         return tasks.stream()
                 .map(task -> {
                     String key = layout.key(task);
-                    return kept(kept, key == null ? task : byKey.getOrDefault(key, task));
+                    return storedRecord(kept, key == null ? task : byKey.getOrDefault(key, task));
                 })
                 .toList();
     }
 
-    private static TaskRecord kept(Map<String, TaskRecord> kept, TaskRecord task) {
+    private static TaskRecord storedRecord(Map<String, TaskRecord> kept, TaskRecord task) {
         TaskRecord record = kept.get(task.id());
         if (record == null) {
             throw new IllegalStateException("Task " + task + " was submitted and is not among what is kept");
@@ -142,43 +142,43 @@ public final class ZooKeeperTaskStore implements TaskStore {
     }
 
     /** Nothing is kept when one of them cannot be. */
-    private void requireRoom(List<TaskRecord> tasks) {
+    private void checkLimits(List<TaskRecord> tasks) {
         for (TaskRecord task : tasks) {
-            if (!Layout.isId(task.id())) {
+            if (!ZnodeLayout.isId(task.id())) {
                 throw new IllegalArgumentException("'" + task.id() + "' cannot be the id of a task");
             }
             if (!fits(task)) {
                 throw new TaskStoreException(
                         "Task " + task.task() + " was not recorded: with its arguments it has " + sizeOf(task)
                                 + " bytes, and the task store in ZooKeeper takes " + limits.recordBytes()
-                                + ". Keep what is large elsewhere and submit where it is. " + OTHER_STORE,
+                                + ". Keep what is large elsewhere and submit where it is. " + USE_JDBC,
                         null);
             }
         }
         String what = tasks.size() == 1 ? "Task " + tasks.get(0).task() + " was" : tasks.size() + " tasks were";
-        if (mirror.open() + tasks.size() > limits.open()) {
+        if (cache.openCount() + tasks.size() > limits.open()) {
             throw new TaskStoreException(
-                    what + " not recorded: the task store in ZooKeeper has " + mirror.open()
-                            + " tasks that have not ended, and takes " + limits.open() + ". " + OTHER_STORE,
+                    what + " not recorded: the task store in ZooKeeper has " + cache.openCount()
+                            + " tasks that have not ended, and takes " + limits.open() + ". " + USE_JDBC,
                     null);
         }
-        if (mirror.size() + tasks.size() > limits.open() + 2 * limits.ended()) {
+        if (cache.size() + tasks.size() > limits.open() + 2 * limits.finished()) {
             throw new TaskStoreException(
-                    what + " not recorded: the task store in ZooKeeper has " + mirror.size()
+                    what + " not recorded: the task store in ZooKeeper has " + cache.size()
                             + " tasks, most of which have ended and wait to be forgotten. "
-                            + OTHER_STORE,
+                            + USE_JDBC,
                     null);
         }
-        if (!rate.take(tasks.size())) {
+        if (!rate.tryAcquire(tasks.size())) {
             throw new TaskStoreException(
                     what + " not recorded: the task store in ZooKeeper takes " + limits.perSecond()
-                            + " submissions a second from a node, and " + limits.atOnce()
-                            + " at once. Submit them later. " + OTHER_STORE,
+                            + " submissions a second from a node, and " + limits.burst()
+                            + " at once. Submit them later. " + USE_JDBC,
                     null);
         }
     }
 
-    private static String named(List<TaskRecord> tasks) {
+    private static String describe(List<TaskRecord> tasks) {
         TaskRecord first = tasks.get(0);
         return tasks.size() == 1
                 ? "task " + first.task() + " " + first.id()
@@ -188,29 +188,29 @@ public final class ZooKeeperTaskStore implements TaskStore {
     /** From memory; those that are not there are looked for in ZooKeeper, since they may be new. */
     @Override
     public List<TaskRecord> find(Collection<String> ids) {
-        Deadline deadline = new Deadline("find tasks");
-        deadline.awaitTruth();
+        OperationDeadline deadline = new OperationDeadline("find tasks");
+        deadline.awaitSynced();
         Set<String> wanted = Set.copyOf(ids);
         List<CompletableFuture<Code>> fetched = wanted.stream()
-                .filter(id -> Layout.isId(id) && mirror.get(id) == null)
-                .map(keeper::fetch)
+                .filter(id -> ZnodeLayout.isId(id) && cache.get(id) == null)
+                .map(synchronizer::fetch)
                 .toList();
         for (CompletableFuture<Code> answer : fetched) {
             deadline.requireOk(deadline.get(answer));
         }
-        return mirror.get(wanted);
+        return cache.get(wanted);
     }
 
     /** From memory; what is not there is looked for in ZooKeeper, since it may be new. */
     @Override
     public Optional<TaskRecord> find(String task, String key) {
-        Deadline deadline = new Deadline("find a task by its idempotency key");
-        deadline.awaitTruth();
-        Optional<TaskRecord> known = mirror.find(task, key);
+        OperationDeadline deadline = new OperationDeadline("find a task by its idempotency key");
+        deadline.awaitSynced();
+        Optional<TaskRecord> known = cache.find(task, key);
         if (known.isPresent()) {
             return known;
         }
-        String id = deadline.get(keeper.fetchText(layout.key(task, key)));
+        String id = deadline.get(synchronizer.fetchText(layout.key(task, key)));
         if (id != null) {
             // The znode of a key is not authenticated, so it may point to another task.
             return find(List.of(id)).stream()
@@ -218,8 +218,8 @@ public final class ZooKeeperTaskStore implements TaskStore {
                     .findFirst();
         }
         // There is none, or the connection got lost: when it is back, memory knows.
-        deadline.awaitTruth();
-        return mirror.find(task, key);
+        deadline.awaitSynced();
+        return cache.find(task, key);
     }
 
     // Changing
@@ -229,61 +229,61 @@ public final class ZooKeeperTaskStore implements TaskStore {
         if (changed.isEmpty()) {
             return List.of();
         }
-        Deadline deadline = new Deadline("change " + named(changed));
-        List<Replacement> all = changed.stream().map(this::replacement).toList();
-        List<Replacement> open = all;
+        OperationDeadline deadline = new OperationDeadline("change " + describe(changed));
+        List<ReplaceOperation> all = changed.stream().map(this::replacement).toList();
+        List<ReplaceOperation> open = all;
         while (!open.isEmpty()) {
-            deadline.awaitTruth();
+            deadline.awaitSynced();
             List<CompletableFuture<Void>> steps =
-                    open.stream().map(Replacement::attempt).toList();
+                    open.stream().map(ReplaceOperation::attempt).toList();
             steps.forEach(deadline::get);
-            open = open.stream().filter(each -> each.done() == null).toList();
+            open = open.stream().filter(each -> each.replaced() == null).toList();
             if (!open.isEmpty()) {
-                deadline.mayHaveBeenDone();
+                deadline.markOutcomeUnknown();
             }
         }
-        return all.stream().map(each -> Boolean.TRUE.equals(each.done())).toList();
+        return all.stream().map(each -> Boolean.TRUE.equals(each.replaced())).toList();
     }
 
-    private Replacement replacement(TaskRecord changed) {
+    private ReplaceOperation replacement(TaskRecord changed) {
         byte[] sealed = records.write(changed);
         if (sealed.length > StoreLimits.MAX_ZNODE_BYTES) {
             throw new TaskStoreException(
                     "Task " + changed + " was not changed: its record would have " + sealed.length
                             + " bytes, and the task store in ZooKeeper takes " + StoreLimits.MAX_ZNODE_BYTES + ". "
-                            + OTHER_STORE,
+                            + USE_JDBC,
                     null);
         }
-        return new Replacement(changed, sealed, layout, keeper, mirror);
+        return new ReplaceOperation(changed, sealed, layout, synchronizer, cache);
     }
 
     // Workers
 
     @Override
     public void register(String worker, Duration lease) {
-        if (!Layout.isName(worker)) {
+        if (!ZnodeLayout.isName(worker)) {
             throw new IllegalArgumentException("'" + worker + "' cannot be the id of a worker");
         }
-        byte[] content = MirrorKeeper.leaseAsBytes(lease);
+        byte[] content = CacheSynchronizer.leaseAsBytes(lease);
         String path = layout.worker(worker);
-        Deadline deadline = new Deadline("register worker " + worker);
+        OperationDeadline deadline = new OperationDeadline("register worker " + worker);
         Code code = deadline.write(
                 List.of(Op.create(path, content, access.acl(path), CreateMode.PERSISTENT)),
-                () -> renewed(worker, lease));
+                () -> recordRenewal(worker, lease));
         if (code == Code.NODEEXISTS) {
-            code = deadline.write(List.of(Op.setData(path, content, -1)), () -> renewed(worker, lease));
+            code = deadline.write(List.of(Op.setData(path, content, -1)), () -> recordRenewal(worker, lease));
         }
         deadline.requireOk(code);
     }
 
     @Override
     public boolean renew(String worker, Duration lease) {
-        if (!Layout.isName(worker)) {
+        if (!ZnodeLayout.isName(worker)) {
             return false;
         }
-        Deadline deadline = new Deadline("renew the lease of worker " + worker);
-        Op write = Op.setData(layout.worker(worker), MirrorKeeper.leaseAsBytes(lease), -1);
-        Code code = deadline.write(List.of(write), () -> renewed(worker, lease));
+        OperationDeadline deadline = new OperationDeadline("renew the lease of worker " + worker);
+        Op write = Op.setData(layout.worker(worker), CacheSynchronizer.leaseAsBytes(lease), -1);
+        Code code = deadline.write(List.of(write), () -> recordRenewal(worker, lease));
         if (code == Code.NONODE) {
             return false;
         }
@@ -291,18 +291,18 @@ public final class ZooKeeperTaskStore implements TaskStore {
         return true;
     }
 
-    private void renewed(String worker, Duration lease) {
-        mirror.renewed(worker, nanoTime.getAsLong());
-        mirror.setLease(worker, lease);
+    private void recordRenewal(String worker, Duration lease) {
+        cache.recordRenewal(worker, nanoTime.getAsLong());
+        cache.setLease(worker, lease);
     }
 
     @Override
     public void release(String worker) {
-        if (!Layout.isName(worker)) {
+        if (!ZnodeLayout.isName(worker)) {
             return;
         }
-        Deadline deadline = new Deadline("release worker " + worker);
-        Code code = deadline.write(List.of(Op.delete(layout.worker(worker), -1)), () -> mirror.removeWorker(worker));
+        OperationDeadline deadline = new OperationDeadline("release worker " + worker);
+        Code code = deadline.write(List.of(Op.delete(layout.worker(worker), -1)), () -> cache.removeWorker(worker));
         if (code != Code.NONODE) {
             deadline.requireOk(code);
         }
@@ -311,61 +311,68 @@ public final class ZooKeeperTaskStore implements TaskStore {
     /** A worker that was not heard of for the length of its lease, by this machine's clock, is gone. */
     @Override
     public void expire(Instant latest) {
-        Deadline deadline = new Deadline("end the leases that have run out");
-        deadline.awaitTruth();
-        for (String worker : mirror.silent(nanoTime.getAsLong())) {
-            Integer version = deadline.get(keeper.fetchLease(worker));
+        OperationDeadline deadline = new OperationDeadline("end the leases that have run out");
+        deadline.awaitSynced();
+        for (String worker : cache.expiredWorkers(nanoTime.getAsLong())) {
+            Integer version = deadline.get(synchronizer.fetchLease(worker));
             // It may be longer than was known; and whoever renews it in this moment raises its version.
-            if (version != null && mirror.silent(nanoTime.getAsLong()).contains(worker)) {
-                deadline.get(keeper.write(
-                        List.of(Op.delete(layout.worker(worker), version)), () -> mirror.removeWorker(worker)));
+            if (version != null && cache.expiredWorkers(nanoTime.getAsLong()).contains(worker)) {
+                deadline.get(synchronizer.write(
+                        List.of(Op.delete(layout.worker(worker), version)), () -> cache.removeWorker(worker)));
             }
         }
     }
 
     @Override
     public Set<String> workers() {
-        awaitTruth("list the workers");
-        return mirror.workers();
+        awaitSynced("list the workers");
+        return cache.workers();
     }
 
     @Override
     public List<TaskRecord> heldBy(String worker) {
-        awaitTruth("find the tasks of worker " + worker);
-        return mirror.heldBy(worker).stream().map(TaskRecord::summary).toList();
+        awaitSynced("find the tasks of worker " + worker);
+        return cache.heldBy(worker).stream().map(TaskRecord::summary).toList();
     }
 
     @Override
     public List<TaskRecord> abandoned(int atMost) {
-        awaitTruth("find tasks whose worker is gone");
-        return mirror.abandoned(atMost);
+        awaitSynced("find tasks whose worker is gone");
+        return cache.abandoned(atMost);
     }
 
     @Override
     public List<TaskRecord> outdated(int atMost) {
-        awaitTruth("find tasks whose time to live is over");
-        return mirror.outdated(now(), atMost);
+        awaitSynced("find tasks whose time to live is over");
+        return cache.outdated(now(), atMost);
     }
 
     @Override
     public List<TaskRecord> claim(ClaimRequest request) {
-        if (!Layout.isName(request.holder().worker())) {
+        if (!ZnodeLayout.isName(request.holder().worker())) {
             return List.of();
         }
-        return new Claim(request, layout, records, clock, keeper, mirror, new Deadline("take tasks that are due"))
+        return new ClaimOperation(
+                        request,
+                        layout,
+                        records,
+                        clock,
+                        synchronizer,
+                        cache,
+                        new OperationDeadline("take tasks that are due"))
                 .run();
     }
 
     @Override
     public void addListener(Runnable listener) {
-        keeper.addListener(listener);
+        synchronizer.addListener(listener);
     }
 
     // Operators
 
     @Override
     public void pause(String task) {
-        Deadline deadline = new Deadline("pause task " + task);
+        OperationDeadline deadline = new OperationDeadline("pause task " + task);
         String path = layout.pausedTask(task);
         Op create = Op.create(path, new byte[0], access.acl(path), CreateMode.PERSISTENT);
         // Who has not heard of it knows another version, and takes nothing.
@@ -373,71 +380,71 @@ public final class ZooKeeperTaskStore implements TaskStore {
         if (code != Code.NODEEXISTS) {
             deadline.requireOk(code);
         }
-        deadline.get(keeper.fetchPaused());
+        deadline.get(synchronizer.fetchPaused());
     }
 
     @Override
     public void resume(String task) {
-        Deadline deadline = new Deadline("resume task " + task);
+        OperationDeadline deadline = new OperationDeadline("resume task " + task);
         Op delete = Op.delete(layout.pausedTask(task), -1);
         Code code = deadline.write(List.of(delete), () -> {});
         if (code != Code.NONODE) {
             deadline.requireOk(code);
         }
-        deadline.get(keeper.fetchPaused());
+        deadline.get(synchronizer.fetchPaused());
     }
 
     @Override
     public Set<String> paused() {
-        awaitTruth("list the tasks that are paused");
-        return mirror.paused();
+        awaitSynced("list the tasks that are paused");
+        return cache.paused();
     }
 
     @Override
     public TaskCounts counts() {
-        awaitTruth("count the tasks");
-        return mirror.counts(now());
+        awaitSynced("count the tasks");
+        return cache.counts(now());
     }
 
     @Override
     public List<WaitingTasks> waiting() {
-        awaitTruth("count the tasks that wait");
-        return mirror.waiting();
+        awaitSynced("count the tasks that wait");
+        return cache.waiting();
     }
 
     @Override
     public List<TaskRecord> list(TaskQuery query) {
-        awaitTruth("list tasks");
-        return mirror.list(query::wants, query.atMost());
+        awaitSynced("list tasks");
+        return cache.list(query::matches, query.atMost());
     }
 
     @Override
     public List<TaskRecord> schedules(int atMost) {
-        awaitTruth("list schedules");
-        return mirror.list(task -> task.recurrence() != null, atMost);
+        awaitSynced("list schedules");
+        return cache.list(task -> task.recurrence() != null, atMost);
     }
 
     @Override
     public List<FailedRun> failedRuns(int atMostPerName) {
-        awaitTruth("list the failed tasks");
-        return mirror.failedRuns(atMostPerName);
+        awaitSynced("list the failed tasks");
+        return cache.failedRuns(atMostPerName);
     }
 
     /** Also deletes the oldest finished tasks that exceed the limit. */
     @Override
     public int prune(Instant endedBefore, int atMost) {
-        Deadline deadline = new Deadline("forget old tasks");
-        deadline.awaitTruth();
-        List<TaskRecord> old = mirror.forgettable(endedBefore, limits.ended(), atMost);
-        List<CompletableFuture<Reply>> answers =
-                old.stream().map(task -> forget(task, layout.key(task))).toList();
+        OperationDeadline deadline = new OperationDeadline("forget old tasks");
+        deadline.awaitSynced();
+        List<TaskRecord> old = cache.prunable(endedBefore, limits.finished(), atMost);
+        List<CompletableFuture<MultiResult>> answers =
+                old.stream().map(task -> delete(task, layout.key(task))).toList();
         int forgotten = 0;
         int unresolved = 0;
         for (int i = 0; i < answers.size(); i++) {
-            Reply written = deadline.get(answers.get(i));
+            MultiResult written = deadline.get(answers.get(i));
             if (written.code() == Code.NONODE && layout.key(old.get(i)) != null) {
                 // Somebody has deleted its key, or both.
-                written = deadline.get(forget(old.get(i), null));
+                written = deadline.get(delete(old.get(i), null));
             }
             if (written.isOk()) {
                 forgotten++;
@@ -449,60 +456,60 @@ public final class ZooKeeperTaskStore implements TaskStore {
                     "Deleted the {} oldest failed tasks although they were not dismissed, because the task store in ZooKeeper"
                             + " keeps at most {} finished tasks. Retry or dismiss the others.",
                     unresolved,
-                    limits.ended());
+                    limits.finished());
         }
         return forgotten;
     }
 
-    private CompletableFuture<Reply> forget(TaskRecord task, @Nullable String key) {
+    private CompletableFuture<MultiResult> delete(TaskRecord task, @Nullable String key) {
         List<Op> operations = new ArrayList<>();
         operations.add(Op.delete(layout.task(task.id()), (int) (task.version() - 1)));
         if (key != null) {
             operations.add(Op.delete(key, -1));
         }
-        return keeper.write(operations, () -> mirror.remove(task.id()));
+        return synchronizer.write(operations, () -> cache.remove(task.id()));
     }
 
-    private void awaitTruth(String what) {
-        new Deadline(what).awaitTruth();
+    private void awaitSynced(String what) {
+        new OperationDeadline(what).awaitSynced();
     }
 
     @Override
     public void close() {
-        keeper.close();
+        synchronizer.close();
     }
 
     /** For how long a caller waits, and what it is told when that was in vain. Belongs to the caller's thread. */
-    final class Deadline {
+    final class OperationDeadline {
 
-        private final String what;
-        private final long nanos = System.nanoTime() + limits.patience().toNanos();
-        private boolean doubtful;
+        private final String operation;
+        private final long nanos = System.nanoTime() + limits.timeout().toNanos();
+        private boolean outcomeUnknown;
 
         /** @param what to be read after "could not" */
-        Deadline(String what) {
-            this.what = what;
+        OperationDeadline(String what) {
+            this.operation = what;
         }
 
         /** A part of it was done, or may have been. */
-        void mayHaveBeenDone() {
-            doubtful = true;
+        void markOutcomeUnknown() {
+            outcomeUnknown = true;
         }
 
         /** What to throw when it is refused for a reason of its own. */
-        TaskStoreException refused(String why) {
-            return doubtful
+        TaskStoreException rejection(String why) {
+            return outcomeUnknown
                     ? new StoreUnavailableException(
                             why + " Others submitted with it may have been: look them up.", null)
                     : new TaskStoreException(why, null);
         }
 
-        void awaitTruth() {
+        void awaitSynced() {
             if (System.nanoTime() - nanos >= 0) {
                 throw unavailable("there was no answer", null);
             }
             try {
-                String problem = keeper.await(nanos);
+                String problem = synchronizer.awaitSynced(nanos);
                 if (problem != null) {
                     throw unavailable(problem, null);
                 }
@@ -517,13 +524,13 @@ public final class ZooKeeperTaskStore implements TaskStore {
                 return answer.get(Math.max(0, nanos - System.nanoTime()), TimeUnit.NANOSECONDS);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
-                doubtful = true;
+                outcomeUnknown = true;
                 throw unavailable("interrupted while waiting for ZooKeeper", e);
             } catch (TimeoutException e) {
-                doubtful = true;
+                outcomeUnknown = true;
                 throw unavailable("there was no answer", e);
             } catch (ExecutionException e) {
-                doubtful = true;
+                outcomeUnknown = true;
                 throw e.getCause() instanceof TaskStoreException known
                         ? known
                         : unavailable("an unexpected error", e.getCause());
@@ -533,18 +540,18 @@ public final class ZooKeeperTaskStore implements TaskStore {
         /** Writes what may be written twice, until there is an answer. */
         Code write(List<Op> operations, Runnable applied) {
             while (true) {
-                awaitTruth();
-                Code code = get(keeper.write(operations, applied)).code();
-                if (!Reply.isLost(code)) {
+                awaitSynced();
+                Code code = get(synchronizer.write(operations, applied)).code();
+                if (!MultiResult.isOutcomeUnknown(code)) {
                     return code;
                 }
-                doubtful = true;
+                outcomeUnknown = true;
             }
         }
 
         void requireOk(Code code) {
             if (code != Code.OK) {
-                doubtful |= Reply.isLost(code);
+                outcomeUnknown |= MultiResult.isOutcomeUnknown(code);
                 throw unavailable(
                         "ZooKeeper refused it: " + code
                                 + (code == Code.NOAUTH ? "; check ha.zookeeper.auth against the ACLs there" : ""),
@@ -554,9 +561,9 @@ public final class ZooKeeperTaskStore implements TaskStore {
 
         StoreUnavailableException unavailable(String why, @Nullable Throwable cause) {
             return new StoreUnavailableException(
-                    "The task store in ZooKeeper could not " + what + " within "
-                            + limits.patience().toMillis() + " ms: " + why + ". "
-                            + (doubtful
+                    "The task store in ZooKeeper could not " + operation + " within "
+                            + limits.timeout().toMillis() + " ms: " + why + ". "
+                            + (outcomeUnknown
                                     ? "It is not known whether it was done: look it up when ZooKeeper is back."
                                     : "Nothing was done; see /actuator/health for the state of ZooKeeper."),
                     cause);

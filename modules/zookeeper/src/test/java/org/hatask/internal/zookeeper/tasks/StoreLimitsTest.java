@@ -25,8 +25,8 @@ class StoreLimitsTest {
                 .anyMatch(line -> line.startsWith("| one record, without its attempts | " + kib + " KiB |"))
                 .anyMatch(line -> line.startsWith("| tasks that have not ended | " + number(limits.open()) + " |"))
                 .anyMatch(line -> line.startsWith("| submissions of each node | " + number(limits.perSecond())
-                        + " a second, " + number(limits.atOnce()) + " at once |"))
-                .anyMatch(line -> line.startsWith("| tasks that have ended | " + number(limits.ended()) + " |"));
+                        + " a second, " + number(limits.burst()) + " at once |"))
+                .anyMatch(line -> line.startsWith("| tasks that have ended | " + number(limits.finished()) + " |"));
         assertThat(DOCS.resolve("durable-tasks.md"))
                 .content()
                 .contains("up to " + number(limits.open()) + " open ones, " + number(limits.perSecond())

@@ -7,11 +7,11 @@ import org.junit.jupiter.api.BeforeAll;
 
 class ZooKeeperTaskStoreConformanceTest extends BuiltInStoreConformanceTest {
 
-    private static StoreScene scene;
+    private static TaskStoreFixture scene;
 
     @BeforeAll
     static void startServer() throws Exception {
-        scene = new StoreScene();
+        scene = new TaskStoreFixture();
     }
 
     @AfterAll

@@ -36,8 +36,9 @@ final class ZooKeeperTaskStoreLoad {
     public static void main(String[] arguments) throws Exception {
         int tasks = arguments.length > 0 ? Integer.parseInt(arguments[0]) : 4_000;
         int threads = arguments.length > 1 ? Integer.parseInt(arguments[1]) : 4;
-        StoreLimits unlimited = new StoreLimits(8 * 1024, 1_000_000, 1_000_000, 1_000_000, 1_000_000, StoreScene.BOUND);
-        try (StoreScene scene = new StoreScene()) {
+        StoreLimits unlimited =
+                new StoreLimits(8 * 1024, 1_000_000, 1_000_000, 1_000_000, 1_000_000, TaskStoreFixture.BOUND);
+        try (TaskStoreFixture scene = new TaskStoreFixture()) {
             int port = scene.server().getPort();
             ZooKeeperTaskStoreLoad load = new ZooKeeperTaskStoreLoad(
                     List.of(scene.store(port, unlimited), scene.store(port, unlimited)), tasks, threads);

@@ -62,16 +62,16 @@ class ZooKeeperTaskStoreTest {
     private static final Duration LEASE = Duration.ofSeconds(60);
     private static final Lease W1 = new Lease("a.1", "n1");
     private static final Lease W2 = new Lease("b.1", "n2");
-    private static final Layout LAYOUT = new Layout(StoreScene.ROOT);
-    private static final SealedRecords RECORDS = new SealedRecords(StoreScene.KEYS, StoreScene.ROOT);
+    private static final ZnodeLayout LAYOUT = new ZnodeLayout(TaskStoreFixture.ROOT);
+    private static final SealedRecords RECORDS = new SealedRecords(TaskStoreFixture.KEYS, TaskStoreFixture.ROOT);
 
-    private StoreScene scene;
+    private TaskStoreFixture scene;
 
     private @Nullable ZooKeeperProxy way;
 
     @BeforeEach
     void startServer() throws Exception {
-        scene = new StoreScene();
+        scene = new TaskStoreFixture();
     }
 
     /** The nodes before their way: without it each would take a second to close. */
@@ -90,13 +90,13 @@ class ZooKeeperTaskStoreTest {
         TaskStore late = node();
         late.register(W1.worker(), LEASE);
         submit(store, "mail", null);
-        await().atMost(StoreScene.BOUND).until(() -> late.waiting().size() == 1);
+        await().atMost(TaskStoreFixture.BOUND).until(() -> late.waiting().size() == 1);
         CountDownLatch standsStill = new CountDownLatch(1);
         CountDownLatch goesOn = new CountDownLatch(1);
         late.addListener(() -> {
             if (late.waiting().size() == 2) { // It may still be telling of the first.
                 standsStill.countDown();
-                await().atMost(StoreScene.BOUND).until(() -> goesOn.getCount() == 0);
+                await().atMost(TaskStoreFixture.BOUND).until(() -> goesOn.getCount() == 0);
             }
         });
         TaskRecord bill = submit(store, "bill", null);
@@ -107,7 +107,7 @@ class ZooKeeperTaskStoreTest {
         AtomicLong written = new AtomicLong(write());
 
         CompletableFuture<List<TaskRecord>> taken = CompletableFuture.supplyAsync(() -> late.claim(request(W1)));
-        await().atMost(StoreScene.BOUND).until(() -> write() > written.incrementAndGet());
+        await().atMost(TaskStoreFixture.BOUND).until(() -> write() > written.incrementAndGet());
         goesOn.countDown();
 
         assertThat(taken.get(30, TimeUnit.SECONDS)).extracting(TaskRecord::task).containsExactly("bill");
@@ -125,7 +125,7 @@ class ZooKeeperTaskStoreTest {
                 IntStream.range(0, 40).mapToObj(i -> task(idle, "mail", null)).toList());
         List<TaskRecord> taken = new ArrayList<>();
 
-        await().atMost(StoreScene.BOUND).until(() -> {
+        await().atMost(TaskStoreFixture.BOUND).until(() -> {
             if (told.getAndSet(0) > 0) {
                 taken.addAll(idle.claim(request(W1, W2.nodeId())));
             }
@@ -138,7 +138,7 @@ class ZooKeeperTaskStoreTest {
     @Test
     void whatIsTakenInAnAnswerThatGetsLostIsFoundWithItsWorker() throws Exception {
         CuratorFramework client = lossyClient();
-        TaskStore store = scene.store(client, StoreScene.PATIENT);
+        TaskStore store = scene.store(client, TaskStoreFixture.PATIENT);
         store.register(W1.worker(), LEASE);
         TaskRecord task = submit(store, "mail", null);
         way().lose(Lost.ANSWER, does -> does.contains("set " + LAYOUT.task(task.id())), false);
@@ -147,30 +147,31 @@ class ZooKeeperTaskStoreTest {
                 .isThrownBy(() -> store.claim(request(W1)))
                 .withMessageContaining("It is not known whether it was done");
 
-        await().atMost(StoreScene.BOUND).ignoreExceptions().untilAsserted(() -> assertThat(store.heldBy(W1.worker()))
-                .hasSize(1));
+        await().atMost(TaskStoreFixture.BOUND)
+                .ignoreExceptions()
+                .untilAsserted(() -> assertThat(store.heldBy(W1.worker())).hasSize(1));
     }
 
     @Test
     void aNodeJudgesALeaseByItsOwnClockAndByTheRenewalsThatItSees() {
         AtomicLong passed = new AtomicLong();
         ZooKeeperTaskStore judge = new ZooKeeperTaskStore(
-                StoreScene.access(scene.client(address(), Duration.ofSeconds(30))),
-                StoreScene.KEYS,
-                StoreScene.PATIENT,
+                TaskStoreFixture.access(scene.client(address(), Duration.ofSeconds(30))),
+                TaskStoreFixture.KEYS,
+                TaskStoreFixture.PATIENT,
                 () -> TimeUnit.MILLISECONDS.toNanos(passed.get()));
         try (judge) {
             TaskStore other = node();
             other.register("b.1", Duration.ofSeconds(10));
             other.register("b.2", Duration.ofSeconds(10));
-            await().atMost(StoreScene.BOUND).until(() -> judge.workers().size() == 2);
+            await().atMost(TaskStoreFixture.BOUND).until(() -> judge.workers().size() == 2);
             passed.set(9_999);
             judge.expire(judge.now().plusSeconds(60));
             assertThat(judge.workers()).hasSize(2);
             other.renew("b.1", Duration.ofSeconds(10));
             // What it sees of this comes behind the renewal.
             submit(other, "mail", null);
-            await().atMost(StoreScene.BOUND).until(() -> pending(judge).size() == 1);
+            await().atMost(TaskStoreFixture.BOUND).until(() -> pending(judge).size() == 1);
             passed.set(10_000);
             judge.expire(judge.now().plusSeconds(60));
             assertThat(judge.workers()).containsExactly("b.1");
@@ -217,7 +218,7 @@ class ZooKeeperTaskStoreTest {
         TaskRecord waiting = submit(store, "mail", "k");
         TaskRecord leased = changed(store, submit(store, "mail", null).leasedTo(W1));
         scene.server().restart();
-        await().atMost(StoreScene.BOUND).ignoreExceptions().untilAsserted(() -> assertThat(
+        await().atMost(TaskStoreFixture.BOUND).ignoreExceptions().untilAsserted(() -> assertThat(
                         store.find(List.of(waiting.id(), leased.id())))
                 .containsExactlyInAnyOrder(waiting, leased));
         assertThat(store.renew(W1.worker(), LEASE)).isTrue();
@@ -231,7 +232,7 @@ class ZooKeeperTaskStoreTest {
     @CsvSource({"REQUEST, false", "REQUEST, true", "ANSWER, false", "ANSWER, true"})
     void aSubmissionWhoseConnectionIsLostIsDoneOnce(Lost lost, boolean sessionEnds) throws Exception {
         CuratorFramework client = lossyClient();
-        TaskStore store = scene.store(client, StoreScene.PATIENT);
+        TaskStore store = scene.store(client, TaskStoreFixture.PATIENT);
         submit(store, "mail", null);
         List<TaskRecord> tasks =
                 List.of(task(store, "mail", "k1"), task(store, "mail", null), task(store, "bill", "k2"));
@@ -253,7 +254,7 @@ class ZooKeeperTaskStoreTest {
     @CsvSource({"REQUEST, false", "REQUEST, true", "ANSWER, false", "ANSWER, true"})
     void aChangeWhoseConnectionIsLostIsDoneOnce(Lost lost, boolean sessionEnds) throws Exception {
         CuratorFramework client = lossyClient();
-        TaskStore store = scene.store(client, StoreScene.PATIENT);
+        TaskStore store = scene.store(client, TaskStoreFixture.PATIENT);
         TaskRecord task = submit(store, "mail", null);
         TaskRecord second = submit(store, "mail", null);
         String set = "set " + LAYOUT.task(task.id());
@@ -273,7 +274,7 @@ class ZooKeeperTaskStoreTest {
     @Test
     void aChangeThatIsNotDoneWhenTheConnectionIsBackIsRefusedIfAnotherCameFirst() throws Exception {
         CuratorFramework client = lossyClient();
-        TaskStore store = scene.store(client, StoreScene.PATIENT);
+        TaskStore store = scene.store(client, TaskStoreFixture.PATIENT);
         TaskStore other = node();
         TaskRecord task = submit(store, "mail", null);
         CompletableFuture<SessionCredentials> lost =
@@ -290,7 +291,7 @@ class ZooKeeperTaskStoreTest {
     @Test
     void whatHappensWhileTheConnectionIsLostIsSeenAfterwards() throws Exception {
         CuratorFramework client = lossyClient();
-        TaskStore store = scene.store(client, StoreScene.PATIENT);
+        TaskStore store = scene.store(client, TaskStoreFixture.PATIENT);
         TaskStore other = node();
         TaskRecord changes = submit(store, "mail", null);
         TaskRecord goes = changed(store, Transitions.cancel(submit(store, "mail", null), store.now()));
@@ -303,7 +304,7 @@ class ZooKeeperTaskStoreTest {
         other.release(W1.worker());
         other.pause("bill");
         way().unblock();
-        await().atMost(StoreScene.BOUND).ignoreExceptions().untilAsserted(() -> {
+        await().atMost(TaskStoreFixture.BOUND).ignoreExceptions().untilAsserted(() -> {
             assertThat(pending(store)).containsExactly(comes);
             assertThat(store.workers()).isEmpty();
             assertThat(store.paused()).containsExactly("bill");
@@ -313,8 +314,8 @@ class ZooKeeperTaskStoreTest {
 
     @Test
     void everythingGoesOnWhenTheSessionHasEnded() throws Exception {
-        CuratorFramework client = scene.client(address(), StoreScene.BOUND);
-        TaskStore store = scene.store(client, StoreScene.PATIENT);
+        CuratorFramework client = scene.client(address(), TaskStoreFixture.BOUND);
+        TaskStore store = scene.store(client, TaskStoreFixture.PATIENT);
         TaskStore other = node();
         store.register(W1.worker(), LEASE);
         TaskRecord before = submit(store, "mail", null);
@@ -323,7 +324,7 @@ class ZooKeeperTaskStoreTest {
         assertThat(store.renew(W1.worker(), LEASE)).isTrue();
         assertThat(store.find(List.of(before.id(), after.id()))).hasSize(2);
         TaskRecord others = submit(other, "mail", null);
-        await().atMost(StoreScene.BOUND)
+        await().atMost(TaskStoreFixture.BOUND)
                 .untilAsserted(() -> assertThat(pending(store)).contains(others));
     }
 
@@ -333,17 +334,18 @@ class ZooKeeperTaskStoreTest {
         TaskStore store = scene.store(client, impatient());
         TaskRecord known = awaitSubmitted(store);
         way().cutAndBlock();
-        await().atMost(StoreScene.BOUND).untilAsserted(() -> assertThatExceptionOfType(StoreUnavailableException.class)
-                .isThrownBy(() -> store.claim(request(W1)))
-                .withMessageContaining("could not take tasks that are due within 2000 ms")
-                .withMessageContaining("Nothing was done"));
+        await().atMost(TaskStoreFixture.BOUND)
+                .untilAsserted(() -> assertThatExceptionOfType(StoreUnavailableException.class)
+                        .isThrownBy(() -> store.claim(request(W1)))
+                        .withMessageContaining("could not take tasks that are due within 2000 ms")
+                        .withMessageContaining("Nothing was done"));
         TaskRecord task = task(store, "mail", null); // The time is known still.
         assertThatExceptionOfType(StoreUnavailableException.class)
                 .isThrownBy(() -> store.submit(List.of(task)))
                 .withMessageContaining("could not record task mail " + task.id())
                 .withMessageContaining("Nothing was done");
         way().unblock();
-        await().atMost(StoreScene.BOUND).ignoreExceptions().untilAsserted(() -> assertThat(
+        await().atMost(TaskStoreFixture.BOUND).ignoreExceptions().untilAsserted(() -> assertThat(
                         store.find(List.of(task.id(), known.id())))
                 .containsExactly(known));
     }
@@ -362,7 +364,7 @@ class ZooKeeperTaskStoreTest {
                 .withMessageContaining("It is not known whether it was done");
         lost.get(30, TimeUnit.SECONDS);
         way().unblock();
-        await().atMost(StoreScene.BOUND)
+        await().atMost(TaskStoreFixture.BOUND)
                 .ignoreExceptions()
                 .untilAsserted(() -> assertThat(store.find(List.of(task.id()))).hasSize(1));
     }
@@ -410,14 +412,14 @@ class ZooKeeperTaskStoreTest {
 
     /** The number of this transaction. */
     private long write() throws Exception {
-        return scene.eye().setData().forPath(StoreScene.ROOT, new byte[0]).getMzxid();
+        return scene.eye().setData().forPath(TaskStoreFixture.ROOT, new byte[0]).getMzxid();
     }
 
     // What is not as it should be
 
     @Test
     void recordsThatCannotBeReadAreLeftAsideAndTheOthersGoOn() throws Exception {
-        Logger logger = (Logger) LoggerFactory.getLogger(MirrorKeeper.class);
+        Logger logger = (Logger) LoggerFactory.getLogger(CacheSynchronizer.class);
         ListAppender<ILoggingEvent> logged = new ListAppender<>();
         logged.list = new CopyOnWriteArrayList<>(); // Other tests log meanwhile.
         logged.start();
@@ -439,7 +441,7 @@ class ZooKeeperTaskStoreTest {
             scene.eye().create().forPath(LAYOUT.pausedTask("x") + "%", new byte[0]);
             scene.eye().create().forPath(LAYOUT.task(good.id()) + "/child", new byte[0]);
             scene.eye().create().forPath(LAYOUT.worker("no-number"), "?".getBytes(StandardCharsets.UTF_8));
-            await().atMost(StoreScene.BOUND)
+            await().atMost(TaskStoreFixture.BOUND)
                     .untilAsserted(() -> assertThat(store.counts().unreadable()).isEqualTo(8));
             TaskStore next = node();
             for (TaskStore each : List.of(store, next)) {
@@ -460,7 +462,7 @@ class ZooKeeperTaskStoreTest {
                     .isEqualTo(TaskState.CANCELLED);
             scene.eye().setData().forPath(LAYOUT.task(broken.id()), RECORDS.write(broken));
             scene.eye().delete().forPath(LAYOUT.task("huge"));
-            await().atMost(StoreScene.BOUND)
+            await().atMost(TaskStoreFixture.BOUND)
                     .untilAsserted(() -> assertThat(store.counts().unreadable()).isEqualTo(6));
             assertThat(pending(store)).extracting(TaskRecord::id).containsExactly(broken.id());
             assertThat(logged.list.stream()
@@ -553,7 +555,7 @@ class ZooKeeperTaskStoreTest {
         TaskStore store = node();
         TaskRecord broken = submit(store, "mail", "k");
         scene.eye().setData().forPath(LAYOUT.task(broken.id()), new byte[0]);
-        await().atMost(StoreScene.BOUND).until(() -> store.counts().unreadable() == 1);
+        await().atMost(TaskStoreFixture.BOUND).until(() -> store.counts().unreadable() == 1);
         List<TaskRecord> tasks = IntStream.range(0, 200)
                 .mapToObj(i -> task(store, "mail", i == 199 ? "k" : null))
                 .toList();
@@ -579,7 +581,7 @@ class ZooKeeperTaskStoreTest {
                     null));
             try (clients;
                     ZooKeeperTaskStore store = new ZooKeeperTaskStore(
-                            clients.access(), StoreScene.KEYS, StoreScene.PATIENT, System::nanoTime)) {
+                            clients.access(), TaskStoreFixture.KEYS, TaskStoreFixture.PATIENT, System::nanoTime)) {
                 clients.start();
                 assertThat(submit(store, "mail", null).version()).isEqualTo(1);
             }
@@ -590,7 +592,7 @@ class ZooKeeperTaskStoreTest {
 
     @Test
     void noMoreThanSoManyTasksAreOpen() {
-        StoreLimits limits = new StoreLimits(8 * 1024, 10, 10, 100, 1_000, StoreScene.BOUND);
+        StoreLimits limits = new StoreLimits(8 * 1024, 10, 10, 100, 1_000, TaskStoreFixture.BOUND);
         TaskStore store = scene.store(scene.server().getPort(), limits);
         List<TaskRecord> tasks = store.submit(
                 IntStream.range(0, 10).mapToObj(i -> task(store, "mail", null)).toList());
@@ -605,7 +607,7 @@ class ZooKeeperTaskStoreTest {
 
     @Test
     void theOldestThatHaveEndedAreForgottenWhenThereAreTooMany() {
-        StoreLimits limits = new StoreLimits(8 * 1024, 10, 3, 100, 1_000, StoreScene.BOUND);
+        StoreLimits limits = new StoreLimits(8 * 1024, 10, 3, 100, 1_000, TaskStoreFixture.BOUND);
         TaskStore store = scene.store(scene.server().getPort(), limits);
         List<TaskRecord> tasks = store.submit(IntStream.range(0, 8)
                 .mapToObj(i -> task(store, "mail", "k" + i))
@@ -623,7 +625,7 @@ class ZooKeeperTaskStoreTest {
 
     @Test
     void whoSubmitsTooManyIsToldToChooseAnotherStore() {
-        StoreLimits limits = new StoreLimits(8 * 1024, 1_000, 10, 1, 5, StoreScene.BOUND);
+        StoreLimits limits = new StoreLimits(8 * 1024, 1_000, 10, 1, 5, TaskStoreFixture.BOUND);
         TaskStore store = scene.store(scene.server().getPort(), limits);
         assertThatExceptionOfType(TaskStoreException.class)
                 .isThrownBy(() -> store.submit(IntStream.range(0, 100)
@@ -737,7 +739,7 @@ class ZooKeeperTaskStoreTest {
     private CuratorFramework lossyClient() {
         way = new ZooKeeperProxy(scene.server().getPort(), "");
         String address = "127.0.0.1:" + way.port();
-        return scene.client(address + "," + address, StoreScene.BOUND);
+        return scene.client(address + "," + address, TaskStoreFixture.BOUND);
     }
 
     private ZooKeeperProxy way() {

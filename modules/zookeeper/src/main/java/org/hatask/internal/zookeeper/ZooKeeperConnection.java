@@ -20,25 +20,25 @@ import org.slf4j.LoggerFactory;
  * Curator's client and what is known of its session. Its state is written by Curator's connection thread alone, which
  * also tells the listeners and must not be held up by them.
  */
-final class Connection {
+final class ZooKeeperConnection {
 
-    private static final Logger log = LoggerFactory.getLogger(Connection.class);
+    private static final Logger log = LoggerFactory.getLogger(ZooKeeperConnection.class);
 
     private final CuratorFramework client;
     private final Duration tickTime;
     private final Function<String, List<ACL>> acl;
     private final List<Store.SessionListener> listeners = new CopyOnWriteArrayList<>();
     private final AtomicInteger interruptions = new AtomicInteger(1);
-    private final OpenRequests requests = new OpenRequests();
+    private final PendingRequests requests = new PendingRequests();
 
     private volatile Connectivity state = Connectivity.CONNECTING;
 
     /** The last session, connected or not. Belongs to the connection thread. */
-    private @Nullable Session last;
+    private @Nullable ZooKeeperSession lastSession;
 
-    private volatile @Nullable Session session;
+    private volatile @Nullable ZooKeeperSession session;
 
-    Connection(CuratorFramework client, Duration tickTime, Function<String, List<ACL>> acl) {
+    ZooKeeperConnection(CuratorFramework client, Duration tickTime, Function<String, List<ACL>> acl) {
         this.client = client;
         this.tickTime = tickTime;
         this.acl = acl;
@@ -53,7 +53,7 @@ final class Connection {
         return client;
     }
 
-    OpenRequests requests() {
+    PendingRequests requests() {
         return requests;
     }
 
@@ -63,7 +63,7 @@ final class Connection {
 
     /** The session while connected, else null. */
     @Nullable
-    Session session() {
+    ZooKeeperSession session() {
         return session;
     }
 
@@ -77,7 +77,7 @@ final class Connection {
             }
             case LOST -> {
                 interrupted(Connectivity.LOST);
-                last = null;
+                lastSession = null;
                 listeners.forEach(Store.SessionListener::onInterrupted);
                 listeners.forEach(Store.SessionListener::onSessionLost);
             }
@@ -92,18 +92,18 @@ final class Connection {
     }
 
     private void connected() {
-        Session current;
+        ZooKeeperSession current;
         try {
             ZooKeeper zooKeeper = client.getZookeeperClient().getZooKeeper();
-            current = last != null && last.id() == zooKeeper.getSessionId()
-                    ? last
-                    : new Session(zooKeeper, tickTime, acl, interruptions, requests);
+            current = lastSession != null && lastSession.id() == zooKeeper.getSessionId()
+                    ? lastSession
+                    : new ZooKeeperSession(zooKeeper, tickTime, acl, interruptions, requests);
         } catch (Exception e) {
             // Gone again already: Curator tells of the next state soon.
             log.debug("connection was lost as soon as it was made", e);
             return;
         }
-        last = current;
+        lastSession = current;
         session = current;
         state = Connectivity.CONNECTED;
         listeners.forEach(listener -> listener.onConnected(current));

@@ -15,33 +15,33 @@ import org.apache.zookeeper.client.HostProvider;
  *
  * <p>Used by one thread, that of the client's connection.
  */
-final class OwnServerFirst implements HostProvider {
+final class LocalFirstHostProvider implements HostProvider {
 
     /** Of the session timeout: enough of it is left to go elsewhere. */
-    private static final int PATIENCE_DIVISOR = 3;
+    private static final int FALLBACK_DIVISOR = 3;
 
     private static final Duration PAUSE = Duration.ofMillis(100);
 
-    private final InetSocketAddress own;
+    private final InetSocketAddress localServer;
     private final HostProvider all;
-    private final Duration patience;
+    private final Duration fallbackDelay;
     private final LongSupplier nanoTime;
-    private boolean seeking;
-    private long seekingSince;
+    private boolean connecting;
+    private long connectingSince;
 
-    OwnServerFirst(InetSocketAddress own, HostProvider all, Duration patience, LongSupplier nanoTime) {
-        this.own = own;
+    LocalFirstHostProvider(InetSocketAddress own, HostProvider all, Duration patience, LongSupplier nanoTime) {
+        this.localServer = own;
         this.all = all;
-        this.patience = patience;
+        this.fallbackDelay = patience;
         this.nanoTime = nanoTime;
     }
 
     /** @param ownServer {@code host:port} */
     static HostProvider of(String ownServer, HostProvider all, int sessionTimeoutMillis) {
-        return new OwnServerFirst(
+        return new LocalFirstHostProvider(
                 HostLookup.addresses(ownServer).iterator().next(),
                 all,
-                Duration.ofMillis(sessionTimeoutMillis).dividedBy(PATIENCE_DIVISOR),
+                Duration.ofMillis(sessionTimeoutMillis).dividedBy(FALLBACK_DIVISOR),
                 System::nanoTime);
     }
 
@@ -53,21 +53,21 @@ final class OwnServerFirst implements HostProvider {
     @Override
     public InetSocketAddress next(long spinDelay) {
         long now = nanoTime.getAsLong();
-        if (!seeking) {
-            seeking = true;
-            seekingSince = now;
-        } else if (now - seekingSince >= patience.toNanos()) {
+        if (!connecting) {
+            connecting = true;
+            connectingSince = now;
+        } else if (now - connectingSince >= fallbackDelay.toNanos()) {
             return all.next(spinDelay);
         } else {
             // Who has never been connected would not wait between two tries.
             LockSupport.parkNanos(PAUSE.toNanos());
         }
-        return new InetSocketAddress(own.getHostString(), own.getPort());
+        return new InetSocketAddress(localServer.getHostString(), localServer.getPort());
     }
 
     @Override
     public void onConnected() {
-        seeking = false;
+        connecting = false;
         all.onConnected();
     }
 

@@ -26,11 +26,11 @@ import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
 /** The test calls {@code check()} in place of the supervisor. */
-class ClientSupervisionTest {
+class ClientSupervisorTest {
 
     private TestingServer server;
     private ZooKeeperStore store;
-    private Session first;
+    private ZooKeeperSession first;
 
     @BeforeEach
     void connect() throws Exception {
@@ -68,7 +68,7 @@ class ClientSupervisionTest {
 
         await().until(() -> {
             assertThat(store.check()).isNull();
-            Session now = store.session();
+            ZooKeeperSession now = store.session();
             return now != null && now.id() != first.id() && dropped.isDone();
         });
 
@@ -94,7 +94,7 @@ class ClientSupervisionTest {
         CompletableFuture<Thread> sendThread = new CompletableFuture<>();
         Logger clientLog = (Logger) LoggerFactory.getLogger(ClientCnxn.class);
         clientLog.setLevel(Level.WARN);
-        ClientSupervision supervision = new ClientSupervision(
+        ClientSupervisor supervision = new ClientSupervisor(
                 (servers, timeout) -> new StaticHostProvider(HostLookup.addresses(servers), name -> {
                     if (sendThread.complete(Thread.currentThread())) {
                         throw new Unloggable();

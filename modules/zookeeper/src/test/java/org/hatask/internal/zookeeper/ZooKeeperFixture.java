@@ -34,7 +34,7 @@ import org.hatask.support.zookeeper.ZooKeeperProxy;
  * A cluster below a chroot of its own, each node with its own way to the server, under the eyes of an observer. What a
  * cluster looks like is asked of ZooKeeper itself, since the nodes believe in what they knew for a while.
  */
-final class Scene implements AutoCloseable {
+final class ZooKeeperFixture implements AutoCloseable {
 
     private static final Duration BOUND = Duration.ofSeconds(120);
     private static final Duration PAUSE = Duration.ofMillis(25);
@@ -65,7 +65,7 @@ final class Scene implements AutoCloseable {
      * @param port of the server on this machine
      * @param chroot which nobody else uses
      */
-    Scene(int port, String chroot, TestNode.ElectionFactory strategy, boolean operated) throws Exception {
+    ZooKeeperFixture(int port, String chroot, TestNode.ElectionFactory strategy, boolean operated) throws Exception {
         this.serverAddress = "127.0.0.1:" + port;
         this.port = port;
         this.chroot = chroot;
@@ -140,7 +140,7 @@ final class Scene implements AutoCloseable {
     /** Whether the node still has this session; false, too, for a node that was stopped. */
     boolean has(String id, long session) {
         TestNode node = nodes.get(id);
-        Session current = node == null ? null : node.store.session();
+        ZooKeeperSession current = node == null ? null : node.store.session();
         return current != null && current.id() == session;
     }
 
@@ -224,7 +224,7 @@ final class Scene implements AutoCloseable {
             Stat stat = new Stat();
             Node record = RecordCodec.readNode(eye.getData(paths.member(id), false, stat))
                     .orElseThrow();
-            Session session = node(id).store.session();
+            ZooKeeperSession session = node(id).store.session();
             if (session == null || session.id() != stat.getEphemeralOwner()) {
                 return "the record of " + id + " is of a former session";
             }
@@ -258,7 +258,7 @@ final class Scene implements AutoCloseable {
                 RecordCodec.readMaster(eye.getData(paths.master(), false, stat)).orElseThrow();
         found.set(record);
         long epoch = eye.exists(paths.epoch(), false).getVersion();
-        Session session = master.store.session();
+        ZooKeeperSession session = master.store.session();
         if (!record.is(master.node) || session == null || session.id() != stat.getEphemeralOwner()) {
             return "the record of the master is " + record;
         }
@@ -285,7 +285,7 @@ final class Scene implements AutoCloseable {
     private String lackingCandidates(Set<String> candidates) throws Exception {
         Map<Long, String> sessions = new LinkedHashMap<>();
         for (String id : candidates) {
-            Session session = node(id).store.session();
+            ZooKeeperSession session = node(id).store.session();
             if (session != null) {
                 sessions.put(session.id(), id);
             }

@@ -39,7 +39,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** Attacks on the client port of an embedded server by a process on the same machine that has no key. */
 @Timeout(180)
-class ClientPortStrangersTest {
+class ClientPortAuthenticationTest {
 
     enum Server {
         QUORUM,
@@ -58,7 +58,7 @@ class ClientPortStrangersTest {
     @TempDir
     Path directory;
 
-    ClientPortStrangersTest() throws IOException {}
+    ClientPortAuthenticationTest() throws IOException {}
 
     @AfterEach
     void closeAll() throws Exception {
@@ -152,8 +152,10 @@ class ClientPortStrangersTest {
         // ZooKeeper itself closes a connection without a session after ten seconds at the earliest, and then all of
         // them.
         await().atMost(LONG)
-                .until(() ->
-                        idle.stream().filter(ClientPortStrangersTest::isOpen).count() == ClientPort.MAX_UNADMITTED);
+                .until(() -> idle.stream()
+                                .filter(ClientPortAuthenticationTest::isOpen)
+                                .count()
+                        == ClientPort.MAX_UNADMITTED);
         assertThat(isAnswered(connect(0, login.nodePassword()))).isTrue();
         assertThat(interruptions).hasValue(0);
     }
@@ -162,7 +164,8 @@ class ClientPortStrangersTest {
     @Test
     void sessionsAndRequestsOfGuestsAreLimited() throws Exception {
         start(Server.DEVELOPMENT, new ServerLogin(List.of(KEY), null));
-        Socket guest = await().atMost(LONG).until(() -> connect(0, new byte[16]), ClientPortStrangersTest::isAnswered);
+        Socket guest =
+                await().atMost(LONG).until(() -> connect(0, new byte[16]), ClientPortAuthenticationTest::isAnswered);
         byte[] ping =
                 ByteBuffer.allocate(12).putInt(8).putInt(-2).putInt(OpCode.ping).array();
         int answers = 0;

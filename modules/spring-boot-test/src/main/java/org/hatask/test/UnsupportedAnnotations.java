@@ -13,14 +13,14 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /** What Spring does for a test with its one context. With several nodes nobody does it, which is said rather than left to be found out. */
-final class IgnoredAnnotations {
+final class UnsupportedAnnotations {
 
     private static final String BEAN = "take the bean from a node: cluster.node(\"n1\").bean(…)";
     private static final String MOCK =
             "replace it at the class, by @MockitoBean(types = …) or a @TestConfiguration, and " + BEAN;
 
     /** By name, as an application need not have them all; what is composed of one counts, too. */
-    private static final Map<String, String> INSTEAD = Map.of(
+    private static final Map<String, String> REMEDIES = Map.of(
             "org.springframework.beans.factory.annotation.Autowired", BEAN,
             "jakarta.inject.Inject", BEAN,
             "jakarta.annotation.Resource", BEAN,
@@ -32,7 +32,7 @@ final class IgnoredAnnotations {
             "org.springframework.security.test.context.support.WithSecurityContext",
                     "set the user in the work that is given to call(…); the task itself has none");
 
-    private static final Map<String, String> INSTEAD_OF_FIELD = Map.of(
+    private static final Map<String, String> FIELD_REMEDIES = Map.of(
             "org.springframework.test.context.bean.override.BeanOverride",
             MOCK,
             "org.springframework.boot.test.mock.mockito.MockBean",
@@ -40,21 +40,21 @@ final class IgnoredAnnotations {
             "org.springframework.boot.test.mock.mockito.SpyBean",
             MOCK);
 
-    private IgnoredAnnotations() {}
+    private UnsupportedAnnotations() {}
 
-    static void refuse(Class<?> test, Method method) {
-        if (hasContextOfItsOwn(test)) {
+    static void reject(Class<?> test, Method method) {
+        if (usesSpringExtension(test)) {
             return;
         }
-        refuse(test, INSTEAD);
-        refuse(method, INSTEAD);
+        reject(test, REMEDIES);
+        reject(method, REMEDIES);
         ReflectionUtils.doWithFields(test, field -> {
-            refuse(field, INSTEAD);
-            refuse(field, INSTEAD_OF_FIELD);
+            reject(field, REMEDIES);
+            reject(field, FIELD_REMEDIES);
         });
     }
 
-    private static boolean hasContextOfItsOwn(Class<?> test) {
+    private static boolean usesSpringExtension(Class<?> test) {
         return MergedAnnotations.search(SearchStrategy.TYPE_HIERARCHY)
                 .withEnclosingClasses(ClassUtils::isInnerClass)
                 .from(test)
@@ -62,7 +62,7 @@ final class IgnoredAnnotations {
                 .anyMatch(with -> List.of(with.getClassArray("value")).contains(SpringExtension.class));
     }
 
-    private static void refuse(AnnotatedElement element, Map<String, String> instead) {
+    private static void reject(AnnotatedElement element, Map<String, String> instead) {
         for (var annotation : MergedAnnotations.from(element, SearchStrategy.TYPE_HIERARCHY)) {
             String advice = instead.get(annotation.getType().getName());
             if (advice != null) {

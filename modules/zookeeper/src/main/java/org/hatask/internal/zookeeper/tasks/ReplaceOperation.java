@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.apache.zookeeper.KeeperException.Code;
 import org.apache.zookeeper.Op;
-import org.hatask.internal.zookeeper.Reply;
+import org.hatask.internal.zookeeper.MultiResult;
 import org.hatask.spi.StoreUnavailableException;
 import org.hatask.spi.TaskRecord;
 import org.jspecify.annotations.Nullable;
@@ -13,61 +13,62 @@ import org.jspecify.annotations.Nullable;
  * One record that is to take the place of another. It is tried until there is an answer: a second try of what was done
  * already finds its own work. Belongs to its caller, and to the store's thread while an attempt is under way.
  */
-final class Replacement {
+final class ReplaceOperation {
 
     private final TaskRecord changed;
     private final byte[] content;
-    private final Layout layout;
-    private final MirrorKeeper keeper;
-    private final TaskMirror mirror;
+    private final ZnodeLayout layout;
+    private final CacheSynchronizer synchronizer;
+    private final TaskCache cache;
 
     private boolean triedBefore;
-    private @Nullable Boolean done;
+    private @Nullable Boolean replaced;
 
-    Replacement(TaskRecord changed, byte[] content, Layout layout, MirrorKeeper keeper, TaskMirror mirror) {
+    ReplaceOperation(
+            TaskRecord changed, byte[] content, ZnodeLayout layout, CacheSynchronizer keeper, TaskCache mirror) {
         this.changed = changed;
         this.content = content;
         this.layout = layout;
-        this.keeper = keeper;
-        this.mirror = mirror;
+        this.synchronizer = keeper;
+        this.cache = mirror;
     }
 
     /** Null while that is not known. */
     @Nullable
-    Boolean done() {
-        return done;
+    Boolean replaced() {
+        return replaced;
     }
 
-    /** Tries once. Afterwards {@link #done} tells, or it is to be tried again when the connection is back. */
+    /** Tries once. Afterwards {@link #replaced} tells, or it is to be tried again when the connection is back. */
     CompletableFuture<Void> attempt() {
-        if (!Layout.isId(changed.id())) {
-            return ended(false);
+        if (!ZnodeLayout.isId(changed.id())) {
+            return finish(false);
         }
-        TaskRecord known = mirror.get(changed.id());
+        TaskRecord known = cache.get(changed.id());
         if (known != null && known.version() == changed.version()) {
             return write();
         }
         // Memory may be behind, or ahead of what the caller knows.
-        return keeper.fetch(changed.id()).thenCompose(code -> {
-            TaskRecord kept = mirror.get(changed.id());
-            if (Reply.isLost(code)) {
+        return synchronizer.fetch(changed.id()).thenCompose(code -> {
+            TaskRecord kept = cache.get(changed.id());
+            if (MultiResult.isOutcomeUnknown(code)) {
                 return CompletableFuture.completedFuture(null);
             }
-            return kept != null && kept.version() == changed.version() ? write() : overtaken(kept);
+            return kept != null && kept.version() == changed.version() ? write() : handleConflict(kept);
         });
     }
 
     private CompletableFuture<Void> write() {
         Op set = Op.setData(layout.task(changed.id()), content, (int) (changed.version() - 1));
         TaskRecord after = changed.withVersion(changed.version() + 1);
-        return keeper.write(List.of(set), () -> mirror.put(after)).thenCompose(this::answered);
+        return synchronizer.write(List.of(set), () -> cache.put(after)).thenCompose(this::handleResult);
     }
 
-    private CompletableFuture<Void> answered(Reply written) {
+    private CompletableFuture<Void> handleResult(MultiResult written) {
         if (written.isOk()) {
-            return ended(true);
+            return finish(true);
         }
-        if (written.isLost()) {
+        if (written.isOutcomeUnknown()) {
             triedBefore = true;
             return CompletableFuture.completedFuture(null);
         }
@@ -79,23 +80,24 @@ final class Replacement {
                     null));
         }
         // What stands there now is read, so that the caller sees it at once.
-        return keeper.fetch(changed.id())
-                .thenCompose(code -> triedBefore && Reply.isLost(code)
+        return synchronizer
+                .fetch(changed.id())
+                .thenCompose(code -> triedBefore && MultiResult.isOutcomeUnknown(code)
                         ? CompletableFuture.completedFuture(null)
-                        : overtaken(mirror.get(changed.id())));
+                        : handleConflict(cache.get(changed.id())));
     }
 
     /** The record has another version than the one to be replaced; that may be the work of an attempt before. */
-    private CompletableFuture<Void> overtaken(@Nullable TaskRecord kept) {
+    private CompletableFuture<Void> handleConflict(@Nullable TaskRecord kept) {
         if (!triedBefore || kept == null || kept.version() <= changed.version()) {
-            return ended(false);
+            return finish(false);
         }
         return kept.version() == changed.version() + 1
-                ? ended(kept.equals(changed.withVersion(kept.version())))
-                : unknown();
+                ? finish(kept.equals(changed.withVersion(kept.version())))
+                : failWithUnknownOutcome();
     }
 
-    private CompletableFuture<Void> unknown() {
+    private CompletableFuture<Void> failWithUnknownOutcome() {
         return CompletableFuture.failedFuture(new StoreUnavailableException(
                 "It is not known whether task " + changed
                         + " was changed: the connection to ZooKeeper was lost meanwhile, and others have changed it since."
@@ -103,8 +105,8 @@ final class Replacement {
                 null));
     }
 
-    private CompletableFuture<Void> ended(boolean result) {
-        done = result;
+    private CompletableFuture<Void> finish(boolean result) {
+        replaced = result;
         return CompletableFuture.completedFuture(null);
     }
 }

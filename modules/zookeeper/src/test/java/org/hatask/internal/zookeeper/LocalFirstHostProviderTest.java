@@ -10,15 +10,15 @@ import java.util.Set;
 import org.apache.zookeeper.client.StaticHostProvider;
 import org.junit.jupiter.api.Test;
 
-class OwnServerFirstTest {
+class LocalFirstHostProviderTest {
 
     private static final Duration PATIENCE = Duration.ofSeconds(2);
 
     private final List<InetSocketAddress> all =
             List.of(server(2181), server(2182), server(2183), server(2184), server(2185));
     private long nanos = -1;
-    private final OwnServerFirst hosts =
-            new OwnServerFirst(server(2184), new StaticHostProvider(all), PATIENCE, () -> nanos);
+    private final LocalFirstHostProvider hosts =
+            new LocalFirstHostProvider(server(2184), new StaticHostProvider(all), PATIENCE, () -> nanos);
 
     private static InetSocketAddress server(int port) {
         return InetSocketAddress.createUnresolved("127.0.0.1", port);

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  *       are kept apart.
  * </ul>
  */
-final class Layout {
+final class ZnodeLayout {
 
     static final int BUCKETS = 64;
 
@@ -36,11 +36,11 @@ final class Layout {
     private static final String PAUSED = "paused";
     private static final String CLOCK = "clock";
     private static final List<String> BUCKET_NAMES =
-            IntStream.range(0, BUCKETS).mapToObj(Layout::bucket).toList();
+            IntStream.range(0, BUCKETS).mapToObj(ZnodeLayout::bucket).toList();
 
     private final String root;
 
-    Layout(String root) {
+    ZnodeLayout(String root) {
         this.root = root;
     }
 
@@ -90,7 +90,7 @@ final class Layout {
     }
 
     String pausedTask(String name) {
-        return paused() + "/" + encoded(name);
+        return paused() + "/" + encode(name);
     }
 
     static List<String> buckets() {
@@ -135,39 +135,40 @@ final class Layout {
     }
 
     /** What a path below {@link #tasks} stands for. */
-    Place place(String path) {
+    ZnodeKind classify(String path) {
         String[] names =
                 path.substring(Math.min(path.length(), tasks().length() + 1)).split("/");
         if (names.length == 1) {
-            return new Place.Frame();
+            return new ZnodeKind.Structural();
         }
         if (names.length > 2) {
-            return new Place.Other();
+            return new ZnodeKind.Foreign();
         }
         return switch (names[0]) {
-            case WORKERS -> new Place.Worker(names[1]);
-            case PAUSED -> new Place.Paused();
-            default -> bucketOf(names[1]).equals(names[0]) ? new Place.Task(names[1]) : new Place.Other();
+            case WORKERS -> new ZnodeKind.WorkerZnode(names[1]);
+            case PAUSED -> new ZnodeKind.PauseZnode();
+            default ->
+                bucketOf(names[1]).equals(names[0]) ? new ZnodeKind.TaskZnode(names[1]) : new ZnodeKind.Foreign();
         };
     }
 
     /** What a node is for. */
-    sealed interface Place {
+    sealed interface ZnodeKind {
         /** A part of the layout itself. */
-        record Frame() implements Place {}
+        record Structural() implements ZnodeKind {}
 
-        record Task(String id) implements Place {}
+        record TaskZnode(String id) implements ZnodeKind {}
 
-        record Worker(String worker) implements Place {}
+        record WorkerZnode(String worker) implements ZnodeKind {}
 
         /** The name of a task that is paused. */
-        record Paused() implements Place {}
+        record PauseZnode() implements ZnodeKind {}
 
         /** Nothing that we made. */
-        record Other() implements Place {}
+        record Foreign() implements ZnodeKind {}
     }
 
-    static Optional<String> decoded(String name) {
+    static Optional<String> decode(String name) {
         try {
             return Optional.of(URLDecoder.decode(name, StandardCharsets.UTF_8));
         } catch (IllegalArgumentException e) {
@@ -175,7 +176,7 @@ final class Layout {
         }
     }
 
-    private static String encoded(String name) {
+    private static String encode(String name) {
         String encoded = URLEncoder.encode(name, StandardCharsets.UTF_8);
         return encoded.chars().allMatch(c -> c == '.') ? encoded.replace(".", "%2E") : encoded;
     }

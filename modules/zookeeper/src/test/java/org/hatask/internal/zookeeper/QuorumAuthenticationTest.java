@@ -37,7 +37,7 @@ import org.slf4j.LoggerFactory;
 
 /** Who reaches the ports of the embedded quorum and joins it as an observer, to be given everything that stands in it. */
 @Timeout(240)
-class QuorumStrangersTest {
+class QuorumAuthenticationTest {
 
     private static final Duration LONG = Duration.ofSeconds(60);
     private static final String SECRET = "/only-for-the-cluster";
@@ -52,7 +52,7 @@ class QuorumStrangersTest {
     @TempDir
     Path directory;
 
-    QuorumStrangersTest() throws IOException {
+    QuorumAuthenticationTest() throws IOException {
         ports = FreePorts.several(12);
         // Two of three are a quorum.
         ensemble = EnsembleSettings.parse(List.of(peer("n1", 0), peer("n2", 3), peer("n3", 9)), false);

@@ -27,10 +27,10 @@ import org.hatask.spi.WaitingTasks;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What this node knows of the store. Its monitor guards everything; {@link MirrorKeeper} alone writes to it, in the order in
+ * What this node knows of the store. Its monitor guards everything; {@link CacheSynchronizer} alone writes to it, in the order in
  * which ZooKeeper told.
  */
-final class TaskMirror {
+final class TaskCache {
 
     private static final Comparator<TaskRecord> LONGEST_DUE =
             Comparator.comparing(TaskRecord::dueAt).thenComparing(TaskRecord::id);
@@ -41,7 +41,7 @@ final class TaskMirror {
     /** Tasks with an unresolved failure are deleted last. */
     private static final Comparator<TaskRecord> FIRST_TO_DELETE = Comparator.comparing(
                     (TaskRecord task) -> task.failedAt() != null)
-            .thenComparing(TaskMirror::endedAt)
+            .thenComparing(TaskCache::endedAt)
             .thenComparing(TaskRecord::id);
 
     private final Map<String, TaskRecord> tasks = new HashMap<>();
@@ -49,7 +49,7 @@ final class TaskMirror {
     /** Those that are PENDING or in RETRY_WAIT. */
     private final TreeSet<TaskRecord> waiting = new TreeSet<>(LONGEST_DUE);
     /** By the worker that holds them. */
-    private final Map<String, Map<String, TaskRecord>> held = new HashMap<>();
+    private final Map<String, Map<String, TaskRecord>> claimed = new HashMap<>();
     /** By id, with the transaction that wrote them. */
     private final Map<String, Long> unreadable = new HashMap<>();
 
@@ -80,7 +80,8 @@ final class TaskMirror {
             waiting.add(task);
         }
         if (task.lease() != null) {
-            held.computeIfAbsent(task.lease().worker(), any -> new HashMap<>()).put(task.id(), task);
+            claimed.computeIfAbsent(task.lease().worker(), any -> new HashMap<>())
+                    .put(task.id(), task);
         }
     }
 
@@ -93,7 +94,7 @@ final class TaskMirror {
         counts.merge(before.state(), -1, Integer::sum);
         waiting.remove(before);
         if (before.lease() != null) {
-            held.computeIfPresent(before.lease().worker(), (worker, its) -> {
+            claimed.computeIfPresent(before.lease().worker(), (worker, its) -> {
                 its.remove(id);
                 return its.isEmpty() ? null : its;
             });
@@ -101,14 +102,14 @@ final class TaskMirror {
     }
 
     /** It cannot be read. Returns whether that is new. */
-    synchronized boolean setAside(String id, long writtenBy) {
+    synchronized boolean quarantine(String id, long writtenBy) {
         Long known = unreadable.get(id);
         remove(id);
         unreadable.put(id, writtenBy);
         return known == null || known != writtenBy;
     }
 
-    synchronized boolean isSetAside(String id) {
+    synchronized boolean isQuarantined(String id) {
         return unreadable.containsKey(id);
     }
 
@@ -116,7 +117,7 @@ final class TaskMirror {
     synchronized void retain(String bucket, Collection<String> names) {
         Set<String> there = new HashSet<>(names);
         List<String> gone = Stream.concat(tasks.keySet().stream(), unreadable.keySet().stream())
-                .filter(id -> Layout.bucketOf(id).equals(bucket) && !there.contains(id))
+                .filter(id -> ZnodeLayout.bucketOf(id).equals(bucket) && !there.contains(id))
                 .toList();
         gone.forEach(this::remove);
     }
@@ -144,8 +145,8 @@ final class TaskMirror {
                 .findFirst();
     }
 
-    synchronized int open() {
-        return tasks.size() - ended();
+    synchronized int openCount() {
+        return tasks.size() - finishedCount();
     }
 
     synchronized int size() {
@@ -153,13 +154,13 @@ final class TaskMirror {
     }
 
     synchronized List<TaskRecord> heldBy(String worker) {
-        return held.getOrDefault(worker, Map.of()).values().stream()
+        return claimed.getOrDefault(worker, Map.of()).values().stream()
                 .sorted(LONGEST_DUE)
                 .toList();
     }
 
     synchronized List<TaskRecord> abandoned(int atMost) {
-        return held.entrySet().stream()
+        return claimed.entrySet().stream()
                 .filter(entry -> !workers.containsKey(entry.getKey()))
                 .flatMap(entry -> entry.getValue().values().stream())
                 .sorted(LONGEST_DUE)
@@ -175,10 +176,10 @@ final class TaskMirror {
     }
 
     /** The first of those that are due and not paused and that the worker wants. */
-    synchronized List<TaskRecord> wanted(ClaimRequest request, Instant now, int atMost) {
+    synchronized List<TaskRecord> claimable(ClaimRequest request, Instant now, int atMost) {
         return waiting.stream()
                 .takeWhile(task -> !task.dueAt().isAfter(now))
-                .filter(task -> task.isDue(now) && !paused.contains(task.task()) && request.wants(task, now))
+                .filter(task -> task.isDue(now) && !paused.contains(task.task()) && request.matches(task, now))
                 .limit(atMost)
                 .toList();
     }
@@ -207,8 +208,8 @@ final class TaskMirror {
     }
 
     /** Final ones to be forgotten: those that ended before this time, and the oldest of those that are too many. */
-    synchronized List<TaskRecord> forgettable(Instant endedBefore, int keptAtMost, int atMost) {
-        int tooMany = Math.max(0, ended() - keptAtMost);
+    synchronized List<TaskRecord> prunable(Instant endedBefore, int keptAtMost, int atMost) {
+        int tooMany = Math.max(0, finishedCount() - keptAtMost);
         List<TaskRecord> oldest = tasks.values().stream()
                 .filter(task -> task.state().isFinal())
                 .sorted(FIRST_TO_DELETE)
@@ -231,7 +232,7 @@ final class TaskMirror {
                 .toList();
     }
 
-    private int ended() {
+    private int finishedCount() {
         return counts.entrySet().stream()
                 .filter(entry -> entry.getKey().isFinal())
                 .mapToInt(Map.Entry::getValue)
@@ -253,10 +254,10 @@ final class TaskMirror {
     /** These are registered, and no others. Each has its whole lease before it again, since renewals may have been missed. */
     synchronized void setWorkers(Collection<String> names, long nowNanos) {
         workers.keySet().retainAll(names);
-        names.forEach(name -> renewed(name, nowNanos));
+        names.forEach(name -> recordRenewal(name, nowNanos));
     }
 
-    synchronized void renewed(String worker, long nowNanos) {
+    synchronized void recordRenewal(String worker, long nowNanos) {
         ObservedLease before = workers.get(worker);
         workers.put(worker, new ObservedLease(before == null ? null : before.length(), nowNanos));
     }
@@ -274,7 +275,7 @@ final class TaskMirror {
     }
 
     /** Those whose lease has run out. */
-    synchronized List<String> silent(long nowNanos) {
+    synchronized List<String> expiredWorkers(long nowNanos) {
         return workers.entrySet().stream()
                 .filter(entry -> entry.getValue().isOver(nowNanos))
                 .map(Map.Entry::getKey)

@@ -35,9 +35,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The supervisor's thread owns the fields that are not volatile.
  */
-final class ClientSupervision implements ZookeeperFactory, ConnectionStateListener, Supervised {
+final class ClientSupervisor implements ZookeeperFactory, ConnectionStateListener, Supervised {
 
-    private static final Logger log = LoggerFactory.getLogger(ClientSupervision.class);
+    private static final Logger log = LoggerFactory.getLogger(ClientSupervisor.class);
 
     private final BiFunction<String, Integer, HostProvider> hosts;
     private final @Nullable ServerLogin login;
@@ -54,7 +54,7 @@ final class ClientSupervision implements ZookeeperFactory, ConnectionStateListen
      * @param hosts chooses the servers for a connect string and a session timeout in milliseconds
      * @param login for embedded servers, or null
      */
-    ClientSupervision(BiFunction<String, Integer, HostProvider> hosts, @Nullable ServerLogin login) {
+    ClientSupervisor(BiFunction<String, Integer, HostProvider> hosts, @Nullable ServerLogin login) {
         this.login = login;
         this.hosts = hosts;
     }

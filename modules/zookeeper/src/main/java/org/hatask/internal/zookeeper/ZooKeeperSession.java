@@ -29,38 +29,38 @@ import org.hatask.internal.coordination.StoreResponse;
 import org.hatask.internal.coordination.StoreResponse.ResultCode;
 import org.hatask.internal.coordination.StoreSession;
 import org.hatask.internal.coordination.StoreWrite;
-import org.hatask.internal.zookeeper.OpenRequests.Request;
+import org.hatask.internal.zookeeper.PendingRequests.PendingRequest;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A ZooKeeper session and the raw handle it belongs to, which never gets another one. Writes go past Curator on purpose: it would
  * repeat them after a lost connection, and here every write must be known to have been sent once, at a known time.
  */
-final class Session implements StoreSession {
+final class ZooKeeperSession implements StoreSession {
 
     private final ZooKeeper zooKeeper;
     private final long id;
     private final Duration timeout;
     private final Function<String, List<ACL>> acl;
     private final SessionLease lease;
-    private final OpenRequests requests;
+    private final PendingRequests requests;
 
     /** How often the connection was interrupted; written by Curator's connection thread. */
     private final AtomicInteger interruptions;
 
     /** That number when the newest write was sent that has moved the lease on; written by ZooKeeper's event thread. */
-    private volatile int provedInterruptions;
+    private volatile int confirmedInterruptions;
 
     /**
      * @param tickTime of the servers
      * @param acl for what is created, by its path
      */
-    Session(
+    ZooKeeperSession(
             ZooKeeper zooKeeper,
             Duration tickTime,
             Function<String, List<ACL>> acl,
             AtomicInteger interruptions,
-            OpenRequests requests) {
+            PendingRequests requests) {
         this.zooKeeper = zooKeeper;
         this.id = zooKeeper.getSessionId();
         this.timeout = Duration.ofMillis(zooKeeper.getSessionTimeout());
@@ -87,7 +87,7 @@ final class Session implements StoreSession {
 
     @Override
     public boolean isConfirmed() {
-        return provedInterruptions == interruptions.get();
+        return confirmedInterruptions == interruptions.get();
     }
 
     @Override
@@ -95,8 +95,8 @@ final class Session implements StoreSession {
         int interruption = interruptions.get();
         List<Op> operations = writes.stream().map(this::operation).toList();
         return multi(operations).thenApply(reply -> {
-            if (reply.isOk() && lease.acknowledged(reply.sentNanos(), reply.ackedNanos())) {
-                provedInterruptions = Math.max(provedInterruptions, interruption);
+            if (reply.isOk() && lease.recordAcknowledgement(reply.sentNanos(), reply.ackedNanos())) {
+                confirmedInterruptions = Math.max(confirmedInterruptions, interruption);
             }
             return reply.isOk()
                     ? StoreResponse.done(timeOf(reply.results()))
@@ -128,9 +128,9 @@ final class Session implements StoreSession {
     }
 
     private static ResultCode resultOf(Code code) {
-        if (Reply.isSessionLoss(code)) {
+        if (MultiResult.isSessionLoss(code)) {
             return ResultCode.SESSION_ENDED;
-        } else if (Reply.isConnectionLoss(code)) {
+        } else if (MultiResult.isConnectionLoss(code)) {
             return ResultCode.UNKNOWN;
         }
         return switch (code) {
@@ -153,7 +153,10 @@ final class Session implements StoreSession {
             Set<Integer> unreadable = new HashSet<>();
             for (int i = 0; i < paths.size(); i++) {
                 GetDataResult found = reply.data(i);
-                entries.add(found == null ? null : CachedCopy.entry(paths.get(i), found.getData(), found.getStat()));
+                entries.add(
+                        found == null
+                                ? null
+                                : CuratorLocalCopy.toRecord(paths.get(i), found.getData(), found.getStat()));
                 if (found == null && reply.errorOf(i) != Code.NONODE) {
                     unreadable.add(i);
                 }
@@ -163,7 +166,7 @@ final class Session implements StoreSession {
     }
 
     /** What ZooKeeper's client keeps once for each object that is equal, over all interruptions of a session. */
-    private record Told(Runnable changed) implements Watcher {
+    private record ChangeWatcher(Runnable changed) implements Watcher {
 
         /** Watches outlive an interruption, and fire after it when they have to. */
         @Override
@@ -177,11 +180,11 @@ final class Session implements StoreSession {
     @Override
     @SuppressWarnings("NullAway") // It does not see the nullable type argument inside the lambda.
     public CompletableFuture<@Nullable List<String>> listChildren(String path, @Nullable Runnable changed) {
-        Request<@Nullable List<String>> request = requests.<@Nullable List<String>>add(() -> null);
+        PendingRequest<@Nullable List<String>> request = requests.<@Nullable List<String>>add(() -> null);
         ChildrenCallback callback =
                 (rc, requested, context, names) -> request.complete(Code.get(rc) == Code.OK ? names : null);
-        zooKeeper.getChildren(path, changed == null ? null : new Told(changed), callback, null);
-        return request.answer;
+        zooKeeper.getChildren(path, changed == null ? null : new ChangeWatcher(changed), callback, null);
+        return request.response;
     }
 
     @Override
@@ -215,20 +218,21 @@ final class Session implements StoreSession {
     }
 
     private CompletableFuture<Code> createPersistent(String path) {
-        Request<Code> request = requests.add(() -> Code.CONNECTIONLOSS);
+        PendingRequest<Code> request = requests.add(() -> Code.CONNECTIONLOSS);
         StringCallback callback = (rc, requested, context, name) -> request.complete(Code.get(rc));
         zooKeeper.create(path, new byte[0], acl.apply(path), CreateMode.PERSISTENT, callback, null);
-        return request.answer;
+        return request.response;
     }
 
     /** All of them, all at once or none: writes only, or reads only. Completes on ZooKeeper's event thread. */
-    CompletableFuture<Reply> multi(List<Op> operations) {
+    CompletableFuture<MultiResult> multi(List<Op> operations) {
         long sent = System.nanoTime();
-        Request<Reply> request = requests.add(() -> new Reply(Code.CONNECTIONLOSS, List.of(), sent, System.nanoTime()));
+        PendingRequest<MultiResult> request =
+                requests.add(() -> new MultiResult(Code.CONNECTIONLOSS, List.of(), sent, System.nanoTime()));
         MultiCallback callback = (rc, path, context, results) -> request.complete(
-                new Reply(Code.get(rc), results == null ? List.of() : results, sent, System.nanoTime()));
+                new MultiResult(Code.get(rc), results == null ? List.of() : results, sent, System.nanoTime()));
         zooKeeper.multi(operations, callback, null);
-        return request.answer;
+        return request.response;
     }
 
     /** Gives an existing node the ACL of new nodes. A failure is ignored: the next connection tries again. */
@@ -239,10 +243,10 @@ final class Session implements StoreSession {
     /** Who may do what with the node; completes with null when that cannot be read. */
     @SuppressWarnings("NullAway") // It does not see the nullable type argument inside the lambda.
     CompletableFuture<@Nullable List<ACL>> acl(String path) {
-        Request<@Nullable List<ACL>> request = requests.<@Nullable List<ACL>>add(() -> null);
+        PendingRequest<@Nullable List<ACL>> request = requests.<@Nullable List<ACL>>add(() -> null);
         ACLCallback callback =
                 (rc, requested, context, found, stat) -> request.complete(Code.get(rc) == Code.OK ? found : null);
         zooKeeper.getACL(path, null, callback, null);
-        return request.answer;
+        return request.response;
     }
 }

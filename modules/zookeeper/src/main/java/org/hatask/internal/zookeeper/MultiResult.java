@@ -15,19 +15,19 @@ import org.jspecify.annotations.Nullable;
  * @param sentNanos when it was handed to the client, on the monotonic clock
  * @param ackedNanos when the answer was seen
  */
-public record Reply(Code code, List<OpResult> results, long sentNanos, long ackedNanos) {
+public record MultiResult(Code code, List<OpResult> results, long sentNanos, long ackedNanos) {
 
     public boolean isOk() {
         return code == Code.OK;
     }
 
     /** Whether nobody knows what became of it. */
-    public boolean isLost() {
-        return isLost(code);
+    public boolean isOutcomeUnknown() {
+        return isOutcomeUnknown(code);
     }
 
     /** Whether nobody knows what became of what was answered so. */
-    public static boolean isLost(Code code) {
+    public static boolean isOutcomeUnknown(Code code) {
         return isConnectionLoss(code) || isSessionLoss(code);
     }
 

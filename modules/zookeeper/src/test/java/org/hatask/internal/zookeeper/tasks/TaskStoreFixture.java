@@ -15,7 +15,7 @@ import org.hatask.spi.TaskStore;
 import org.hatask.support.TestZooKeeper;
 
 /** A ZooKeeper server, and nodes of one cluster with a connection and a store each. */
-public final class StoreScene implements AutoCloseable {
+public final class TaskStoreFixture implements AutoCloseable {
 
     static final Duration BOUND = Duration.ofSeconds(30);
     static final String ROOT = "/ha/test";
@@ -26,7 +26,7 @@ public final class StoreScene implements AutoCloseable {
     private final List<AutoCloseable> open = new CopyOnWriteArrayList<>();
     private final CuratorFramework eye;
 
-    public StoreScene() throws Exception {
+    public TaskStoreFixture() throws Exception {
         server = TestZooKeeper.start(200);
         eye = client("127.0.0.1:" + server.getPort(), Duration.ofSeconds(30));
         open.clear();

@@ -11,41 +11,41 @@ import org.jspecify.annotations.Nullable;
  * Makes sure that every request to ZooKeeper is answered. The client answers each one, unless one of its threads dies or drops the
  * callback. Coordination would wait for that answer forever, whereas it can handle a lost connection at any time. Thread-safe.
  */
-final class OpenRequests {
+final class PendingRequests {
 
     private static final int TIMEOUT_CHECKS = 10;
 
     /** The open requests, each with the value of {@link #checks} when it was sent. */
-    private final Map<Request<?>, Long> open = new ConcurrentHashMap<>();
+    private final Map<PendingRequest<?>, Long> open = new ConcurrentHashMap<>();
 
     /** Written by the supervisor's thread. */
     private volatile long checks;
 
-    static final class Request<T extends @Nullable Object> {
+    static final class PendingRequest<T extends @Nullable Object> {
 
-        final CompletableFuture<T> answer = new CompletableFuture<>();
+        final CompletableFuture<T> response = new CompletableFuture<>();
         private final Supplier<T> connectionLoss;
-        private final OpenRequests owner;
+        private final PendingRequests owner;
 
-        private Request(OpenRequests owner, Supplier<T> connectionLoss) {
+        private PendingRequest(PendingRequests owner, Supplier<T> connectionLoss) {
             this.owner = owner;
             this.connectionLoss = connectionLoss;
         }
 
         void complete(T value) {
             HeapGuard.awaitAvailable();
-            answer.complete(value);
+            response.complete(value);
             owner.open.remove(this);
         }
 
-        private void giveUp() {
+        private void timeOut() {
             complete(connectionLoss.get());
         }
     }
 
     /** @param connectionLoss the answer that the request gets if the client never answers it */
-    <T extends @Nullable Object> Request<T> add(Supplier<T> connectionLoss) {
-        Request<T> request = new Request<>(this, connectionLoss);
+    <T extends @Nullable Object> PendingRequest<T> add(Supplier<T> connectionLoss) {
+        PendingRequest<T> request = new PendingRequest<>(this, connectionLoss);
         open.put(request, checks);
         return request;
     }
@@ -55,7 +55,7 @@ final class OpenRequests {
         checks = now;
         open.forEach((request, sent) -> {
             if (now - sent > TIMEOUT_CHECKS) {
-                request.giveUp();
+                request.timeOut();
             }
         });
     }

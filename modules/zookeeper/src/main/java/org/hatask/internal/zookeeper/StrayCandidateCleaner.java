@@ -16,43 +16,43 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Belongs to the loop.
  */
-final class StrayCandidates {
+final class StrayCandidateCleaner {
 
-    private static final int PATIENCE_IN_SESSIONS = 2;
+    private static final int DELAY_IN_SESSION_TIMEOUTS = 2;
     private static final int MAX_AT_ONCE = 100;
 
     private final ZooKeeperStore store;
     private final ClusterState state;
     private final String parent;
-    private boolean looked;
-    private long lookedNanos;
+    private boolean scanned;
+    private long scannedNanos;
 
-    StrayCandidates(ZooKeeperStore store, ClusterState state) {
+    StrayCandidateCleaner(ZooKeeperStore store, ClusterState state) {
         this.store = store;
         this.state = state;
         this.parent = store.paths().election();
     }
 
     void check() {
-        Session session = store.session();
+        ZooKeeperSession session = store.session();
         Duration timeout = store.settings().sessionTimeout();
         Instant masterless = state.view().masterlessSince();
         long now = store.loop().nanoTime();
         boolean stuck = masterless != null
                 && masterless
-                        .plus(timeout.multipliedBy(PATIENCE_IN_SESSIONS))
+                        .plus(timeout.multipliedBy(DELAY_IN_SESSION_TIMEOUTS))
                         .isBefore(store.loop().now());
-        if (session == null || !stuck || looked && now - lookedNanos < timeout.toNanos()) {
+        if (session == null || !stuck || scanned && now - scannedNanos < timeout.toNanos()) {
             return;
         }
-        looked = true;
-        lookedNanos = now;
+        scanned = true;
+        scannedNanos = now;
         session.listChildren(parent, null)
-                .thenAcceptAsync(names -> judge(session, names), store.loop())
+                .thenAcceptAsync(names -> removeStrays(session, names), store.loop())
                 .whenComplete(store.loop()::reportFailure);
     }
 
-    private void judge(Session session, @Nullable List<String> names) {
+    private void removeStrays(ZooKeeperSession session, @Nullable List<String> names) {
         if (names == null || names.isEmpty()) {
             return;
         }
@@ -85,7 +85,7 @@ final class StrayCandidates {
                 .equals(author));
     }
 
-    private void remove(Session session, String path, GetDataResult found) {
+    private void remove(ZooKeeperSession session, String path, GetDataResult found) {
         session.multi(List.of(Op.delete(path, found.getStat().getVersion())))
                 .thenAcceptAsync(
                         reply -> {

@@ -15,15 +15,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Curator's cache. */
-final class CachedCopy implements LocalCopy {
+final class CuratorLocalCopy implements LocalCopy {
 
-    private static final Logger log = LoggerFactory.getLogger(CachedCopy.class);
-    private static final byte[] NOTHING = {};
+    private static final Logger log = LoggerFactory.getLogger(CuratorLocalCopy.class);
+    private static final byte[] EMPTY = {};
 
     private final String path;
     private final CuratorCache cache;
 
-    CachedCopy(CuratorFramework client, String path, boolean below, Loop loop, Runnable filled, Runnable changed) {
+    CuratorLocalCopy(
+            CuratorFramework client, String path, boolean below, Loop loop, Runnable filled, Runnable changed) {
         this.path = path;
         this.cache = CuratorCache.builder(client, path)
                 .withOptions(
@@ -39,18 +40,18 @@ final class CachedCopy implements LocalCopy {
                         .build());
     }
 
-    static StoreRecord entry(String path, byte[] data, Stat stat) {
+    static StoreRecord toRecord(String path, byte[] data, Stat stat) {
         return new StoreRecord(
                 path,
-                data == null ? NOTHING : data,
+                data == null ? EMPTY : data,
                 stat.getVersion(),
                 stat.getEphemeralOwner(),
                 stat.getMzxid(),
                 Instant.ofEpochMilli(stat.getMtime()));
     }
 
-    private static StoreRecord entry(ChildData data) {
-        return entry(data.getPath(), data.getData(), data.getStat());
+    private static StoreRecord toRecord(ChildData data) {
+        return toRecord(data.getPath(), data.getData(), data.getStat());
     }
 
     @Override
@@ -60,14 +61,14 @@ final class CachedCopy implements LocalCopy {
 
     @Override
     public Optional<StoreRecord> get(String wanted) {
-        return cache.get(wanted).map(CachedCopy::entry);
+        return cache.get(wanted).map(CuratorLocalCopy::toRecord);
     }
 
     @Override
     public List<StoreRecord> all() {
         return cache.stream()
                 .filter(data -> !data.getPath().equals(path))
-                .map(CachedCopy::entry)
+                .map(CuratorLocalCopy::toRecord)
                 .toList();
     }
 

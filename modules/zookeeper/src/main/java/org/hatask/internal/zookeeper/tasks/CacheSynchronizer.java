@@ -30,7 +30,7 @@ import org.hatask.internal.durable.ClaimTurns;
 import org.hatask.internal.supervision.GuardedScheduler;
 import org.hatask.internal.supervision.HeapGuard;
 import org.hatask.internal.text.OneLine;
-import org.hatask.internal.zookeeper.Reply;
+import org.hatask.internal.zookeeper.MultiResult;
 import org.hatask.internal.zookeeper.ZooKeeperAccess;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -42,71 +42,71 @@ import org.slf4j.LoggerFactory;
  * the server sent them, so that the last word is always the newest; what this node writes is put into the mirror before its
  * caller is told.
  */
-final class MirrorKeeper implements AutoCloseable {
+final class CacheSynchronizer implements AutoCloseable {
 
-    private static final Logger log = LoggerFactory.getLogger(MirrorKeeper.class);
+    private static final Logger log = LoggerFactory.getLogger(CacheSynchronizer.class);
 
     /** For a worker that does not say how long its lease is. */
     private static final Duration UNKNOWN_LEASE = Duration.ofMinutes(1);
 
-    private static final Duration SOON = ClaimTurns.MAX_DELAY.dividedBy(3);
+    private static final Duration NOTIFICATION_DELAY = ClaimTurns.MAX_DELAY.dividedBy(3);
 
-    private static final byte[] NOTHING = new byte[0];
+    private static final byte[] EMPTY = new byte[0];
 
     /** Which wrote what may not be looked at. */
     private static final long UNKNOWN_TRANSACTION = -1;
 
     private final ZooKeeperAccess access;
-    private final Layout layout;
+    private final ZnodeLayout layout;
     private final SealedRecords records;
-    private final TaskMirror mirror;
-    private final StoreClock clock;
+    private final TaskCache cache;
+    private final ZooKeeperClock clock;
     private final LongSupplier nanoTime;
     private final ConnectionStateListener connections = (client, state) -> connectionChanged(state);
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
-    private final AtomicBoolean tellsSoon = new AtomicBoolean();
+    private final AtomicBoolean notificationScheduled = new AtomicBoolean();
     private final ScheduledExecutorService thread = new GuardedScheduler(1, task -> {
         Thread created = new Thread(task, "ha-task-store");
         created.setDaemon(true);
         return created;
     });
 
-    private final Object truth = new Object();
-    /** Written by the thread, under {@link #truth}. */
-    private Phase phase = Phase.AWAY;
-    /** Why it is not true; under {@link #truth}. */
+    private final Object stateLock = new Object();
+    /** Written by the thread, under {@link #stateLock}. */
+    private SyncState phase = SyncState.UNSYNCED;
+    /** Why it is not true; under {@link #stateLock}. */
     private String problem = "there is no connection yet";
 
     /** The present handle; null before the first. Written by the thread. */
-    private volatile @Nullable Requests requests;
+    private volatile @Nullable AsyncZooKeeper requests;
 
     // All below belongs to the thread.
     private @Nullable Watcher watcher;
     /** Counts the readings of everything, so that an older one ends when a newer one has begun. */
-    private int reading;
+    private int loadNumber;
     /** Tasks that are being read, with those who asked for it once more meanwhile. */
-    private final Map<String, List<Consumer<Code>>> askedAgain = new HashMap<>();
+    private final Map<String, List<Consumer<Code>>> pendingRefreshes = new HashMap<>();
 
-    private enum Phase {
+    private enum SyncState {
         /** No connection, or it is of no use. */
-        AWAY,
-        READING,
+        UNSYNCED,
+        LOADING,
         /** The mirror follows. */
-        TRUE,
+        SYNCED,
         CLOSED
     }
 
-    MirrorKeeper(
+    CacheSynchronizer(
             ZooKeeperAccess access,
-            Layout layout,
+            ZnodeLayout layout,
             SealedRecords records,
-            TaskMirror mirror,
-            StoreClock clock,
+            TaskCache mirror,
+            ZooKeeperClock clock,
             LongSupplier nanoTime) {
         this.access = access;
         this.layout = layout;
         this.records = records;
-        this.mirror = mirror;
+        this.cache = mirror;
         this.clock = clock;
         this.nanoTime = nanoTime;
     }
@@ -114,7 +114,7 @@ final class MirrorKeeper implements AutoCloseable {
     void start() {
         access.client().getConnectionStateListenable().addListener(connections);
         if (access.client().getZookeeperClient().isConnected()) {
-            execute(this::connected);
+            execute(this::onConnected);
         }
     }
 
@@ -130,19 +130,19 @@ final class MirrorKeeper implements AutoCloseable {
      * @return null when it is, else why it is not
      */
     @Nullable
-    String await(long deadlineNanos) throws InterruptedException {
+    String awaitSynced(long deadlineNanos) throws InterruptedException {
         boolean tried = false;
-        synchronized (truth) {
-            while (phase != Phase.TRUE) {
+        synchronized (stateLock) {
+            while (phase != SyncState.SYNCED) {
                 long left = deadlineNanos - System.nanoTime();
-                if (phase == Phase.CLOSED || left <= 0) {
+                if (phase == SyncState.CLOSED || left <= 0) {
                     return problem;
                 }
-                if (phase == Phase.AWAY && !tried) {
+                if (phase == SyncState.UNSYNCED && !tried) {
                     tried = true; // It may have been refused for a reason that is gone.
-                    execute(this::connected);
+                    execute(this::onConnected);
                 }
-                truth.wait(Math.max(1, left / 1_000_000));
+                stateLock.wait(Math.max(1, left / 1_000_000));
             }
             return null;
         }
@@ -154,19 +154,19 @@ final class MirrorKeeper implements AutoCloseable {
      * @param applied puts what was written into the mirror; on the thread
      * @return completes with what became of it
      */
-    CompletableFuture<Reply> write(List<Op> operations, Runnable applied) {
-        Requests via = requests;
+    CompletableFuture<MultiResult> write(List<Op> operations, Runnable applied) {
+        AsyncZooKeeper via = requests;
         long now = System.nanoTime();
         if (via == null) {
-            return CompletableFuture.completedFuture(new Reply(Code.CONNECTIONLOSS, List.of(), now, now));
+            return CompletableFuture.completedFuture(new MultiResult(Code.CONNECTIONLOSS, List.of(), now, now));
         }
-        CompletableFuture<Reply> answer = new CompletableFuture<>();
+        CompletableFuture<MultiResult> answer = new CompletableFuture<>();
         via.write(operations, written -> {
             if (written.isOk()) {
-                learnTime(written);
+                sampleClock(written);
                 if (via == requests) {
                     applied.run();
-                    tell();
+                    notifyListeners();
                 }
             }
             answer.complete(written);
@@ -200,11 +200,11 @@ final class MirrorKeeper implements AutoCloseable {
     }
 
     /** Tells in a moment, when it may be this node's turn to take a task. Of several who ask meanwhile one counts. */
-    void tellSoon() {
-        if (tellsSoon.compareAndSet(false, true)) {
-            schedule(SOON, () -> {
-                tellsSoon.set(false);
-                tell();
+    void notifyListenersSoon() {
+        if (notificationScheduled.compareAndSet(false, true)) {
+            schedule(NOTIFICATION_DELAY, () -> {
+                notificationScheduled.set(false);
+                notifyListeners();
             });
         }
     }
@@ -212,7 +212,7 @@ final class MirrorKeeper implements AutoCloseable {
     /** Reads the content of a node; completes with null when there is none. */
     CompletableFuture<@Nullable String> fetchText(String path) {
         CompletableFuture<@Nullable String> answer = new CompletableFuture<>();
-        Requests via = requests;
+        AsyncZooKeeper via = requests;
         if (via == null) {
             answer.complete(null);
         } else {
@@ -226,29 +226,29 @@ final class MirrorKeeper implements AutoCloseable {
 
     /** Something of the layout is missing: makes it anew and reads everything. */
     void repair() {
-        execute(() -> away("its layout was incomplete", true));
+        execute(() -> markUnsynced("its layout was incomplete", true));
     }
 
     // Connections, on the thread from here on
 
     private void connectionChanged(ConnectionState state) {
         if (state == ConnectionState.CONNECTED || state == ConnectionState.RECONNECTED) {
-            execute(this::connected);
+            execute(this::onConnected);
         }
     }
 
-    private void connected() {
+    private void onConnected() {
         if (!access.client().getZookeeperClient().isConnected()) {
             return; // It tells again.
         }
-        Requests current = requests;
+        AsyncZooKeeper current = requests;
         try {
             var handle = access.client().getZookeeperClient().getZooKeeper();
             if (current == null || current.handle() != handle) {
-                current = new Requests(handle, this::execute);
+                current = new AsyncZooKeeper(handle, this::execute);
                 requests = current;
-                watcher = watcherOf(current);
-            } else if (phase() != Phase.AWAY) {
+                watcher = newWatcher(current);
+            } else if (phase() != SyncState.UNSYNCED) {
                 return;
             }
         } catch (Exception e) {
@@ -258,65 +258,65 @@ final class MirrorKeeper implements AutoCloseable {
         readAll(current);
     }
 
-    private Watcher watcherOf(Requests via) {
+    private Watcher newWatcher(AsyncZooKeeper via) {
         return event -> execute(() -> {
             if (via == requests) {
-                told(event);
+                onWatchEvent(event);
             }
         });
     }
 
-    private void told(WatchedEvent event) {
+    private void onWatchEvent(WatchedEvent event) {
         if (event.getType() == EventType.None) {
             // In order with everything else on this connection, unlike what Curator tells.
             if (event.getState() == KeeperState.SyncConnected) {
-                connected();
+                onConnected();
             } else {
-                away("the connection was lost", false);
+                markUnsynced("the connection was lost", false);
             }
             return;
         }
-        changed(layout.place(event.getPath()), event.getType());
+        onZnodeChanged(layout.classify(event.getPath()), event.getType());
     }
 
-    private void away(String why, boolean readAgain) {
-        reading++;
-        become(Phase.AWAY, why);
+    private void markUnsynced(String why, boolean readAgain) {
+        loadNumber++;
+        transitionTo(SyncState.UNSYNCED, why);
         if (readAgain) {
-            connected();
+            onConnected();
         }
     }
 
-    private Phase phase() {
-        synchronized (truth) {
+    private SyncState phase() {
+        synchronized (stateLock) {
             return phase;
         }
     }
 
-    private void become(Phase next, String why) {
-        synchronized (truth) {
-            if (phase != Phase.CLOSED) {
+    private void transitionTo(SyncState next, String why) {
+        synchronized (stateLock) {
+            if (phase != SyncState.CLOSED) {
                 phase = next;
                 problem = why;
-                truth.notifyAll();
+                stateLock.notifyAll();
             }
         }
     }
 
     // Reading everything
 
-    private void readAll(Requests via) {
-        become(Phase.READING, "the tasks are still being read");
-        Round round = new Round(via, ++reading);
+    private void readAll(AsyncZooKeeper via) {
+        transitionTo(SyncState.LOADING, "the tasks are still being read");
+        FullLoad round = new FullLoad(via, ++loadNumber);
         restartReads();
-        round.layout(
-                () -> round.watch(() -> round.time(() -> round.workers(() -> round.paused(() -> round.bucket(0))))));
+        round.ensureLayout(() -> round.watch(
+                () -> round.loadTime(() -> round.loadWorkers(() -> round.loadPaused(() -> round.loadBucket(0))))));
     }
 
     /** Restarts the open reads. A read that lost its answer would block all later reads of its task. */
     private void restartReads() {
-        Map<String, List<Consumer<Code>>> waiting = new HashMap<>(askedAgain);
-        askedAgain.clear();
+        Map<String, List<Consumer<Code>>> waiting = new HashMap<>(pendingRefreshes);
+        pendingRefreshes.clear();
         waiting.forEach((id, callers) -> callers.forEach(caller -> refresh(id, caller)));
     }
 
@@ -329,33 +329,33 @@ final class MirrorKeeper implements AutoCloseable {
     }
 
     /** One reading of everything. Ends without a trace when the next has begun; a failure ends it, too. */
-    private final class Round {
+    private final class FullLoad {
 
-        private final Requests via;
+        private final AsyncZooKeeper via;
         private final int number;
 
-        Round(Requests via, int number) {
+        FullLoad(AsyncZooKeeper via, int number) {
             this.via = via;
             this.number = number;
         }
 
-        private boolean isOver() {
-            return number != reading || via != requests;
+        private boolean isSuperseded() {
+            return number != loadNumber || via != requests;
         }
 
         /** Goes on when the answer is good. */
         private void check(String what, Code code, Runnable next) {
-            if (isOver()) {
+            if (isSuperseded()) {
                 return;
             }
             if (code == Code.OK) {
                 next.run();
             } else {
-                failed(what, code);
+                fail(what, code);
             }
         }
 
-        private void failed(String what, Code code) {
+        private void fail(String what, Code code) {
             String why = "could not " + what + ": " + code
                     + (code == Code.NOAUTH || code == Code.INVALIDACL || code == Code.AUTHFAILED
                             ? "; check ha.zookeeper.auth against the ACLs of the existing nodes"
@@ -365,24 +365,24 @@ final class MirrorKeeper implements AutoCloseable {
             } else {
                 log.warn("the tasks in ZooKeeper cannot be read: {}", why);
             }
-            away(why, false);
+            markUnsynced(why, false);
         }
 
         /** Runs it when it was called so often. */
         private Runnable countdown(int from, Runnable then) {
             int[] left = {from};
             return () -> {
-                if (--left[0] == 0 && !isOver()) {
+                if (--left[0] == 0 && !isSuperseded()) {
                     then.run();
                 }
             };
         }
 
-        void layout(Runnable then) {
+        void ensureLayout(Runnable then) {
             via.children(
                     layout.tasks(),
                     (tasksCode, tasks, stat) -> via.children(layout.keys(), (keysCode, keys, keysStat) -> {
-                        if (isOver()) {
+                        if (isSuperseded()) {
                             return;
                         }
                         List<String> missing = new ArrayList<>(layout.all());
@@ -410,7 +410,7 @@ final class MirrorKeeper implements AutoCloseable {
             for (int i = 0; i < paths.size(); i++) {
                 String path = paths.get(i);
                 boolean mayBeAnothers = i < parents;
-                via.write(List.of(Op.create(path, NOTHING, access.acl(path), CreateMode.PERSISTENT)), written -> {
+                via.write(List.of(Op.create(path, EMPTY, access.acl(path), CreateMode.PERSISTENT)), written -> {
                     boolean there = written.isOk()
                             || written.code() == Code.NODEEXISTS
                             // Without the right to create, ZooKeeper does not say that it is there already.
@@ -424,45 +424,45 @@ final class MirrorKeeper implements AutoCloseable {
             via.watchAll(layout.tasks(), watcher(), code -> check("watch " + layout.tasks(), code, then));
         }
 
-        void time(Runnable then) {
-            via.write(List.of(Op.setData(layout.clock(), NOTHING, -1)), written -> {
-                learnTime(written);
+        void loadTime(Runnable then) {
+            via.write(List.of(Op.setData(layout.clock(), EMPTY, -1)), written -> {
+                sampleClock(written);
                 check("write to " + layout.clock(), written.code(), then);
             });
         }
 
-        void workers(Runnable then) {
+        void loadWorkers(Runnable then) {
             via.children(
                     layout.workers(),
                     (code, names, stat) -> check("read " + layout.workers(), code, () -> {
-                        mirror.setWorkers(names, nanoTime.getAsLong());
+                        cache.setWorkers(names, nanoTime.getAsLong());
                         Runnable read = countdown(names.size() + 1, then);
                         names.forEach(name -> readLease(name, lease -> read.run()));
                         read.run();
                     }));
         }
 
-        void paused(Runnable then) {
+        void loadPaused(Runnable then) {
             readPaused(code -> check("read " + layout.paused(), code, then));
         }
 
         /** One after the other, so that never too much is under way. */
-        void bucket(int index) {
-            if (index == Layout.buckets().size()) {
-                become(Phase.TRUE, "");
-                tell();
+        void loadBucket(int index) {
+            if (index == ZnodeLayout.buckets().size()) {
+                transitionTo(SyncState.SYNCED, "");
+                notifyListeners();
                 return;
             }
-            String bucket = Layout.buckets().get(index);
+            String bucket = ZnodeLayout.buckets().get(index);
             String path = layout.bucketPath(bucket);
             via.children(
                     path,
                     (code, names, stat) -> check("read " + path, code, () -> {
-                        mirror.retain(bucket, names);
+                        cache.retain(bucket, names);
                         List<String> ids = names.stream()
-                                .filter(name -> Layout.bucketOf(name).equals(bucket))
+                                .filter(name -> ZnodeLayout.bucketOf(name).equals(bucket))
                                 .toList();
-                        Runnable read = countdown(ids.size() + 1, () -> bucket(index + 1));
+                        Runnable read = countdown(ids.size() + 1, () -> loadBucket(index + 1));
                         ids.forEach(id -> refresh(id, answered -> check("read " + layout.task(id), answered, read)));
                         read.run();
                     }));
@@ -471,50 +471,50 @@ final class MirrorKeeper implements AutoCloseable {
 
     // Following what changes
 
-    private void changed(Layout.Place place, EventType how) {
+    private void onZnodeChanged(ZnodeLayout.ZnodeKind place, EventType how) {
         boolean deleted = how == EventType.NodeDeleted;
-        if (place instanceof Layout.Place.Task task) {
+        if (place instanceof ZnodeLayout.ZnodeKind.TaskZnode task) {
             if (deleted) {
-                mirror.remove(task.id());
-                tell();
+                cache.remove(task.id());
+                notifyListeners();
             } else {
                 refresh(task.id(), code -> {});
             }
-        } else if (place instanceof Layout.Place.Worker worker) {
+        } else if (place instanceof ZnodeLayout.ZnodeKind.WorkerZnode worker) {
             workerChanged(worker.worker(), how);
-        } else if (place instanceof Layout.Place.Paused) {
-            readPaused(code -> tell());
-        } else if (place instanceof Layout.Place.Frame && deleted) {
+        } else if (place instanceof ZnodeLayout.ZnodeKind.PauseZnode) {
+            readPaused(code -> notifyListeners());
+        } else if (place instanceof ZnodeLayout.ZnodeKind.Structural && deleted) {
             // Made anew when next somebody needs it: made at once, it would come in the way of whoever is still
             // deleting.
-            away("parts of " + layout.tasks() + " were deleted", false);
+            markUnsynced("parts of " + layout.tasks() + " were deleted", false);
         }
     }
 
     /** A renewal alone costs no further request. */
     private void workerChanged(String worker, EventType how) {
         if (how == EventType.NodeDeleted) {
-            mirror.removeWorker(worker);
-            tell();
+            cache.removeWorker(worker);
+            notifyListeners();
             return;
         }
-        mirror.renewed(worker, nanoTime.getAsLong());
+        cache.recordRenewal(worker, nanoTime.getAsLong());
         if (how == EventType.NodeCreated) {
-            readLease(worker, stat -> tell());
+            readLease(worker, stat -> notifyListeners());
         }
     }
 
     private void readPaused(Consumer<Code> then) {
-        Requests via = requests;
+        AsyncZooKeeper via = requests;
         if (via == null) {
             then.accept(Code.CONNECTIONLOSS);
             return;
         }
         via.children(layout.paused(), (code, names, stat) -> {
             if (via == requests && stat != null) {
-                mirror.setPaused(
+                cache.setPaused(
                         names.stream()
-                                .map(Layout::decoded)
+                                .map(ZnodeLayout::decode)
                                 .flatMap(Optional::stream)
                                 .toList(),
                         stat.getVersion());
@@ -524,14 +524,14 @@ final class MirrorKeeper implements AutoCloseable {
     }
 
     private void readLease(String worker, Consumer<@Nullable Stat> then) {
-        Requests via = requests;
+        AsyncZooKeeper via = requests;
         if (via == null) {
             then.accept(null);
             return;
         }
         via.read(layout.worker(worker), (code, data, stat) -> {
             if (via == requests && code == Code.OK && data != null) {
-                mirror.setLease(worker, leaseIn(data));
+                cache.setLease(worker, parseLease(data));
             }
             then.accept(code == Code.OK ? stat : null);
         });
@@ -541,38 +541,38 @@ final class MirrorKeeper implements AutoCloseable {
         return Long.toString(lease.toMillis()).getBytes(StandardCharsets.UTF_8);
     }
 
-    private static Duration leaseIn(byte[] data) {
+    private static Duration parseLease(byte[] data) {
         String text = new String(data, StandardCharsets.UTF_8);
         return text.matches("\\d{1,12}") ? Duration.ofMillis(Long.parseLong(text)) : UNKNOWN_LEASE;
     }
 
     /** Reads the task if it has changed. Who asks while it is being read has it read once more, with all others who do. */
     private void refresh(String id, Consumer<Code> then) {
-        List<Consumer<Code>> again = askedAgain.get(id);
+        List<Consumer<Code>> again = pendingRefreshes.get(id);
         if (again != null) {
             again.add(then);
             return;
         }
-        askedAgain.put(id, new ArrayList<>());
-        Requests via = requests;
+        pendingRefreshes.put(id, new ArrayList<>());
+        AsyncZooKeeper via = requests;
         if (via == null) {
-            refreshed(id, Code.CONNECTIONLOSS, then);
+            finishRefresh(id, Code.CONNECTIONLOSS, then);
             return;
         }
         // Not read before its size is known: an answer that the client holds for too large ends the connection.
         via.exists(layout.task(id), (code, stat) -> {
             if (via != requests) {
-                refreshed(id, Code.CONNECTIONLOSS, then);
+                finishRefresh(id, Code.CONNECTIONLOSS, then);
             } else if (code == Code.NONODE) {
-                mirror.remove(id);
-                refreshed(id, Code.OK, then);
+                cache.remove(id);
+                finishRefresh(id, Code.OK, then);
             } else if (code == Code.NOAUTH) {
-                mayNotBeRead(id, then);
-            } else if (stat == null || mirror.isCurrent(id, stat)) {
-                refreshed(id, code, then);
+                quarantineUnreadable(id, then);
+            } else if (stat == null || cache.isCurrent(id, stat)) {
+                finishRefresh(id, code, then);
             } else if (stat.getDataLength() > StoreLimits.MAX_ZNODE_BYTES) {
-                setAside(id, stat.getMzxid(), "it is too large (" + stat.getDataLength() + " bytes)");
-                refreshed(id, Code.OK, then);
+                quarantine(id, stat.getMzxid(), "it is too large (" + stat.getDataLength() + " bytes)");
+                finishRefresh(id, Code.OK, then);
             } else {
                 read(via, id, then);
             }
@@ -580,56 +580,56 @@ final class MirrorKeeper implements AutoCloseable {
     }
 
     /** Some servers say so when they are asked whether it is there, others only when its content is asked for. */
-    private void mayNotBeRead(String id, Consumer<Code> then) {
-        setAside(id, UNKNOWN_TRANSACTION, "its ACL does not let this node read it");
-        refreshed(id, Code.OK, then);
+    private void quarantineUnreadable(String id, Consumer<Code> then) {
+        quarantine(id, UNKNOWN_TRANSACTION, "its ACL does not let this node read it");
+        finishRefresh(id, Code.OK, then);
     }
 
-    private void read(Requests via, String id, Consumer<Code> then) {
+    private void read(AsyncZooKeeper via, String id, Consumer<Code> then) {
         via.read(layout.task(id), (code, data, stat) -> {
             if (via != requests) {
-                refreshed(id, Code.CONNECTIONLOSS, then);
+                finishRefresh(id, Code.CONNECTIONLOSS, then);
                 return;
             }
             if (code == Code.NOAUTH) {
-                mayNotBeRead(id, then);
+                quarantineUnreadable(id, then);
                 return;
             }
             if (code == Code.NONODE) {
-                mirror.remove(id);
+                cache.remove(id);
             } else if (stat != null) {
-                keep(id, data == null ? NOTHING : data, stat);
+                cacheRecord(id, data == null ? EMPTY : data, stat);
             }
-            refreshed(id, code == Code.NONODE ? Code.OK : code, then);
+            finishRefresh(id, code == Code.NONODE ? Code.OK : code, then);
         });
     }
 
-    private void keep(String id, byte[] data, Stat stat) {
+    private void cacheRecord(String id, byte[] data, Stat stat) {
         records.read(id, data, stat.getVersion() + 1L)
                 .ifPresentOrElse(
-                        mirror::put,
-                        () -> setAside(
+                        cache::put,
+                        () -> quarantine(
                                 id,
                                 stat.getMzxid(),
                                 "neither ha.security.key nor one of ha.security.accepted-keys opens it"));
     }
 
-    private void setAside(String id, long writtenBy, String why) {
-        if (mirror.setAside(id, writtenBy)) {
+    private void quarantine(String id, long writtenBy, String why) {
+        if (cache.quarantine(id, writtenBy)) {
             log.warn("leaving {} in ZooKeeper aside: {}. Mend that, or delete it", OneLine.of(layout.task(id)), why);
         }
     }
 
-    private void refreshed(String id, Code code, Consumer<Code> then) {
-        List<Consumer<Code>> again = askedAgain.remove(id);
+    private void finishRefresh(String id, Code code, Consumer<Code> then) {
+        List<Consumer<Code>> again = pendingRefreshes.remove(id);
         then.accept(code);
-        tell();
+        notifyListeners();
         if (again != null && !again.isEmpty()) {
             refresh(id, all -> again.forEach(each -> each.accept(all)));
         }
     }
 
-    private void learnTime(Reply written) {
+    private void sampleClock(MultiResult written) {
         for (OpResult result : written.results()) {
             if (result instanceof OpResult.SetDataResult set) {
                 clock.sample(set.getStat().getMtime(), written.sentNanos(), written.ackedNanos());
@@ -637,8 +637,8 @@ final class MirrorKeeper implements AutoCloseable {
         }
     }
 
-    private void tell() {
-        if (phase() == Phase.TRUE) {
+    private void notifyListeners() {
+        if (phase() == SyncState.SYNCED) {
             listeners.forEach(Runnable::run);
         }
     }
@@ -655,7 +655,7 @@ final class MirrorKeeper implements AutoCloseable {
                             task.run();
                         } catch (RuntimeException | Error e) {
                             HeapGuard.awaitAvailable();
-                            away("an unexpected error: " + e, false);
+                            markUnsynced("an unexpected error: " + e, false);
                             log.error("unexpected error in the task store; reading everything anew", e);
                         }
                     },
@@ -670,13 +670,13 @@ final class MirrorKeeper implements AutoCloseable {
     public void close() {
         access.client().getConnectionStateListenable().removeListener(connections);
         execute(() -> {
-            Requests last = requests;
+            AsyncZooKeeper last = requests;
             requests = null;
             if (last != null) {
                 last.unwatch(layout.tasks(), watcher());
             }
         });
-        become(Phase.CLOSED, "the store was closed");
+        transitionTo(SyncState.CLOSED, "the store was closed");
         thread.shutdown();
     }
 }

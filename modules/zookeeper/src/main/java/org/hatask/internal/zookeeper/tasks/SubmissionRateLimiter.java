@@ -3,33 +3,33 @@ package org.hatask.internal.zookeeper.tasks;
 import java.util.function.LongSupplier;
 
 /** How many tasks this node may submit: so many a second on average, and so many at once. Its monitor guards everything. */
-final class SubmissionRate {
+final class SubmissionRateLimiter {
 
     private static final double NANOS_PER_SECOND = 1e9;
 
     private final int perSecond;
-    private final int atOnce;
+    private final int burst;
     private final LongSupplier nanoTime;
-    private double left;
+    private double tokens;
     private long filledNanos;
 
-    SubmissionRate(int perSecond, int atOnce, LongSupplier nanoTime) {
+    SubmissionRateLimiter(int perSecond, int atOnce, LongSupplier nanoTime) {
         this.perSecond = perSecond;
-        this.atOnce = atOnce;
+        this.burst = atOnce;
         this.nanoTime = nanoTime;
-        this.left = atOnce;
+        this.tokens = atOnce;
         this.filledNanos = nanoTime.getAsLong();
     }
 
     /** Takes all of them or none. */
-    synchronized boolean take(int tasks) {
+    synchronized boolean tryAcquire(int tasks) {
         long now = nanoTime.getAsLong();
-        left = Math.min(atOnce, left + (now - filledNanos) / NANOS_PER_SECOND * perSecond);
+        tokens = Math.min(burst, tokens + (now - filledNanos) / NANOS_PER_SECOND * perSecond);
         filledNanos = now;
-        if (left < tasks) {
+        if (tokens < tasks) {
             return false;
         }
-        left -= tasks;
+        tokens -= tasks;
         return true;
     }
 }

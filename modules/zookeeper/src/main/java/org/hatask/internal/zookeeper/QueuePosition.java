@@ -18,12 +18,12 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Belongs to the loop.
  */
-final class PlaceInQueue {
+final class QueuePosition {
 
     private static final String LATCH = "latch-";
 
     /** A candidate that stands aside is no change that others see. */
-    private static final int SESSIONS_UNTIL_ASKED_ANYWAY = 60;
+    private static final int REFRESH_AFTER_SESSION_TIMEOUTS = 60;
 
     private final ZooKeeperStore store;
     private final ClusterState state;
@@ -31,15 +31,15 @@ final class PlaceInQueue {
     private @Nullable String path;
     private List<Node> members = List.of();
     private long epoch;
-    private boolean asking;
+    private boolean querying;
     private boolean known;
     private boolean inFront;
-    private long askedNanos;
+    private long queriedNanos;
 
     /** At least so many are before this one, as long as it is known and not in front. */
     private int ahead;
 
-    PlaceInQueue(ZooKeeperStore store, ClusterState state) {
+    QueuePosition(ZooKeeperStore store, ClusterState state) {
         this.store = store;
         this.state = state;
     }
@@ -60,20 +60,20 @@ final class PlaceInQueue {
             known = false;
             inFront = false;
         }
-        ahead -= changes();
-        Session session = store.session();
-        if (ownPath == null || session == null || asking || inFront || isFarForNow()) {
+        ahead -= countNewChanges();
+        ZooKeeperSession session = store.session();
+        if (ownPath == null || session == null || querying || inFront || canSkipQuery()) {
             return;
         }
-        asking = true;
-        askedNanos = store.loop().nanoTime();
+        querying = true;
+        queriedNanos = store.loop().nanoTime();
         session.listChildren(store.paths().election(), null)
                 .thenAcceptAsync(
                         names -> {
-                            asking = false;
+                            querying = false;
                             if (names != null && ownPath.equals(path)) {
                                 known = true;
-                                ahead = before(ownPath, names);
+                                ahead = countAhead(ownPath, names);
                                 inFront = ahead < CandidateQueue.FRONT_SIZE;
                             }
                         },
@@ -81,13 +81,13 @@ final class PlaceInQueue {
                 .whenComplete(store.loop()::reportFailure);
     }
 
-    private boolean isFarForNow() {
-        Duration patience = store.settings().sessionTimeout().multipliedBy(SESSIONS_UNTIL_ASKED_ANYWAY);
-        return !isInFront() && store.loop().nanoTime() - askedNanos < patience.toNanos();
+    private boolean canSkipQuery() {
+        Duration patience = store.settings().sessionTimeout().multipliedBy(REFRESH_AFTER_SESSION_TIMEOUTS);
+        return !isInFront() && store.loop().nanoTime() - queriedNanos < patience.toNanos();
     }
 
     /** How many changes there were since this was asked last. */
-    private int changes() {
+    private int countNewChanges() {
         ClusterView view = state.view();
         int changes = (int) (view.lastEpoch() - epoch);
         epoch = view.lastEpoch();
@@ -100,14 +100,15 @@ final class PlaceInQueue {
         return changes;
     }
 
-    private static int before(String path, List<String> names) {
-        String own = number(path);
-        return (int)
-                names.stream().filter(name -> number(name).compareTo(own) < 0).count();
+    private static int countAhead(String path, List<String> names) {
+        String own = sequenceNumber(path);
+        return (int) names.stream()
+                .filter(name -> sequenceNumber(name).compareTo(own) < 0)
+                .count();
     }
 
     /** By which the latch sorts. */
-    private static String number(String name) {
+    private static String sequenceNumber(String name) {
         return StandardLockInternalsDriver.standardFixForSorting(name, LATCH);
     }
 }

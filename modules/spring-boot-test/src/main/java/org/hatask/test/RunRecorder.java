@@ -16,15 +16,15 @@ import org.hatask.internal.execute.TaskObserver;
 import org.jspecify.annotations.Nullable;
 
 /** What was executed where, in the order in which it began. Thread-safe. */
-final class Runs {
+final class RunRecorder {
 
     private final List<HaTestCluster.Run> all = new CopyOnWriteArrayList<>();
 
     /** Tasks whose next node dies when the method has returned. */
-    private final Set<String> deadly = ConcurrentHashMap.newKeySet();
+    private final Set<String> killAfterTasks = ConcurrentHashMap.newKeySet();
 
     /** What has begun of those. */
-    private final List<LastRun> lastRuns = new CopyOnWriteArrayList<>();
+    private final List<FatalRun> fatalRuns = new CopyOnWriteArrayList<>();
 
     /** Completed when an execution begins that a test has called for, by its id. */
     private final Map<String, CompletableFuture<?>> awaited = new ConcurrentHashMap<>();
@@ -36,12 +36,12 @@ final class Runs {
     private final Set<String> names = new ConcurrentSkipListSet<>();
 
     /** A node with hundreds of tasks does not tell their names. */
-    private volatile boolean knowsAllNames = true;
+    private volatile boolean hasAllNames = true;
 
-    void learn(Node started) {
+    void registerTaskNames(Node started) {
         Map<String, Integer> tasks = started.tasks();
         if (tasks == null) {
-            knowsAllNames = false;
+            hasAllNames = false;
         } else {
             names.addAll(tasks.keySet());
         }
@@ -49,27 +49,27 @@ final class Runs {
 
     /** With a wrong name nobody would die and nothing would have run, and the test would pass for that. */
     private void requireKnown(String task) {
-        if (knowsAllNames && !names.contains(task)) {
+        if (hasAllNames && !names.contains(task)) {
             throw new IllegalArgumentException("There is no task " + task + ", but " + names);
         }
     }
 
-    List<HaTestCluster.Run> of(String task) {
+    List<HaTestCluster.Run> runsOf(String task) {
         requireKnown(task);
         return all.stream().filter(run -> run.task().equals(task)).toList();
     }
 
     void killAfter(String task) {
         requireKnown(task);
-        deadly.add(task);
+        killAfterTasks.add(task);
     }
 
     void verifyKills() {
-        if (!deadly.isEmpty()) {
-            throw new AssertionError("No node has died, as none has begun " + deadly
+        if (!killAfterTasks.isEmpty()) {
+            throw new AssertionError("No node has died, as none has begun " + killAfterTasks
                     + " since killAfter: call the task through its bean, and wait for it");
         }
-        for (LastRun last : lastRuns) {
+        for (FatalRun last : fatalRuns) {
             if (last.nodeRuns()) {
                 throw new AssertionError("Node " + last.run().node() + " has not died, as "
                         + last.run().task()
@@ -79,7 +79,7 @@ final class Runs {
     }
 
     /** From now on this completes when a task begins that this thread calls. */
-    void awaitBegin(CompletableFuture<?> begun) {
+    void notifyOnStart(CompletableFuture<?> begun) {
         caller.set(begun);
     }
 
@@ -100,7 +100,7 @@ final class Runs {
                 String task = attempt.task().name();
                 HaTestCluster.Run run = new HaTestCluster.Run(task, nodeId, attempt.taskId(), attempt.number());
                 TaskObserver.RunObserver observed =
-                        deadly.remove(task) ? lastRun(run, process) : TaskObserver.RunObserver.NONE;
+                        killAfterTasks.remove(task) ? newFatalRun(run, process) : TaskObserver.RunObserver.NONE;
                 all.add(run);
                 CompletableFuture<?> begun = awaited.remove(attempt.taskId());
                 if (begun != null) {
@@ -111,13 +111,13 @@ final class Runs {
         };
     }
 
-    private LastRun lastRun(HaTestCluster.Run run, CompletableFuture<NodeProcess> process) {
-        LastRun last = new LastRun(run, process);
-        lastRuns.add(last);
+    private FatalRun newFatalRun(HaTestCluster.Run run, CompletableFuture<NodeProcess> process) {
+        FatalRun last = new FatalRun(run, process);
+        fatalRuns.add(last);
         return last;
     }
 
-    private record LastRun(HaTestCluster.Run run, CompletableFuture<NodeProcess> process)
+    private record FatalRun(HaTestCluster.Run run, CompletableFuture<NodeProcess> process)
             implements TaskObserver.RunObserver {
 
         boolean nodeRuns() {
@@ -132,7 +132,7 @@ final class Runs {
         public void finished(Outcome outcome, long tookNanos) {
             process.thenAccept(NodeProcess::kill)
                     .copy()
-                    .completeOnTimeout(null, HaTestCluster.PATIENCE.toSeconds(), TimeUnit.SECONDS)
+                    .completeOnTimeout(null, HaTestCluster.TIMEOUT.toSeconds(), TimeUnit.SECONDS)
                     .join();
         }
     }

@@ -16,27 +16,27 @@ import org.slf4j.LoggerFactory;
  * Finds nodes of the cluster that everybody may write although there are credentials: they were made before those were set, and
  * who creates what exists already changes nothing of it.
  */
-final class OpenNodes implements Store.SessionListener {
+final class OpenAclDetector implements Store.SessionListener {
 
-    private static final Logger log = LoggerFactory.getLogger(OpenNodes.class);
+    private static final Logger log = LoggerFactory.getLogger(OpenAclDetector.class);
     private static final String PROBLEM = "acl";
     private static final List<String> OPEN_BY_DEFAULT = List.of("/", "/zookeeper", "/zookeeper/quota");
 
     private final ZooKeeperStore store;
 
-    OpenNodes(ZooKeeperStore store) {
+    OpenAclDetector(ZooKeeperStore store) {
         this.store = store;
     }
 
     @Override
     public void onConnected(StoreSession connected) {
-        Session session = store.session();
+        ZooKeeperSession session = store.session();
         if (store.settings().auth() != null && session != null) {
             store.loop().execute(() -> check(session));
         }
     }
 
-    private void check(Session session) {
+    private void check(ZooKeeperSession session) {
         if (store.settings().ownServer() != null) {
             // An embedded quorum belongs to this cluster. Its client port already refuses strangers; this is a second
             // barrier.
@@ -59,7 +59,7 @@ final class OpenNodes implements Store.SessionListener {
                             store.loop())
                     .whenComplete(store.loop()::reportFailure);
         }
-        last.thenRunAsync(() -> tell(open), store.loop()).whenComplete(store.loop()::reportFailure);
+        last.thenRunAsync(() -> report(open), store.loop()).whenComplete(store.loop()::reportFailure);
     }
 
     /** Ours name one password, and besides it only whom ZooKeeper itself has authenticated. */
@@ -73,7 +73,7 @@ final class OpenNodes implements Store.SessionListener {
         return schemes.contains("world") || schemes.contains("ip") || Collections.frequency(schemes, "digest") > 1;
     }
 
-    private void tell(List<String> open) {
+    private void report(List<String> open) {
         if (open.isEmpty()) {
             store.problems().clear(PROBLEM);
             return;

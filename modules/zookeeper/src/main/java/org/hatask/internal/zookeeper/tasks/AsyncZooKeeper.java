@@ -16,7 +16,7 @@ import org.apache.zookeeper.Watcher;
 import org.apache.zookeeper.Watcher.WatcherType;
 import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.data.Stat;
-import org.hatask.internal.zookeeper.Reply;
+import org.hatask.internal.zookeeper.MultiResult;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,22 +24,23 @@ import org.jspecify.annotations.Nullable;
  * events reach {@code thread} in the order in which the server sent them; each request is answered once, if only by the loss
  * of the connection.
  */
-record Requests(ZooKeeper handle, Executor thread) {
+record AsyncZooKeeper(ZooKeeper handle, Executor thread) {
 
     @FunctionalInterface
-    interface Read {
+    interface DataHandler {
         void done(Code code, byte @Nullable [] data, @Nullable Stat stat);
     }
 
     @FunctionalInterface
-    interface Names {
+    interface ChildrenHandler {
         void done(Code code, List<String> names, @Nullable Stat stat);
     }
 
-    void write(List<Op> operations, Consumer<Reply> then) {
+    void write(List<Op> operations, Consumer<MultiResult> then) {
         long sent = System.nanoTime();
         MultiCallback callback = (rc, path, context, results) -> {
-            Reply written = new Reply(Code.get(rc), results == null ? List.of() : results, sent, System.nanoTime());
+            MultiResult written =
+                    new MultiResult(Code.get(rc), results == null ? List.of() : results, sent, System.nanoTime());
             thread.execute(() -> then.accept(written));
         };
         handle.multi(operations, callback, null);
@@ -50,13 +51,13 @@ record Requests(ZooKeeper handle, Executor thread) {
         handle.exists(path, false, callback, null);
     }
 
-    void read(String path, Read then) {
+    void read(String path, DataHandler then) {
         DataCallback callback =
                 (rc, requested, context, data, stat) -> thread.execute(() -> then.done(Code.get(rc), data, stat));
         handle.getData(path, false, callback, null);
     }
 
-    void children(String path, Names then) {
+    void children(String path, ChildrenHandler then) {
         Children2Callback callback = (rc, requested, context, names, stat) ->
                 thread.execute(() -> then.done(Code.get(rc), names == null ? List.of() : names, stat));
         handle.getChildren(path, false, callback, null);

@@ -7,7 +7,7 @@ import java.util.List;
 import org.apache.zookeeper.KeeperException.Code;
 import org.apache.zookeeper.Op;
 import org.hatask.internal.durable.ClaimTurns;
-import org.hatask.internal.zookeeper.Reply;
+import org.hatask.internal.zookeeper.MultiResult;
 import org.hatask.spi.ClaimRequest;
 import org.hatask.spi.TaskRecord;
 
@@ -16,55 +16,55 @@ import org.hatask.spi.TaskRecord;
  * not heard, and nobody else has changed any of the tasks. Since workers come in {@linkplain ClaimTurns#earliestClaimTime turns} that is seldom; then
  * this node soon knows what the other one took, and chooses anew. Belongs to its caller.
  */
-final class Claim {
+final class ClaimOperation {
 
     private static final int TRIES = 5;
 
     /** Of so many that are due it looks whose turn it is. */
-    private static final int LOOKED_AT = 500;
+    private static final int MAX_CANDIDATES = 500;
 
     /** Half of what ZooKeeper takes at once. */
     private static final int MAX_BYTES = 512 * 1024;
 
     private final ClaimRequest request;
-    private final Layout layout;
+    private final ZnodeLayout layout;
     private final SealedRecords records;
-    private final StoreClock clock;
-    private final MirrorKeeper keeper;
-    private final TaskMirror mirror;
-    private final ZooKeeperTaskStore.Deadline deadline;
+    private final ZooKeeperClock clock;
+    private final CacheSynchronizer synchronizer;
+    private final TaskCache cache;
+    private final ZooKeeperTaskStore.OperationDeadline deadline;
 
-    Claim(
+    ClaimOperation(
             ClaimRequest request,
-            Layout layout,
+            ZnodeLayout layout,
             SealedRecords records,
-            StoreClock clock,
-            MirrorKeeper keeper,
-            TaskMirror mirror,
-            ZooKeeperTaskStore.Deadline deadline) {
+            ZooKeeperClock clock,
+            CacheSynchronizer keeper,
+            TaskCache mirror,
+            ZooKeeperTaskStore.OperationDeadline deadline) {
         this.request = request;
         this.layout = layout;
         this.records = records;
         this.clock = clock;
-        this.keeper = keeper;
-        this.mirror = mirror;
+        this.synchronizer = keeper;
+        this.cache = mirror;
         this.deadline = deadline;
     }
 
-    private record Turn(TaskRecord task, Instant from) {}
+    private record ClaimableAt(TaskRecord task, Instant from) {}
 
     List<TaskRecord> run() {
         for (int i = 0; i < TRIES; i++) {
-            deadline.awaitTruth();
+            deadline.awaitSynced();
             // Asked for before the tasks are chosen: what is paused later has another one.
-            int pausedVersion = mirror.pausedVersion();
+            int pausedVersion = cache.pausedVersion();
             List<Op> operations = new ArrayList<>(List.of(
                     Op.check(layout.worker(request.holder().worker()), -1), Op.check(layout.paused(), pausedVersion)));
             int checks = operations.size();
             List<TaskRecord> given = new ArrayList<>();
             int bytes = 0;
             for (TaskRecord task : choose()) {
-                TaskRecord changed = request.give(task, clock.now());
+                TaskRecord changed = request.claim(task, clock.now());
                 byte[] content = records.write(changed);
                 bytes += content.length;
                 if (bytes > MAX_BYTES) {
@@ -76,7 +76,7 @@ final class Claim {
             if (given.isEmpty()) {
                 return given;
             }
-            Reply written = deadline.get(keeper.write(operations, () -> given.forEach(mirror::put)));
+            MultiResult written = deadline.get(synchronizer.write(operations, () -> given.forEach(cache::put)));
             if (written.isOk()) {
                 return given;
             }
@@ -90,25 +90,25 @@ final class Claim {
             // With the answer, this node has heard of all that was changed before.
             deadline.get(
                     failed < checks
-                            ? keeper.fetchPaused()
-                            : keeper.fetch(given.get(failed - checks).id()));
+                            ? synchronizer.fetchPaused()
+                            : synchronizer.fetch(given.get(failed - checks).id()));
         }
         return List.of();
     }
 
     private List<TaskRecord> choose() {
         Instant now = clock.now();
-        List<Turn> next = mirror.wanted(request, now, LOOKED_AT).stream()
-                .map(task -> new Turn(task, ClaimTurns.earliestClaimTime(request, task)))
-                .sorted(Comparator.comparing(Turn::from))
+        List<ClaimableAt> next = cache.claimable(request, now, MAX_CANDIDATES).stream()
+                .map(task -> new ClaimableAt(task, ClaimTurns.earliestClaimTime(request, task)))
+                .sorted(Comparator.comparing(ClaimableAt::from))
                 .limit(request.atMost())
                 .toList();
         List<TaskRecord> ready = next.stream()
                 .takeWhile(turn -> !turn.from().isAfter(now))
-                .map(Turn::task)
+                .map(ClaimableAt::task)
                 .toList();
         if (ready.size() < next.size()) {
-            keeper.tellSoon();
+            synchronizer.notifyListenersSoon();
         }
         return ready;
     }

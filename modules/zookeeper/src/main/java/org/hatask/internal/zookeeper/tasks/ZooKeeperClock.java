@@ -8,7 +8,7 @@ import java.util.function.LongSupplier;
  * sending and answer. In between this machine's monotonic clock counts on. Goes back only when ZooKeeper's clock was set back
  * by more than a second, or another server with another clock leads. Its monitor guards everything.
  */
-final class StoreClock {
+final class ZooKeeperClock {
 
     private static final long MAX_HOLD_MILLIS = 1_000;
 
@@ -18,7 +18,7 @@ final class StoreClock {
     private long sampledNanos;
     private long last = Long.MIN_VALUE;
 
-    StoreClock(LongSupplier nanoTime) {
+    ZooKeeperClock(LongSupplier nanoTime) {
         this.nanoTime = nanoTime;
     }
 

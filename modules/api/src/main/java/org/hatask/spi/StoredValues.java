@@ -4,11 +4,11 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 
 /** Normalizes the texts and times of records. They are read from a store, so they are untrusted, and they reach the log. */
-final class Values {
+final class StoredValues {
 
     private static final Instant LAST = Instant.parse("9999-12-31T23:59:59.999Z");
 
-    private Values() {}
+    private StoredValues() {}
 
     /** Truncates a time to milliseconds, and rejects a time that not every store can hold. */
     static Instant time(Instant time) {
