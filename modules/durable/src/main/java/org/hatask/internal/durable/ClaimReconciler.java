@@ -38,8 +38,8 @@ final class ClaimReconciler {
         if (worker == null) {
             return;
         }
-        List<ClaimedTask> unrecorded =
-                claimedTasks.unrecorded(); // Read first, so that the records are at least as new.
+        // Read first, so that the records are at least as new.
+        List<ClaimedTask> unrecorded = claimedTasks.unrecorded();
         List<TaskRecord> records = store.heldBy(worker);
         for (TaskRecord record : records) {
             List<ClaimedTask> claimed = claimedTasks.all().stream()

@@ -291,8 +291,8 @@ final class DeclaredSchedules {
                         ? hasExpired(stored, now) && stored.declared() == null
                         : dangling;
                 if (record.failedAt() != null && target != null && !target.hasDormantSignature()) {
-                    return Transitions.dismissFailure(
-                            record); // The failure has moved to the new name with the rest of the state.
+                    // The failure has moved to the new name with the rest of the state.
+                    return Transitions.dismissFailure(record);
                 }
                 return obsolete ? Transitions.endSchedule(record, now) : Transitions.makeDormant(record);
             }

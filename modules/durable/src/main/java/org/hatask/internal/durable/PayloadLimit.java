@@ -31,7 +31,8 @@ public record PayloadLimit(int characters) {
                 throw new TaskStoreException(
                         "The arguments of task " + task.task() + " are too large: "
                                 + task.arguments().length() + " characters of JSON, at most " + characters
-                                + " (ha.task-store.max-payload). The task is not submitted. Store large data elsewhere and submit a reference.",
+                                + " (ha.task-store.max-payload). The task is not submitted."
+                                + " Store large data elsewhere and submit a reference.",
                         null);
             }
         }

@@ -59,10 +59,8 @@ final class PeriodicJob {
         try {
             action.run();
             responsesAtFirstFailure = NOT_FAILING;
-            if (failureLogged
-                    && storeMonitor.outage()
-                            == null) { // During an outage, a success only means that the action did not access the
-                // store.
+            // During an outage, a success only means that the action did not access the store.
+            if (failureLogged && storeMonitor.outage() == null) {
                 failureLogged = false;
                 log.info("A background job for durable tasks has recovered");
             }
@@ -72,10 +70,8 @@ final class PeriodicJob {
                 responsesAtFirstFailure = NOT_FAILING;
             } else if (responsesAtFirstFailure == NOT_FAILING) {
                 responsesAtFirstFailure = responses;
-            } else if (responses
-                    > responsesAtFirstFailure
-                            + 1) { // A renewal sent after the first failure has succeeded, so this is no general
-                // outage.
+            } else if (responses > responsesAtFirstFailure + 1) {
+                // A renewal that was sent after the first failure has succeeded, so the store as a whole is available.
                 logFailureOnce(e, null);
             }
         } catch (RuntimeException e) {

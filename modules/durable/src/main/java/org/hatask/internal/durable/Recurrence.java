@@ -234,8 +234,8 @@ public record Recurrence(
         int limit = evaluated > 1 ? MAX_COUNTED_TIMES / (5 * evaluated) : MAX_COUNTED_TIMES;
         int passed = 0;
         for (Recurrence remaining = this; !remaining.next.isAfter(now) && passed < limit; passed++) {
-            remaining = remaining.advance(
-                    remaining.next, NEVER); // A fixed delay counts from the end of a run, so only one time can pass.
+            // A fixed delay counts from the end of a run, so only one time can pass.
+            remaining = remaining.advance(remaining.next, NEVER);
         }
         return passed;
     }

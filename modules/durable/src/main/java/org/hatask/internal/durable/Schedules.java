@@ -196,8 +196,8 @@ public final class Schedules {
             return wasRemoved ? record -> Transitions.skipRun(record, store.now()) : null;
         }
         if (KEY.equals(run.key()) && !isDeclared(schedule.declarations())) {
-            return record ->
-                    Transitions.release(record, store.now().plusSeconds(1)); // The schedule is about to become dormant.
+            // The schedule is about to become dormant.
+            return record -> Transitions.release(record, store.now().plusSeconds(1));
         }
         Instant now = store.now();
         Instant startable = startableSince(run, schedule.next());

@@ -68,7 +68,7 @@ class TaskRecordTest {
         Map<String, UnaryOperator<TaskRecord>> steps = new LinkedHashMap<>();
         steps.put("leasedTo", task -> task.leasedTo(LEASE));
         steps.put("started", task -> task.started(NOW, 0, NodeLoss.RERUN));
-        steps.put("givenBack", task -> Transitions.release(task, NOW));
+        steps.put("release", task -> Transitions.release(task, NOW));
         steps.put("succeeded", task -> Transitions.markSucceeded(task, NOW, "1"));
         steps.put("failed", task -> Transitions.markFailed(task, NOW, THREW, null));
         steps.put("failed for now", task -> Transitions.markFailed(task, NOW, THREW, Duration.ZERO));
@@ -85,8 +85,7 @@ class TaskRecordTest {
                         "leasedTo",
                         Map.of(TaskState.PENDING, TaskState.LEASED, TaskState.RETRY_WAIT, TaskState.LEASED)),
                 Map.entry("started", Map.of(TaskState.LEASED, TaskState.RUNNING)),
-                Map.entry(
-                        "givenBack", Map.of(TaskState.LEASED, TaskState.PENDING, TaskState.RUNNING, TaskState.PENDING)),
+                Map.entry("release", Map.of(TaskState.LEASED, TaskState.PENDING, TaskState.RUNNING, TaskState.PENDING)),
                 Map.entry("succeeded", Map.of(TaskState.RUNNING, TaskState.SUCCEEDED)),
                 Map.entry("failed", Map.of(TaskState.RUNNING, TaskState.FAILED)),
                 Map.entry("failed for now", Map.of(TaskState.RUNNING, TaskState.RETRY_WAIT)),
